@@ -89,7 +89,7 @@ export interface SubmitterDependencies
    * The garbage collector. It runs in every process, but normally only the elected one collects.
    */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
-  /** If omitted, results stay in etcd. */
+  /** Removes old confirmed results from etcd. If omitted, results stay there. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
   /**
    * Carries nodes' requests for abort certificates that they missed. If omitted, those requests are
@@ -406,9 +406,9 @@ export class SubmitterService {
     });
     const { claims, aborts, certifier, sender, expired } = this.#parts;
     const onListed = this.#takeOver(this.#parts);
-    // List the open ids from the store, because the in-memory view holds only the newest ones.
-    // Later changes already reach `claims`, so none is missed. The background sweep lists the rest
-    // of a long backlog.
+    // List the open ids from the store, because the in-memory tally cache holds only the newest
+    // ones. Later changes already reach the `claims` component, so none is missed. A background
+    // scan lists the rest of a long backlog.
     const list = async (o: Options): Promise<void> => {
       for await (const page of pagesAtStart(store, o)) onListed(page);
     };
@@ -468,13 +468,13 @@ export class SubmitterService {
   }
 
   /**
-   * Passes the unfinished transactions in the view to the components of a newly elected leader.
+   * Passes the unfinished ids in the tally cache to the components of a newly elected leader.
    * @returns a function that does the same for a page listed from the store
    */
   #takeOver({ claims, aborts }: SubmitterParts): (page: readonly ListedTransaction[]) => void {
     const { view } = this;
-    // The view also has ids that release 0.1.0 opened while this process stood by. The index of
-    // open ids lacks those.
+    // The tally cache also has ids that release 0.1.0 opened while this process stood by. The index
+    // of open ids lacks those.
     claims.onView([...view.withStatus("SUBMITTED"), ...view.withStatus("THRESHOLD_REACHED")]);
     const leadRevision = this.#newestRevision;
     return (page) => {
@@ -497,8 +497,8 @@ export class SubmitterService {
   }
 
   /**
-   * Starts the projector, which keeps running between two leases. If two projectors run, PostgreSQL
-   * refuses one, and that process exits.
+   * Starts the projector, which copies etcd's history to PostgreSQL and keeps running between two
+   * leases. If two projectors run, PostgreSQL refuses one, and that process exits.
    */
   async #project(signal: AbortSignal): Promise<void> {
     const writer = this.#writer;

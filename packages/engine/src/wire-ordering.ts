@@ -38,7 +38,7 @@ interface EtcdPorts {
   readonly store: NodeStore;
   /** If omitted, this trustee does not cosign the submitter's ledger. */
   readonly ledger?: WitnessPorts | undefined;
-  /** Omit only if no result is ever retired from etcd. */
+  /** Omit only if no result is ever removed from etcd. */
   readonly spent?: SpentPorts | undefined;
 }
 
@@ -80,7 +80,8 @@ export interface WiredOrdering {
   readonly ordering: Ordering;
   readonly feed: NodeFeed;
   /**
-   * The tally store, wrapped so that it hides forged violations and shows retired ids as archived.
+   * The tally store, wrapped so that it hides forged violations and shows ids that were removed
+   * from etcd as archived.
    */
   readonly store: OrderedTally & Partial<Lifecycle>;
   readonly inbox: BatchInbox;

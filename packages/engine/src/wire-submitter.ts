@@ -44,7 +44,7 @@ export type SubmitterParts = ReturnType<typeof wireSubmitter>;
  *
  * `claims` and `aborts` verify the outcomes in etcd and store them in PostgreSQL. `certifier`
  * collects t trustees' signatures. `sender` takes a nonce, sends, and follows the transaction until
- * it is final. `expired` aborts the claims whose charter has expired.
+ * it is final. `expired` aborts the decided results whose charter has expired.
  */
 export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: Dependencies) {
   const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });

@@ -7,7 +7,7 @@ import type { Connections } from "./compose.ts";
 import type { SourceEvent } from "./state.ts";
 import { readStanding, readStatus, type IdStanding } from "./voting/standing.ts";
 
-/** A source event, with the cluster's status for its newest attempt. */
+/** A source event, with the cluster's status for the newest attempt to vote on it. */
 export interface Finding extends SourceEvent, ObservedLog {
   readonly attempt: number;
   readonly txId: string;

@@ -6,7 +6,7 @@ export const OBSERVER_LIMITS = {
    */
   openEventsMax: 20_000,
   /**
-   * Maximum ids that may wait for other trustees' votes before this observer stops opening new
+   * Maximum ids that may wait for other trustees' votes before this observer stops voting on new
    * ones. Without this backpressure, fast observers would outrun slow ones by more than the
    * deadline.
    */
@@ -16,13 +16,15 @@ export const OBSERVER_LIMITS = {
   /** Maximum concurrent requests to the node. */
   lookupsMax: 16,
   /**
-   * Maximum ids looked up for log positions (ordinals) beyond a transaction's last log. Any trustee
-   * can create such ids by voting, so the search needs a limit.
+   * Maximum ids looked up when checking whether anyone voted on an event log that a source
+   * transaction does not have. Any trustee can create such ids by voting, so the search needs a
+   * limit.
    */
   surplusOrdinalsMax: 8,
   /**
-   * The search among a transaction's excluded logs ends after this many in a row have no votes.
-   * Anyone can emit tens of thousands of such logs, and each costs a request to the node.
+   * When a transaction's filtered-out event logs are checked for votes, the search ends after this
+   * many in a row have none. Anyone can emit tens of thousands of such logs, and each costs a
+   * request to the node.
    */
   unopenedLogsMax: 16,
   /** Pause between two rounds, in ms. It keeps the lookups below the node's 2,000 requests a second. */
@@ -74,21 +76,21 @@ export const WATCH_LIMITS = {
    */
   idleLookMs: 30_000,
   /**
-   * With `watch.idlePollMs`, the intervals that replace `idleLookMs`, in ms: for the guard's state,
-   * for the guardian's ability to pause, and for its ability to approve while there is no hold.
-   * Each read takes five to ten calls per endpoint. No pause waits for one, because a payment or
-   * hold causes its own reads.
+   * With `watch.idlePollMs`, these intervals replace `idleLookMs`, in ms. They are for reading the
+   * guard's state, checking that the guardian can pause, and checking that it can approve. Each
+   * read takes five to ten calls per endpoint. The longer intervals never delay a pause, because a
+   * payment or hold triggers its own reads.
    */
   restMs: { guard: 60_000, pausing: 120_000, approving: 300_000 },
   /**
-   * Delay before the destination's blocks are listed a second time, in ms, because a log index may
-   * lag behind the newest block.
+   * Delay before the event logs of the destination's blocks are queried a second time, in ms,
+   * because an endpoint's log index may lag behind the newest block.
    */
   recheckMs: 30_000,
   /**
-   * The window of recent blocks whose receipts the watch audits for omitted guard events. It covers
-   * `atStart` blocks at start-up, and grows to at most `max`. At four blocks a second, these are
-   * two minutes and one hour.
+   * The window of recent blocks whose receipts the watch checks for guard events that `eth_getLogs`
+   * omitted. It covers `atStart` blocks at start-up, and grows to at most `max`. At four blocks a
+   * second, these are two minutes and one hour.
    */
   recentBlocks: { atStart: 512, max: 16_384 },
   /**
@@ -131,8 +133,8 @@ export const WATCH_LIMITS = {
   /** A batch of approvals with a higher gas limit is halved, so that it fits a busy block. */
   approvalBatchGasMax: 4_000_000,
   /**
-   * Maximum time, in ms, that one interval between failed checks of a payment or hold counts
-   * towards its verification timeout. A longer interval was spent on other work.
+   * The time between two failed checks of a payment or hold counts towards its verification
+   * timeout, up to this many ms. A longer interval was spent on other work.
    */
   inVainStepMsMax: 60_000,
   /**

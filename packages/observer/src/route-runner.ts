@@ -81,8 +81,9 @@ export class RouteRunner implements Runner {
   }
 
   /**
-   * The effective end block, once `open` has run. It is the stored end block if `source.endBlock`
-   * was refused, or if the setting would extend a route that has already ended.
+   * The effective end block, once `open` has run. This is normally `source.endBlock`. The stored
+   * end block applies instead if that setting was refused, or would extend a route that has already
+   * ended.
    */
   get endBlock(): number | undefined {
     return this.#endBlock;
@@ -216,9 +217,9 @@ export class RouteRunner implements Runner {
   }
 
   /**
-   * Waits until the consumer's first source block is known, where voting without it is unsafe. A
-   * vote can't be withdrawn, so a new route waits while an outage hides whether its consumer is a
-   * guard. A route with a watch always has a guard, so it always waits.
+   * Waits until it is known from which source block the consumer contract accepts deposits. A vote
+   * can't be withdrawn, so a new route must not vote while an outage hides whether its consumer is
+   * a guard. A route with a watch always has a guard, so it always waits.
    * @throws ObserverError if the route is wrong
    */
   async #awaitFirstBlock(
@@ -284,7 +285,7 @@ export class RouteRunner implements Runner {
   }
 
   /**
-   * The source logs that this route votes on. The range may be narrower than configured, if the
+   * The source events that this route votes on. The range may be narrower than configured, if the
    * guard accepts only later blocks or the route has already ended.
    */
   #coverage({ startBlock, scope }: ObserverState): Coverage {
@@ -296,7 +297,7 @@ export class RouteRunner implements Runner {
   }
 
   /**
-   * Checks that no other route covers the same logs. A vote can't be withdrawn, so until the
+   * Checks that no other route covers the same event logs. A vote can't be withdrawn, so until the
    * consumer has been read, the stricter rule for guards applies.
    * @throws ObserverError if the route overlaps another
    */
@@ -318,7 +319,10 @@ export class RouteRunner implements Runner {
     return new ReorgMemory(this.#history, this.#coverage(state), state, newSinceMs);
   }
 
-  /** @throws ObserverError if a new state file would read blocks that a reorg has replaced */
+  /**
+   * @throws ObserverError if a new state file would scan blocks that are known to have been reorged
+   * after finality
+   */
   async #recallReorgs(
     { node, clock }: Connections,
     state: ObserverState,

@@ -87,7 +87,7 @@ export function explainStateError(path: string, error: unknown): unknown {
     : error;
 }
 
-/** A final log, as the trustees vote on it. */
+/** An event log in a final source block, as the trustees vote on it. */
 export interface SourceEvent {
   readonly key: Hex;
   readonly hash: Hex;
@@ -101,8 +101,8 @@ export interface OpenEvent extends SourceEvent {
 }
 
 /**
- * The attempt number stored for a log that `source.where` excludes. Such a log is stored, as
- * closed, only if its transaction also has an included log.
+ * The attempt number stored for an event log that `source.where` filters out. Such a log gets no
+ * votes, and is stored only if its transaction has another log that passes the filter.
  */
 export const NO_ATTEMPT = 0;
 
@@ -165,7 +165,7 @@ export class ObserverState {
     }
   }
 
-  /** The first block whose logs may get votes. */
+  /** The first block whose event logs may get votes. */
   get startBlock(): number {
     return this.#startBlock;
   }
@@ -210,7 +210,7 @@ export class ObserverState {
 
   /**
    * Handles a guard's move to another cluster. The new cluster has recorded none of the events, so
-   * all are read again. That is safe, because the guard never pays the same log key twice.
+   * all are read again. That is safe, because the guard never pays the same source event twice.
    * @returns whether the guard has moved
    */
   followMove({ id, recorder }: { readonly id: string; readonly recorder: string }): boolean {
@@ -268,9 +268,11 @@ export class ObserverState {
 
   /**
    * Makes `next` the next block to read, and deletes the events from there on. It also restarts a
-   * scan that a reorg has stopped, and allows votes on the withheld oversized transactions of block
-   * `next`. Transactions that release 0.2.0 left open are kept, because only their rows show which
-   * votes may have been cast.
+   * scan that a reorg has stopped, and allows votes on oversized transactions in block `next` that
+   * were waiting for an operator's consent.
+   *
+   * Unconfirmed events from release 0.2.0 are kept, because only their rows show which votes may
+   * have been cast.
    */
   restartAt(next: number): void {
     const forget = this.#database.prepare(
@@ -312,7 +314,10 @@ export class ObserverState {
     );
   }
 
-  /** A transaction's events, open or closed, verified or not. */
+  /**
+   * All of a source transaction's stored events, including finished ones and those not yet verified
+   * by a receipt.
+   */
   eventsOf(transactionHash: Hex): readonly StoredEvent[] {
     const rows: unknown = this.#database
       .prepare(`SELECT ${EVENT_COLUMNS}, open FROM event WHERE transaction_hash = ?`)
@@ -327,7 +332,7 @@ export class ObserverState {
     return this.#placedEvents("key = ?", key)[0];
   }
 
-  /** The events that were stored after a position, open or closed. */
+  /** The events that were stored after a position, including those whose voting has finished. */
   eventsAfter(position: number, limit: number): readonly PlacedEvent[] {
     return this.#placedEvents("rowid > ? ORDER BY rowid LIMIT ?", position, limit);
   }
@@ -380,7 +385,7 @@ export class ObserverState {
     this.#database.prepare("UPDATE event SET attempt = ? WHERE key = ?").run(attempt, key);
   }
 
-  /** Corrects the times of open events that were found while the wall clock was ahead. */
+  /** Corrects the times of unconfirmed events that were found while the wall clock was ahead. */
   clampEventTimes(nowMs: number): void {
     this.#database
       .prepare("UPDATE event SET seen_ms = ? WHERE open = 1 AND seen_ms > ?")
@@ -426,8 +431,8 @@ export class ObserverState {
   }
 
   /**
-   * Queues the open events from release 0.2.0 for verification by receipts. That release took them
-   * from `eth_getLogs`, so they are only candidates.
+   * Queues the unconfirmed events from release 0.2.0 for verification by receipts. That release
+   * took them from `eth_getLogs`, so they are only candidates.
    */
   #requireReceiptsOfOpenEvents(): void {
     const rows: unknown = this.#database

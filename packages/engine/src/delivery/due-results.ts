@@ -30,7 +30,7 @@ export interface DueResultsDependencies {
 export const SHARE = { least: 1_000, most: 16_000 } as const;
 /**
  * Maximum unrecorded results that a trustee queues while it is the first in turn to deliver. This
- * is enough to fill its window of unmined nonces, plus four batches.
+ * is enough to reach its limit of unmined transactions, plus four batches.
  */
 export const AHEAD_MAX = 4_000;
 /**
@@ -41,8 +41,9 @@ export const AHEAD_MAX = 4_000;
 const AHEAD_MS = { poll: 1_000, stuck: 60_000 } as const;
 
 /**
- * Queues the due results that the contract lacks. One that another trustee has delivered is checked
- * again each turn until it is final, because a reorg may remove it.
+ * Queues the results that it is this trustee's turn to deliver, unless the contract has them. A
+ * result that another trustee has delivered is checked again each turn until it is final, because a
+ * reorg may remove it.
  *
  * A backlog takes longer than a turn to deliver, so every trustee would step in and pay for all of
  * it. To avoid that, a backup (a trustee that is not first in turn) holds back:

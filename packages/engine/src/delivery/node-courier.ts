@@ -40,11 +40,17 @@ export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
   /** If false, this node leaves results to the other trustees. It still certifies aborts. */
   readonly delivers: boolean;
   readonly resetAdvice: string;
-  /** If true, healthy endpoints and the balance are checked less often while nothing is open. */
+  /**
+   * If true, healthy endpoints and the balance are checked less often while no result or abort is
+   * pending.
+   */
   readonly slowsWhenIdle?: boolean;
 }
 
-/** What the log and the node provide to the courier, the part of a node that delivers results. */
+/**
+ * What the consensus log and the node provide to the courier, the part of a node that delivers
+ * results.
+ */
 export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   readonly outcomes: OpenOutcomes;
   readonly requests: SignatureRequests;
@@ -71,7 +77,10 @@ export interface NodeCourierDependencies
   readonly probeSigner?: ((options: Options) => Promise<void>) | undefined;
 }
 
-/** The interval between polls for due outcomes while any outcome is open, in ms. */
+/**
+ * How often the node checks whether it is its turn to deliver, while a result or abort is pending,
+ * in ms.
+ */
 const TURN_POLL_MS = 250;
 const CHECK_MS = 10_000;
 /** With `slowsWhenIdle`, how often healthy endpoints are checked, in ms. That takes eight calls each. */
@@ -102,7 +111,7 @@ export class NodeCourier implements Courier {
     SubmitterUses<"problems" | "metrics" | "clusterId">;
   readonly #metrics: DeliveryMetrics;
   readonly #leastCost: LeastCost;
-  /** Whether the store is open and the sender is not frozen. */
+  /** Whether the sender's database is open, and sending is not suspended (frozen). */
   #isSending = false;
   /** Whether an endpoint answers and the account can pay for a delivery. */
   #canPay = false;
@@ -331,8 +340,8 @@ export class NodeCourier implements Courier {
 }
 
 /**
- * The certifier's queue in BFT mode. Results wait in the store. Aborts wait in the log, and their
- * certificates go into each node's journal.
+ * The certifier's queue in BFT mode. Results wait in the store. Aborts wait in the consensus log,
+ * and their certificates go into each node's journal.
  */
 function certifierQueue(store: OwnSenderStore, outcomes: OpenOutcomes): CertifierQueue {
   return {

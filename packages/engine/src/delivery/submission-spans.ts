@@ -12,7 +12,10 @@ import type {
 } from "@quorate/ports";
 import { overriding } from "../shared/util/port-overrides.ts";
 
-/** The outcome of an attempt to claim an id. The claim acts as the id's lock. */
+/**
+ * The outcome of an attempt to claim an id, which locks in its result so that dissent can no longer
+ * abort it.
+ */
 export type LockOutcome = "claimed" | "conflict" | "unbacked" | "dissent" | "unknown";
 
 /** Which of a submission's writes a span covers. */
@@ -27,10 +30,9 @@ export type PersistOutcome =
 
 /**
  * Creates the tracing spans of submissions. Their parents are looked up by name, so any submitter
- * can continue a transaction's trace.
+ * can continue an id's trace.
  *
- * This object exists only if tracing is on. It allocates nothing for a transaction that is not
- * traced.
+ * This object exists only if tracing is on. It allocates nothing for an id that is not traced.
  */
 export class SubmissionSpans {
   readonly #deps: { readonly tracer: Tracer; readonly clock: Clock };
@@ -45,7 +47,8 @@ export class SubmissionSpans {
   }
 
   /**
-   * Records the span of a claim: checking the votes and, if they support it, writing it to etcd.
+   * Records the span of locking in (claiming) a result: checking the votes and, if they support the
+   * result, writing the claim to etcd.
    */
   locked(txId: TxId, startMs: number, outcome: LockOutcome): void {
     const { tracer } = this.#deps;
@@ -59,7 +62,7 @@ export class SubmissionSpans {
     span.end(this.now(), { "quorate.outcome": outcome }, outcome === "unknown");
   }
 
-  /** Records the spans of sending a slot's attempt to the endpoints. */
+  /** Records the spans of sending one of a nonce's transactions to the endpoints. */
   submitted(slot: Slot, attempt: Attempt, startMs: number, outcome: string): void {
     this.#each("submission.submit", idsOf(slot.items), startMs, {
       "quorate.outcome": outcome,

@@ -20,8 +20,8 @@ export interface EtcdOrderingDependencies
 }
 
 /**
- * Orders votes through etcd transactions with compare-and-swap guards (R3). Each node applies the
- * voting rules and checks deadlines itself.
+ * Orders votes through etcd transactions with compare-and-swap guards. Each node applies the voting
+ * rules and checks deadlines itself.
  */
 export class EtcdOrdering implements Ordering, NodeFeed {
   /**

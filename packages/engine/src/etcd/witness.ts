@@ -108,12 +108,15 @@ export class Witness {
   #request: string | null | undefined;
   #replayAtMs = 0;
   /**
-   * Whether to discard entries beyond the pledge at the next load. A restored writer may have
-   * different entries from those stored here but never cosigned.
+   * Whether the next load discards ledger entries that this trustee stored but never committed to.
+   * A submitter that was restored from a backup may have different entries there.
    */
   #mustRewind = false;
   #isDamaged = false;
-  /** Whether the loaded copy is known to begin with the pledged tree. */
+  /**
+   * Whether the loaded copy of the ledger is known to extend the checkpoint that this trustee last
+   * committed to.
+   */
   #extendsPledge = false;
   #lineage = "";
 
@@ -265,8 +268,9 @@ export class Witness {
   }
 
   /**
-   * Verifies that the stored entries extend the pledge. After damage an operator removes all files
-   * but the pledge, so the refetched entries must match it.
+   * Verifies that the stored entries extend the pledge, the checkpoint that this trustee last
+   * committed to. After damage an operator removes all other files, so the refetched entries must
+   * match the pledge.
    */
   async #verifyPledge({ head }: Pledge, target: ShardHead, options: Options): Promise<void> {
     if (head !== null) {
@@ -298,8 +302,8 @@ export class Witness {
       const inspect = async (read: ReadEntry, shard: Shard): Promise<Claim | undefined> => {
         const at = { year: shard.head.year, size: read.index + 1 };
         await this.#verifyPlaced(copy, read, shard, options);
-        // Skip the comparison for entries that q trustees have certified, or that precede a gap.
-        // etcd may have compacted their commits.
+        // Skip the comparison for entries that a quorum of trustees has certified, or that precede
+        // a gap entry (a marker of lost history). etcd may have compacted their commits.
         const isExcused = read.entry.claim.type === "gap" || (hasGap && !isLonger(at, afterGap));
         if (isLonger(at, certified) && !isExcused)
           return await this.#compare(copy, read, shard, options);
@@ -396,9 +400,9 @@ export class Witness {
   }
 
   /**
-   * Compares an entry with the commits that this node has seen itself. The writer may skip a claim
-   * only if the rules refuse it, or if it decides an id a second time.
-   * @returns this node's own claim, from which the entry must follow byte for byte
+   * Compares an entry with the commits that this node has seen itself. The writer may skip a
+   * candidate entry only if the rules refuse it, or if it decides an id a second time.
+   * @returns this node's own candidate, which the entry must match byte for byte
    */
   async #compare(
     copy: LedgerCopy,
@@ -434,9 +438,10 @@ export class Witness {
 }
 
 /**
- * Returns a commit's claim without the decisions that the writer may omit: those on ids whose final
- * result is in this trustee's own copy. A forger can write such a decision on a retired id.
- * @param told the claim that the writer has entered for that commit
+ * Returns a commit's candidate entry without the decisions that the writer may omit: those on ids
+ * whose final result is already in this trustee's ledger. A forger can write such a decision once
+ * the id has been removed from etcd.
+ * @param told the entry content that the writer chose for that commit
  */
 async function withoutRepeats(
   copy: LedgerCopy,

@@ -137,7 +137,10 @@ export class SubmitterGauges {
     if (gap > 0) this.#sound = null;
   }
 
-  /** @returns the sender's next nonce, or 0 if it has never had a leader */
+  /**
+   * @returns the paying account's next nonce in the database, or 0 if no submitter has used the
+   * account yet
+   */
   async #lookAtQueue(options: AbortOptions): Promise<bigint> {
     const { submissions, chain, signer, clock } = this.#deps;
     const sender = { chainId: chain.chainId, address: signer.address };

@@ -2,7 +2,7 @@ import { amountInCall, type AssetUnit } from "@quorate/chain-evm/internal";
 import { formatAmount } from "@quorate/deposits/internal";
 import type { Hex, Logger } from "@quorate/ports";
 
-/** An open announcement, as a watch reports it. */
+/** A pending timelocked call that the guard's owner has announced, as a watch reports it. */
 interface Announcement {
   readonly callHash: Hex;
   readonly call: string;
@@ -13,10 +13,10 @@ interface Announcement {
 export class AnnouncedCalls {
   readonly #open: () => readonly Announcement[];
   readonly #logger: Logger;
-  /** The description of each open call, by its hash. */
+  /** The description of each pending announced call, by its hash. */
   #texts = new Map<Hex, string>();
 
-  /** @param open the announcements that the watch knows to be open */
+  /** @param open returns the announced calls that the watch knows to be pending */
   constructor(open: () => readonly Announcement[], logger: Logger) {
     this.#open = open;
     this.#logger = logger;

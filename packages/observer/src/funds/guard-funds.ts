@@ -67,7 +67,7 @@ interface AssetFunds extends AssetBalance {
 }
 
 /**
- * Reads a guard's funds for the page and the metrics. No decision depends on them. To avoid
+ * Reads a guard's funds for the web page and the metrics. No decision depends on them. To avoid
  * delaying the watch, it has its own clients, sends one request at a time at the lowest priority,
  * and survives every failure.
  */
@@ -187,7 +187,7 @@ export class GuardFunds {
     this.#metrics.holdsComplete.set({}, Number(isComplete));
     await this.#announced.update(async (asset) => {
       const known = assets.find((one) => one.asset === asset);
-      // The owner may name a contract whose views fail.
+      // The guard's owner may name a token contract whose view functions fail.
       return known?.unit ?? (await history.unitOf(asset).catch(noUnitIfUnserved));
     });
     return hasMore;

@@ -14,9 +14,9 @@ const LIMITS = {
   /** Maximum pages of older events, and maximum hold lookups, in one round. */
   roundPages: 10,
   roundHolds: 32,
-  /** Maximum open holds in memory. They take about 10 MB. */
+  /** Maximum pending holds in memory. They take about 10 MB. */
   holds: 10_000,
-  /** How many recent payments the page plots. Each costs a request for its block's time. */
+  /** How many recent payments the web page plots. Each costs a request for its block's time. */
   payments: 50,
 } as const;
 
@@ -44,9 +44,9 @@ const isPayment = (event: GuardEvent): event is PaymentEvent =>
   event.kind === "paid" || event.kind === "held";
 
 /**
- * A guard's open holds and newest payments, kept in memory for display only. It follows the chain
- * forward from the block at which it started, and searches backward from there. The next round
- * resumes a failed one.
+ * A guard's pending holds and newest payments, kept in memory for display only. It follows the
+ * chain forward from the block at which it started, and searches backward from there. The next
+ * round resumes a failed one.
  */
 export class PaymentList {
   readonly #firstBlock: number;
@@ -71,7 +71,7 @@ export class PaymentList {
     this.#onPayment = onPayment;
   }
 
-  /** The open holds, sorted by when they end. */
+  /** The pending holds, sorted by when their delay ends. */
   get holds(): readonly OpenHold[] {
     return this.#holds.confirmed;
   }
@@ -84,7 +84,8 @@ export class PaymentList {
   }
 
   /**
-   * Does one round of bounded work. `isComplete` is true if no open hold is missing from the list.
+   * Does one round of bounded work. `isComplete` is true if no pending hold is missing from the
+   * list.
    */
   async update(past: GuardPast): Promise<{ hasMore: boolean; isComplete: boolean }> {
     const { block } = past;
@@ -154,7 +155,7 @@ export class PaymentList {
   }
 
   /**
-   * Asks the guard contract whether holds are still open. Cancelling a hold, moving to another
+   * Asks the guard contract whether holds are still pending. Cancelling a hold, moving to another
    * recorder or resuming the guard can change them.
    */
   async #lookUpHolds(past: GuardPast): Promise<void> {

@@ -12,7 +12,7 @@ import { answerQuery, bridgeIdOf, bridgeReportOf } from "./deposit-report.ts";
  */
 const RETRY_MS = 3_000;
 const PAUSE_MS = 10;
-/** How often to retry a node of release 0.4.0, which lacks this route, in ms. */
+/** How often to retry a node of release 0.4.0, which lacks this HTTP route, in ms. */
 const OLD_NODE_MS = 30_000;
 
 /**

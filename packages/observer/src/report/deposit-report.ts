@@ -85,8 +85,8 @@ export function answerQuery(
   const before = key === undefined ? null : { seenMs: Number(seenMs), key: key as Hex };
   const isUnpaid = query.only === "unpaid";
   const assets = book.note("assets") ?? [];
-  // A deposit's log does not name the asset to pay, so the asset is known only if the guard has
-  // exactly one.
+  // A deposit's event log does not name the asset to pay, so the asset is known only if the guard
+  // has exactly one.
   const [sole, another] = assets;
   const logUnit = sole && another === undefined ? { ...sole, decimals: sole.logDecimals } : NO_UNIT;
   return book.find({ ...subject, before, isUnpaid, limit: query.limit + 1 }).map((deposit) => {

@@ -8,7 +8,7 @@ const LOOK_MS = 1_000;
 const REPEAT_MS = 10_000;
 
 export interface Reporting<Report> {
-  /** Names the report in the log. */
+  /** Names the report in log messages. */
   readonly subject: string;
   /** Null while there is nothing to report. */
   readonly make: () => Report | null;

@@ -65,7 +65,7 @@ export class InstallationMonitor {
   readonly #settings: ObserverSettings;
   readonly #connections: Connections;
   readonly #sending: Installation | null;
-  /** The last findings for each side of the route. They are kept during an outage. */
+  /** The last check results for the source and the destination. They are kept during an outage. */
   readonly #findings = new Map<Side, readonly Finding[]>();
   #problem: string | null = null;
 
@@ -87,7 +87,9 @@ export class InstallationMonitor {
       connections.topic === JOB_TOPIC ? new Installation(openSource(), address) : null;
   }
 
-  /** The findings, with failures listed in `destination.allowMismatch` downgraded to warnings. */
+  /**
+   * The check results, with failures listed in `destination.allowMismatch` downgraded to warnings.
+   */
   get findings(): readonly Finding[] {
     const allowed: readonly string[] = this.#settings.destination.allowMismatch ?? [];
     return [...this.#findings.values()].flat().map((finding) => {
@@ -146,7 +148,7 @@ export class InstallationMonitor {
   }
 
   /**
-   * Stores one chain's findings. An earlier failure is kept if its check was inconclusive this
+   * Stores one chain's check results. An earlier failure is kept if its check was inconclusive this
    * time, so that an outage does not clear it.
    * @returns a message for each failure that was kept
    */

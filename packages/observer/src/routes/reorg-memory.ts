@@ -13,14 +13,17 @@ const LISTENING_MS = 60_000;
 
 /**
  * Keeps a route stopped after a reorg of a final block, even if its state file is lost. Each
- * trustee stores the replaced block in its route history, and reports it to the others, which store
- * it too.
+ * trustee stores the reorged block's number in its route history, and reports it to the others,
+ * which store it too.
  */
 export class ReorgMemory {
   readonly #history: RouteHistory;
   readonly #route: Coverage;
   readonly #state: ObserverState;
-  /** Until when a known reorg stops the route, by the monotonic clock. */
+  /**
+   * Until this monotonic time, a route with a new state file stops if it learns that a final block
+   * was reorged.
+   */
   readonly #listeningUntilMs: number;
 
   /**
@@ -39,17 +42,18 @@ export class ReorgMemory {
     this.#listeningUntilMs = (newSinceMs ?? -Infinity) + LISTENING_MS;
   }
 
-  /** The highest final block that a reorg is known to have replaced. */
+  /** The highest block that is known to have been reorged after it was final. */
   get block(): number | undefined {
     return this.#history.reorgedBlockOf(this.#route) ?? undefined;
   }
 
   /**
-   * If this route's scanner has stopped at a reorg, stores the replaced block in the route history.
+   * If this route's scanner has stopped at a reorg, stores the reorged block's number in the route
+   * history.
    */
   storeOwn(): void {
     const { isReorged, block, hash } = this.#state.cursor();
-    // A cursor without a hash was moved by the settings, and is no longer at the replaced block.
+    // A cursor without a hash was moved by the settings, and is no longer at the reorged block.
     if (isReorged && hash !== null) this.#history.storeReorg(this.#route, block);
   }
 
@@ -68,7 +72,10 @@ export class ReorgMemory {
     if (block > (this.block ?? -1)) this.#history.storeReorg(this.#route, block);
   }
 
-  /** @throws ObserverError if a new state file reads blocks that a reorg has replaced */
+  /**
+   * @throws ObserverError if a new state file would scan blocks that were reorged after they were
+   * final
+   */
   refuseReplacedBlocks(nowMs: number): void {
     const state = this.#state;
     const block = nowMs < this.#listeningUntilMs ? this.block : undefined;

@@ -17,9 +17,10 @@ export interface OverlapProblem {
 }
 
 /**
- * Decides which routes of a process may vote, so that two consumers don't pay the same log. A route
- * to a guard may keep voting on the logs that it covered before, but may not expand into another
- * route's logs. If two new routes overlap, only the first in the configuration votes.
+ * Decides which routes of a process may vote, so that two consumers don't pay the same source
+ * event. A route to a guard may keep voting on the events that it covered before, but may not
+ * expand into another route's events. If two new routes overlap, only the first in the
+ * configuration votes.
  */
 export class RouteAdmission {
   readonly #stateFiles: readonly string[];
@@ -57,7 +58,8 @@ export class RouteAdmission {
   }
 
   /**
-   * Records that the route votes on its logs, unless an overlap with another route forbids that.
+   * Records that the route votes on its source events, unless an overlap with another route forbids
+   * that.
    * @returns the reason for a refusal, or null
    */
   admit(route: Coverage, mayBeGuard: boolean, history: RouteHistory): OverlapProblem | null {

@@ -29,9 +29,9 @@ const FORMAT: SqliteFormat = {
 type Stage = "configured" | "served";
 
 /**
- * Stores what must outlive a route's settings and state file: the logs that it has covered, and
- * reorgs of final blocks. All routes and processes in a directory share the file, so each call
- * opens it only briefly.
+ * Stores what must outlive a route's settings and state file: the source events that it has
+ * covered, and reorgs of final blocks. All routes and processes in a directory share the file, so
+ * each call opens it only briefly.
  */
 export class RouteHistory {
   readonly path: string;
@@ -75,7 +75,7 @@ export class RouteHistory {
       );
   }
 
-  /** The highest final block that the source has replaced on this route, or null. */
+  /** The highest source block on this route that was reorged after it was final, or null. */
   reorgedBlockOf(route: Coverage): number | null {
     if (!existsSync(this.path)) return null;
     using database = this.#open();

@@ -7,7 +7,7 @@ import type { RouteSettings } from "@quorate/settings/internal";
 
 /**
  * - `verified`: the consumer names this cluster and this source.
- * - `unverifiable`: the consumer lacks the views, so asking again is of no use.
+ * - `unverifiable`: the consumer lacks the view functions, so asking again is of no use.
  * - `unknown`: the node or its endpoints can't tell at present.
  * - `suspect`: probably a mistake, but such a route may work. The observer warns, and goes on.
  * - `wrong`: the consumer can't use this route's results, or would vouch for more confirmations
@@ -117,7 +117,9 @@ export function finalityProblem(finality: FinalityMode, confirmationsMax: number
   return `source.finality is ${finality.kind === "safe" ? "safe" : blocks}, but destination.consumer vouches for ${confirmationsMax} confirmations. Set it to finalized, or to ${confirmationsMax} or more`;
 }
 
-/** A warning if `source.startBlock` skips blocks whose logs the guard would pay, or else null. */
+/**
+ * A warning if `source.startBlock` skips blocks whose deposits the guard would pay, or else null.
+ */
 export function skippedBlocksProblem(
   startBlock: number,
   { firstSourceBlock }: RouteVerdict,

@@ -37,7 +37,7 @@ export interface Deposit {
    * `unchecked`.
    */
   readonly dueMs: number | null;
-  /** The deposit's source log. It is kept only until the payment is final. */
+  /** The deposit's event log on the source chain. It is kept only until the payment is final. */
   readonly log: ObservedLog | null;
   readonly to: Hex | null;
   readonly amount: bigint | null;

@@ -6,16 +6,16 @@ import type { Hex } from "@quorate/ports";
 import type { Payment } from "./deposit-book.ts";
 import { TRACKER_LIMITS } from "./limits.ts";
 
-/** Null for a log that is too large to keep. */
+/** Returns the fields of an event log that the tracker stores, or null if the log is too large. */
 export function storedLogOf({ transactionHash, ordinal, topics, data }: ObservedLog) {
   const isTooLarge = data.length > 2 + 2 * TRACKER_LIMITS.logBytesMax;
   return isTooLarge ? null : { transactionHash, ordinal, topics, data };
 }
 
 /**
- * Buffers the logs and payments that the voter and the watch have just read, so that the tracker
- * need not read them again. They only write to bounded memory here, so the tracker can neither
- * delay them nor make them fail.
+ * Buffers the event logs and payments that the voter and the watch have just read, so that the
+ * tracker need not read them again. They only write to bounded memory here, so the tracker can
+ * neither delay them nor make them fail.
  */
 export class Inbox {
   readonly #logs = new RecentCache<Hex, ObservedLog>(TRACKER_LIMITS.inboxEntries);
@@ -51,8 +51,8 @@ export class Inbox {
   }
 
   /**
-   * The buffered payment of a log. A guard may pay a deposit before this trustee's voter has seen
-   * it.
+   * The buffered payment of a deposit, by the hash of its event log. A guard may pay a deposit
+   * before this trustee's voter has seen it.
    */
   paymentOf(logHash: Hex): Payment | undefined {
     return this.#payments.get(logHash);

@@ -60,10 +60,13 @@ export const TRACKER_LIMITS = {
   /** The pause after a failed round. */
   retryMs: { min: 2_000, max: 60_000 },
   /**
-   * Maximum logs, and payments, buffered in memory for the tracker. An evicted entry is read from
-   * the chain.
+   * Maximum event logs, and payments, buffered in memory for the tracker. An evicted entry is read
+   * from the chain.
    */
   inboxEntries: 8_192,
-  /** A larger log is not stored, so its payment is not simulated. */
+  /**
+   * Maximum size of a stored event log. A larger one is not stored, so its payment is not
+   * simulated.
+   */
   logBytesMax: 8_192,
 } as const;

@@ -36,7 +36,7 @@ export function depositOfEvent(event: StoredEvent, isNew: boolean, nowMs: number
 }
 
 /**
- * Adds the source's log to a deposit. A recipient and amount from the guard's event are kept,
+ * Adds the source's event log to a deposit. A recipient and amount from the guard's event are kept,
  * because only the guard's code decides what is paid.
  */
 export function withLog(deposit: Deposit, log: ObservedLog, signature: string): Deposit {
@@ -47,7 +47,7 @@ export function withLog(deposit: Deposit, log: ObservedLog, signature: string): 
 
 /**
  * Applies a guard's event to a deposit, and makes an unpaid one due. A reorg may undo the event, so
- * the stage changes only after the guard's view is read.
+ * the stage changes only after the guard's state is read.
  */
 export function withPayment(deposit: Deposit, payment: Payment, nowMs: number): Deposit {
   const { logHash, asset, to, amount, paidIn } = payment;

@@ -12,7 +12,9 @@ import type { IdStanding } from "./standing.ts";
 export interface Entry extends OpenEvent {
   attempt: number;
   seenMs: number;
-  /** `unread` until the attempt has been looked up. */
+  /**
+   * The status of the event's current voting attempt. It is `unread` until the node has been asked.
+   */
   phase: IdStanding["kind"] | "unread";
   /** This field, `lookUpAtMs` and `opensAtMs` use the monotonic clock. */
   phaseSinceMs: number;
@@ -30,8 +32,8 @@ export interface Entry extends OpenEvent {
   problem: string | null;
   hasConflict: boolean;
   /**
-   * Whether lookups show that the event's key is not recorded with another hash, and that no vote
-   * of this trustee could cause that.
+   * Whether the node has shown that no other hash is recorded for this event, and that no vote of
+   * this trustee could cause that.
    */
   isClear: boolean;
   /** Why the event's transaction gets no vote for now, or null. */

@@ -20,7 +20,7 @@ export interface IntakeDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly counters: ObserverCounters;
-  /** Called with the logs that are about to get votes. It must not block. */
+  /** Called with the event logs that are about to get votes. It must not block. */
   readonly onLogs?: ((logs: readonly FinalLog[]) => void) | undefined;
 }
 
@@ -44,8 +44,8 @@ export class Intake implements TransactionSink {
     const { route, source, state, agenda, clock, logger, counters } = this.#deps;
     if (this.has(transactionHash)) return;
     const stored = state.eventsOf(transactionHash);
-    // Skip a transaction without a relevant log. An endpoint may have listed it in the wrong block,
-    // which must not erase the events stored for its real block.
+    // Skip a transaction without a relevant event log. An endpoint may have listed it in the wrong
+    // block, which must not erase the events stored for its real block.
     if (
       !logs.some((log) => isKept(log, source.filter)) &&
       !stored.some((event) => event.block === block)

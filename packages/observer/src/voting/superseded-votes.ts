@@ -21,8 +21,8 @@ export interface SupersededVotesDependencies {
 export class SupersededVotes {
   readonly #deps: SupersededVotesDependencies;
   /**
-   * For each log key: its attempt that has no votes yet, and when that was first seen, by the
-   * monotonic clock.
+   * For each source event: its first attempt without any votes, and when that was first seen, by
+   * the monotonic clock.
    */
   readonly #unopened = new Map<Hex, { readonly attempt: number; readonly sinceMs: number }>();
 

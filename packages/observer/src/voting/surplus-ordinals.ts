@@ -58,10 +58,12 @@ export async function findSurplus(
 }
 
 /**
- * Searches for a log that release 0.2.0 recorded at the wrong position (ordinal) in its
- * transaction: that of a log which `source.where` excludes. The voter does not otherwise look up
- * excluded logs. That release had no filter and voted on ordinals in order, so the search ends once
- * several excluded logs in a row have no votes.
+ * Searches for an event log that release 0.2.0 recorded at the wrong position in its transaction.
+ * Only the positions of logs that `source.where` filters out are searched, because the voter checks
+ * the others anyway.
+ *
+ * That release had no filter and voted on positions in order, so the search ends once several in a
+ * row have no votes.
  * @throws ApiError
  */
 export async function findMisplaced(

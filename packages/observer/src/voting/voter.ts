@@ -24,15 +24,15 @@ export interface VoterDependencies {
 }
 
 /**
- * Votes on each open event until the contract holds its hash. It reads an attempt's status before
+ * Votes on each source event until the contract holds its hash. It reads an attempt's status before
  * it acts, so a restart or a lost state file needs no special handling.
  *
  *     unopened ─ vote ─► collecting ─► decided ─► confirmed: the event is closed
  *        ▲                   └────────────┴─► aborted
  *        └─── the next attempt, once the abort is final ┘
  *
- * Release 0.2.0 may have recorded a log under the ordinal of another log in its transaction, and a
- * vote under the correct ordinal would pay it twice. So a log gets a vote only while `isClear`
+ * Release 0.2.0 may have recorded a log under the position of another log in its transaction, and a
+ * vote under the correct position would pay it twice. So a log gets a vote only while `isClear`
  * holds for every log of its transaction. That suffices because any two sets of t trustees share a
  * trustee, which has either seen the wrong record or still has a vote on it.
  */
@@ -144,7 +144,7 @@ export class Voter {
 
   /**
    * Updates an entry from its attempt's status.
-   * @returns whether the attempt is open and awaits this trustee's vote
+   * @returns whether the attempt has begun and awaits this trustee's vote
    */
   #apply(entry: Entry, standing: IdStanding, deadlineMs: number): boolean {
     // Count a vote that the overloaded node had queued. The node casts it as soon as voting on its
@@ -178,8 +178,8 @@ export class Voter {
   }
 
   /**
-   * Returns the candidates whose transaction may get votes, and sets `hold` on the others to the
-   * reason.
+   * Returns the events whose source transaction may get votes. On the others, it sets `hold` to the
+   * reason why not.
    */
   async #withoutHeld(
     candidates: readonly Entry[],
@@ -205,8 +205,8 @@ export class Voter {
   }
 
   /**
-   * Drops the entries whose transaction may already have a log recorded at the wrong position. This
-   * check runs last, because it costs extra lookups.
+   * Drops the events whose source transaction may already have an event log recorded at the wrong
+   * position. This check runs last, because it costs extra lookups.
    */
   async #withoutSurplus(
     entries: readonly Entry[],
@@ -240,8 +240,8 @@ export class Voter {
   }
 
   /**
-   * Stops voting on all events of a transaction, because the contract has a different hash for this
-   * one.
+   * Stops voting on all events of a source transaction. Called when the cluster has decided a
+   * different hash for one of them than this observer computed.
    */
   #giveUp({ transactionHash }: Entry): void {
     const { agenda, state } = this.#deps;
@@ -281,7 +281,7 @@ export class Voter {
     }));
     const answer = await node.voteBatch(votes, { signal, park: true }).catch((error: unknown) => {
       // An overloaded node refuses only new ids, so don't fail the round, which must continue for
-      // the open ids.
+      // ids that are already being voted on.
       if (!(error instanceof ApiError && error.code === "OVERLOADED")) throw error;
       return { results: votes.map(() => ({ error })), retryAfterMs: undefined };
     });
@@ -344,9 +344,9 @@ const awaitsOwnVote = (standing: Exclude<IdStanding, { kind: "unopened" }>): boo
   "hasOwnVote" in standing ? !standing.hasOwnVote : standing.awaitsOwnVote;
 
 /**
- * Whether an entry is free of conflicts: its key is not decided with another hash, and this trustee
- * has not voted for one. An abort keeps the previous answer, because a later attempt may already be
- * decided.
+ * Whether an event is free of conflicts: the cluster has not decided another hash for it, and this
+ * trustee has not voted for one. For an aborted attempt the previous answer is kept, because a
+ * later attempt may already be decided.
  */
 function isClearBy(standing: IdStanding, { hash, isClear }: Entry): boolean {
   if (standing.kind === "unopened") return true;

@@ -27,7 +27,7 @@ export interface FollowerDependencies extends WatchedChain {
   /** The watch's file for this chain, from `openWatchFile`. */
   readonly database: DatabaseSync;
   /**
-   * Called for each transaction with logs, inside the commit that stores it.
+   * Called for each transaction with matching event logs, inside the commit that stores it.
    * @returns the hashes of its logs
    */
   readonly take: (transaction: VerifiedTransaction) => readonly Hex[];
@@ -47,7 +47,7 @@ type Relisting = "third listing" | "rereading";
 interface PendingRange {
   from: number;
   readonly last: number;
-  /** Since when listing has failed at `from`, by the monotonic clock. */
+  /** Since when the log query at block `from` has been failing, by the monotonic clock. */
   failingSinceMs: number | null;
 }
 
@@ -64,15 +64,21 @@ export class ChainFollower {
   readonly #state: ScanState;
   readonly #scanner: ScanDriver;
   readonly #relistings = new Map<Relisting, PendingRange>();
-  /** The number of hashes in the table `found`. Null until it is needed. */
+  /** The number of event logs that the scan has stored. Null until it is needed. */
   #hashCount: number | null = null;
   #readUntilMs = 0;
   #scans = 0;
   #hasCaughtUp = false;
   #hiddenSinceMs: number | null = null;
-  /** When the audit for omitted logs last had no unattempted blocks. */
+  /**
+   * When the audit, which looks for event logs that endpoints omitted, last had no blocks left to
+   * try.
+   */
   #auditedMs: number;
-  /** When the audit last allowed `readUntilMs` to advance to the time of the cursor's block. */
+  /**
+   * When the audit for omitted event logs last let `readUntilMs` advance to the time of the
+   * cursor's block.
+   */
   #releasedMs: number;
 
   constructor(options: DriverOptions, dependencies: FollowerDependencies) {
@@ -125,8 +131,8 @@ export class ChainFollower {
   }
 
   /**
-   * How long unaudited blocks have kept `readUntilMs` from advancing, beyond the time that an audit
-   * may normally take.
+   * How long the audit for omitted event logs has kept `readUntilMs` from advancing, beyond the
+   * time that it may normally take.
    */
   get auditLagSeconds(): number {
     const heldMs = this.#deps.clock.monotonicMs() - this.#releasedMs;
@@ -184,12 +190,12 @@ export class ChainFollower {
     return this.#hashCount - this.#countHashes("block > ?", block);
   }
 
-  /** How many blocks of a range await their first audit. */
+  /** How many blocks of a range have not yet been audited for omitted event logs. */
   untriedBlocks(from: number, last: number): number {
     return this.#state.untriedBlocks(from, last);
   }
 
-  /** The newest block whose audit has failed at every endpoint, or null. */
+  /** The newest block whose audit for omitted event logs has failed at every endpoint, or null. */
   newestFailedAudit(): number | null {
     return this.#state.unaudited().failed?.last ?? null;
   }
@@ -215,8 +221,8 @@ export class ChainFollower {
   }
 
   /**
-   * Lists and audits old blocks again, while new blocks are still followed. It also forgets their
-   * newest transactions, which may come from a replaced block or an incomplete listing.
+   * Scans and audits old blocks again, while new blocks are still followed. It also forgets their
+   * newest transactions, which may come from a reorged block or an incomplete `eth_getLogs` answer.
    */
   reread(from: number, last: number): void {
     this.#forget(

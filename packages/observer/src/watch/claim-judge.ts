@@ -60,7 +60,7 @@ interface Hindrance {
  * Checks the guard's payments and holds in rounds, and pauses the guard when `judge` demands it.
  *
  * Only a round that has just found a forged or overdue one sends a pause. So a restart, or a reorg
- * that undoes the pause, needs no special handling, and an old finding can't pause a guard that was
+ * that undoes the pause, needs no special handling, and an old verdict can't pause a guard that was
  * resumed.
  */
 export class ClaimJudge {
@@ -227,7 +227,10 @@ export class ClaimJudge {
     return hasCause;
   }
 
-  /** @throws Doubt */
+  /**
+   * Reads the guard's current state.
+   * @throws Doubt if the read is inconclusive
+   */
   async #lookAtGuard(signal: AbortSignal): Promise<GuardLook> {
     const { guard, clock, health } = this.#deps;
     const overdueBlock = this.#deps.overdueBlock();
@@ -275,7 +278,7 @@ export class ClaimJudge {
       return null;
     }
     // A payment or hold that was found to be forged stays so until the source verifies it. An
-    // outage or a rescan of the source does not clear that finding.
+    // outage or a rescan of the source does not clear that verdict.
     const isStillRefuted = claim.judgement === "refuted" && examined.evidence.kind !== "refuted";
     const evidence: Evidence = isStillRefuted
       ? { kind: "refuted", why: claim.why ?? "" }

@@ -71,9 +71,9 @@ export class NoticeBook {
   }
 
   /**
-   * Stores an announcement's state. A closed announcement is kept for a while, since a reorg can
-   * reopen it.
-   * @param readyAtMs null if it is closed
+   * Stores the state of a call that the guard's owner has announced. A call that is no longer
+   * pending is kept for a while, since a reorg can restore it.
+   * @param readyAtMs null if the call is no longer pending
    */
   noteAnnouncement(callHash: Hex, readyAtMs: number | null): void {
     const database = this.#database;

@@ -53,8 +53,8 @@ export class SourceWitness {
   }
 
   /**
-   * Whether the source blocks scanned so far contain the log behind a payment or hold. It sends no
-   * request.
+   * Whether the source blocks scanned so far contain the deposit behind a payment or hold. It sends
+   * no request.
    */
   hasVerified(claim: Claim): boolean {
     const { follower, firstSourceBlock, endBlock } = this.#deps;
@@ -64,8 +64,8 @@ export class SourceWitness {
   }
 
   /**
-   * Pairs each payment or hold with what the source shows about its log. An outage gives evidence
-   * of the kind `unknown`.
+   * Pairs each payment or hold with what the source shows about its deposit. An outage gives
+   * evidence of the kind `unknown`.
    */
   async examine<C extends Claim>(
     claims: readonly C[],
@@ -97,7 +97,11 @@ export class SourceWitness {
     return { examined, isSourceUp, wasCrowdedOut: asked.length < quorum };
   }
 
-  /** @throws Doubt */
+  /**
+   * Looks up a source transaction's final event logs, or else evidence that the transaction does
+   * not exist.
+   * @throws Doubt if the read is inconclusive
+   */
   async #find(
     transactionHash: Hex,
     finalBlock: () => Promise<number>,

@@ -3,7 +3,7 @@ import { LEAD_QUEUE_INDEX, SCAN_TABLES } from "@quorate/deposits/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
 /**
- * The format of both of a watch's files. Only the file for the guard's chain has claims, holds,
+ * The format of both of a watch's files. Only the file for the guard's chain has payments, holds,
  * pauses and announcements.
  */
 const FORMAT: SqliteFormat = {

@@ -60,7 +60,7 @@ export interface ApprovalState {
   /** Why this watch cannot approve. Null if it can. It may name endpoints. */
   readonly obstacle: string | null;
   /**
-   * `waiting` counts the open holds that lack approvals, and `late` those that have lacked them
+   * `waiting` counts the pending holds that lack approvals, and `late` those that have lacked them
    * long enough to raise an alert.
    */
   readonly waiting: number;

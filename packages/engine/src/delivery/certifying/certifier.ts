@@ -52,7 +52,9 @@ export interface CertifierDependencies
   readonly batchSize: BatchSize;
   /** Whether the given peer's node is online. */
   readonly isPresent: (peerId: PeerId) => boolean;
-  /** Whether the given peer's node is known to lack recent claims, or to be rejoining. */
+  /**
+   * Whether the given peer's node is known to lack recent results, or to be rejoining the cluster.
+   */
   readonly isBehind?: ((peerId: PeerId) => boolean) | undefined;
   /** Called just before trustees are asked to sign results. */
   readonly onAsking?: (options: Options) => void;
@@ -330,8 +332,8 @@ export class BatchCertifier implements Running {
   }
 
   /**
-   * Withdraws an `EarlyBatch` that expired unused. That happens if its results were not claimed,
-   * went into other batches, or are partly recorded in the contract already.
+   * Withdraws an `EarlyBatch` that expired unused. That happens if its results were never locked in
+   * (claimed), went into other batches, or are partly recorded in the contract already.
    */
   async #withdrawEarly(options: Options): Promise<void> {
     const early = this.#early;

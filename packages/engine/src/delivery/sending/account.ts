@@ -23,7 +23,7 @@ export interface AccountDependencies extends SubmitterUses<"logger" | "metrics" 
   readonly submissions: Pick<SenderStore, "senderState" | "becomeLeader" | "raiseFloor">;
   /**
    * The account's transaction count when unknown nonces were last logged. It prevents logging the
-   * same nonces repeatedly while the sender is frozen.
+   * same nonces repeatedly while sending is suspended (frozen).
    */
   readonly reported: { used: bigint };
   /** Other programs may use the key, as a trustee's commands do by default. */

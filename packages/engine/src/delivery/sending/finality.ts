@@ -6,8 +6,8 @@ import { RecentRecords, recentBlock } from "../../shared/contract/recent-records
 type Reads = Pick<Chain, "finalizedHead" | "blockAt" | "transactionCount" | "recordsOf">;
 
 /**
- * How many consecutive checks must find that a final block was replaced before this is reported as
- * a reorg. A single check is not enough, because an endpoint may briefly be on a fork.
+ * How many consecutive checks must find that a final block has left the chain before a reorg is
+ * reported. A single check is not enough, because an endpoint may briefly be on a fork.
  */
 const LOOKS_TO_BELIEVE = 3;
 /**

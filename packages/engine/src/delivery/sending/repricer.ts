@@ -231,8 +231,8 @@ export class Repricer {
   }
 
   /**
-   * Chooses the slot's replacement: higher fees (BUMP), an empty transfer (CANCEL), or none for
-   * now.
+   * Chooses what replaces a nonce's unmined transaction: higher fees (BUMP), an empty transfer
+   * (CANCEL), or nothing for now.
    */
   #choose(
     slot: Slot,
@@ -312,7 +312,8 @@ export class Repricer {
   }
 
   /**
-   * Stores an attempt, reads it back, and sends it only if it is the slot's newest stored attempt.
+   * Stores a signed transaction, reads it back, and sends it only if it is the newest one stored
+   * for its nonce.
    */
   async #storeAndSend(
     nonce: bigint,

@@ -49,9 +49,8 @@ const PATIENCE_MS = 45_000;
 
 /**
  * Puts certified results on the chain and follows them until they are final. Safety rests on the
- * order of steps (R9): signed bytes are committed with their nonce, read back, and only then sent.
- * Only receipts, nonce counts and the contract's records change state, never an endpoint's error
- * text.
+ * order of steps: signed bytes are committed with their nonce, read back, and only then sent. Only
+ * receipts, nonce counts and the contract's records change state, never an endpoint's error text.
  */
 export class SubmissionSender implements Running {
   /**

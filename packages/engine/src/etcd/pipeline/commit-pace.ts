@@ -7,16 +7,17 @@ import type { PipelineOptions } from "./vote-pipeline-options.ts";
  * lightly loaded node and on a busy one.
  */
 const WINDOW_MS_MAX = { calm: 100, busy: 1_500 } as const;
-/** The limit on transactions in flight drops to this value after a commit times out. */
+/** The limit on ids in flight drops to this value after a commit times out. */
 const ROOM_MIN = 8;
 /**
- * Minimum of `backupRoom`, the limit on transactions that this node is writing on behalf of their
- * owners. The limit falls to this value while such writes prove redundant.
+ * Minimum of `backupRoom`, the limit on ids whose votes this node is writing in place of their
+ * owner (the node that should write first). The limit falls to this value while such writes prove
+ * redundant.
  */
 const BACKUP_ROOM_MIN = 2;
 /**
- * Maximum time, in ms, that the next node in rank waits for an id's owner before it writes the
- * votes itself. It is generous, because redundant writes make a slow cluster slower.
+ * Maximum time, in ms, that the first backup node waits for an id's primary writer before it writes
+ * the votes itself. It is generous, because redundant writes make a slow cluster slower.
  */
 const FIRST_BACKUP_MS_MAX = 5_000;
 /** Maximum delay, in ms, between the write attempts of two backup nodes of consecutive rank. */
@@ -32,15 +33,15 @@ export class CommitPace {
   readonly #least: PipelineOptions;
   #openedAtMs = Number.NEGATIVE_INFINITY;
   /**
-   * The expected time between the first and last vote on a transaction, in ms. Votes arrive apart
-   * because each node publishes them in periodic batches (frames).
+   * The expected time between the first and last vote on an id, in ms. Votes arrive apart because
+   * each node publishes them in periodic batches (frames).
    */
   #spreadMs = 0;
-  /** Maximum transactions in flight. It adapts like TCP's congestion window. */
+  /** Maximum ids in flight. It adapts like TCP's congestion window. */
   room = Number.POSITIVE_INFINITY;
   /**
-   * Maximum transactions in flight that this node writes as a backup for their owner. Without this
-   * limit, every node would write every transaction during a backlog.
+   * Maximum ids in flight that this node writes as a backup for their primary writer. Without this
+   * limit, every node would write every id during a backlog.
    */
   backupRoom = BACKUP_ROOM_MIN;
 
@@ -49,8 +50,8 @@ export class CommitPace {
   }
 
   /**
-   * Notes a new transaction, and updates `#spreadMs`. Nodes delay their votes for batching only
-   * under load, so a spread is expected only if transactions open in quick succession.
+   * Notes a new id, and updates `#spreadMs`. Nodes delay their votes for batching only under load,
+   * so a spread is expected only if ids open in quick succession.
    */
   opened(nowMs: number, frameIntervalMs: number): void {
     const spreadMs = 1.5 * frameIntervalMs;
@@ -64,8 +65,9 @@ export class CommitPace {
   }
 
   /**
-   * Adapts `backupRoom` after this node wrote on an owner's behalf. The limit doubles per round
-   * trip while such writes are needed, and halves when other nodes had already written everything.
+   * Adapts `backupRoom` after this node wrote votes as a backup for another node. The limit doubles
+   * per round trip while such writes are needed, and halves when other nodes had already written
+   * everything.
    */
   recordBackup(was: "needed" | "in vain"): void {
     const room = was === "needed" ? this.backupRoom + 1 : Math.floor(this.backupRoom / 2);
@@ -73,8 +75,8 @@ export class CommitPace {
   }
 
   /**
-   * Lowers the limit on transactions in flight. etcd still executes a call that timed out, so
-   * retrying with full batches would keep it overloaded, and every retry would time out too.
+   * Lowers the limit on ids in flight. etcd still executes a call that timed out, so retrying with
+   * full batches would keep it overloaded, and every retry would time out too.
    */
   timedOut(): void {
     this.room = ROOM_MIN;
@@ -97,8 +99,8 @@ export class CommitPace {
         : Math.min(this.commitMs.value, WINDOW_MS_MAX.calm);
     const windowMs = Math.max(this.#least.windowMs, this.#spreadMs, slowMs);
     const patienceMs = Math.max(this.#least.staggerMs, 3 * this.othersMs.value);
-    // Wait beyond `STAGGER_MS_MAX` only if this node's commits are slow too, because an owner can
-    // be slow on purpose.
+    // Wait beyond `STAGGER_MS_MAX` only if this node's commits are slow too, because the id's
+    // primary writer can be slow on purpose.
     const mostMs = Math.min(
       Math.max(10 * this.commitMs.value, STAGGER_MS_MAX),
       FIRST_BACKUP_MS_MAX,

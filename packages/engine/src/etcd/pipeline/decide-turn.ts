@@ -14,8 +14,8 @@ import { charterFor } from "../../trustee/voting/charter-for.ts";
 import type { PipelineDependencies } from "./vote-pipeline-options.ts";
 
 /**
- * Runs `decide` under the transaction's charter. Votes of trustees that were banned before the id
- * opened are left out (see `Muted`).
+ * Runs `decide` under the id's charter. Votes of trustees that were banned before the id opened are
+ * left out (see `Muted`).
  */
 export function decideTurn(
   stored: TxSnapshot,
@@ -31,9 +31,9 @@ export function decideTurn(
     const outcomes = votes.map(() => ({ kind: "WRONG_EPOCH" }) as const);
     return { outcomes, writes: null, outage: false, more: false };
   }
-  // If the result is still unclaimed at its deadline, include the votes of banned trustees: a
-  // submitter that started after the ban may be counting them as dissent. A submitter that ignores
-  // those votes removes the resulting abort.
+  // If the result is still not locked in (claimed) at its deadline, count the votes of banned
+  // trustees too. A submitter that started after the ban may see those votes as dissent, and would
+  // never lock it in. A submitter that ignores those votes undoes the resulting abort.
   const hearsAll = isSettled(status) || (deadlinePassed && status === "THRESHOLD_REACHED");
   const reopens = record !== null && record.epoch !== set.epoch;
   const snapshot: TxSnapshot = reopens ? { ...stored, status: "COLLECTING", record: null } : stored;
@@ -42,7 +42,7 @@ export function decideTurn(
   const decision = withoutExcused(decide(heard, input, context), heard);
   if (heard === snapshot || decision.writes === null) return decision;
   // A banned trustee's ignored vote is still stored in etcd, so the stored vote count of its value
-  // must include it (I7).
+  // must include it.
   const [counts, newVotes] = [new Map(decision.writes.counts), decision.writes.newVotes];
   const counted = new Set([...heard.votes.keys(), ...newVotes.map(({ vote }) => vote.nodeId)]);
   for (const [name, { vote }] of snapshot.votes)
@@ -59,8 +59,8 @@ function withoutExcused(decision: Decision, { record }: TxSnapshot): Decision {
 }
 
 /**
- * Returns the charter to decide under. An id keeps its stored epoch if it is settled, or was opened
- * under a charter that this node has yet to adopt.
+ * Returns the charter to decide under. An id keeps its stored charter epoch in two cases: its
+ * outcome is already fixed, or this node has yet to adopt that charter.
  */
 function charterOf(
   snapshot: TxSnapshot,

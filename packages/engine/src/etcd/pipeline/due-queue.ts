@@ -6,17 +6,17 @@ interface Place<Item> {
 }
 
 /**
- * Schedules items with one FIFO queue per rank, so finding the next due item is cheap. An item may
- * be queued several times, and the caller of `take` says which entries are still valid.
+ * Schedules items with one FIFO queue per rank (this node's place in the order of an id's writers),
+ * so finding the next due item is cheap. An item may be queued several times, and the caller of
+ * `take` says which entries are still valid.
  */
 export class DueQueue<Item extends { readonly rank: number; readonly dueMs: number }> {
   readonly #ranks: Place<Item>[][] = [];
   readonly #urgent: Item[] = [];
-  /** Extra delay, in ms, for every rank except the owner's (rank 0). */
+  /** Extra delay, in ms, for ids that this node writes only as a backup (rank above 0). */
   backupDelayMs = 0;
   /**
-   * How many more items may be taken from ranks above 0, which this node handles as a backup for
-   * their owner.
+   * How many more items may be taken for ids that this node writes only as a backup (rank above 0).
    */
   backupsLeft = Number.POSITIVE_INFINITY;
 

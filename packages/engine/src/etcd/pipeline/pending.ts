@@ -4,7 +4,7 @@ import type { VoteTurn } from "../../trustee/monitoring/vote-turn.ts";
 import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
 
 /**
- * A transaction's state in the pipeline.
+ * An id's state in the pipeline.
  *
  *     first vote or deadline → WAITING ⇄ COMMITTING
  *                                 └→ DONE ←┘
@@ -19,7 +19,7 @@ import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
  */
 type State = "WAITING" | "COMMITTING" | "DONE";
 
-/** The inputs that wait for a transaction's next decision. */
+/** The inputs that wait for an id's next decision. */
 interface Work {
   readonly votes: PendingVote[];
   /**
@@ -51,13 +51,13 @@ export interface PendingVote {
   readonly waiters: Waiter[];
 }
 
-/** One transaction's part of a batched commit: its input, and the decision to be written. */
+/** One id's part of a batched commit: its input, and the decision to be written. */
 export interface Turn {
   readonly tx: PendingTx;
   readonly base: VersionedSnapshot;
   readonly decision: Decision;
   readonly votes: readonly PendingVote[];
-  /** Whether this decision handled the transaction's expired deadline. */
+  /** Whether this decision handled the id's expired deadline. */
   readonly judged: boolean;
   /** Null unless one of the votes is traced. */
   readonly spanned: VoteTurn | null;

@@ -1,8 +1,8 @@
 import type { CommitOutcome } from "@quorate/ports";
 
 /**
- * Maximum extra time, in ms, that a node waits for an id's owner because its own etcd watch is
- * lagging.
+ * Maximum extra time, in ms, that a node waits for an id's primary writer because its own etcd
+ * watch is lagging.
  */
 const LAG_MS_MAX = 5_000;
 /**
@@ -13,8 +13,9 @@ const STEP_MS = 100;
 
 /**
  * Measures how long this node's commits take to appear in its etcd watch. Other nodes' commits
- * appear equally late, so this node waits that much longer before it writes votes on an owner's
- * behalf. Otherwise every node of a busy cluster would write every vote, which adds more load.
+ * appear equally late, so this node waits that much longer before it writes votes as a backup for
+ * another node. Otherwise every node of a busy cluster would write every vote, which adds more
+ * load.
  */
 export class ViewLag {
   /**

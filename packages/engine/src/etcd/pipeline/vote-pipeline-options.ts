@@ -8,17 +8,17 @@ import type { TallyView } from "../../shared/tally/tally-view.ts";
 export interface PipelineOptions {
   readonly nodeId: NodeId;
   /**
-   * Minimum time that a transaction's owner waits for more votes to put in the same commit, in ms.
+   * Minimum time that an id's primary writer waits for more votes to put in the same commit, in ms.
    * The wait grows with the current commit latency, and ends as soon as all votes have arrived.
    */
   readonly windowMs: number;
   /**
-   * Minimum delay, in ms, between the write attempts of consecutive ranks. It gives the owner's
-   * commit time to appear in the watch. The delay grows when other nodes are slow, or every node
-   * would write every vote.
+   * Minimum delay, in ms, between the write attempts of an id's successive writers. It gives the
+   * first writer's commit time to appear in etcd's watch. The delay grows when other nodes are
+   * slow, or every node would write every vote.
    */
   readonly staggerMs: number;
-  /** Maximum transactions in one commit call. */
+  /** Maximum ids in one commit call. */
   readonly batchMax: number;
   /** Maximum concurrent commit calls. */
   readonly batchesInFlightMax: number;
@@ -31,8 +31,8 @@ export interface PipelineDependencies
   readonly view: TallyView;
   readonly muted?: Muted | undefined;
   /**
-   * The current interval between a node's vote messages (frames), in ms. Under load an id's owner
-   * waits for every trustee's next frame before it commits.
+   * The current interval between a node's vote messages (frames), in ms. Under load an id's primary
+   * writer waits for every trustee's next frame before it commits.
    */
   readonly frameIntervalMs?: () => number;
   /** Called for each ban right after the commit that holds it. */

@@ -30,12 +30,12 @@ import { hasWork, type PendingTx, type PendingVote, type Turn, type Waiter } fro
 import { CommitPace } from "./commit-pace.ts";
 
 /**
- * Writes votes to etcd. It waits briefly to gather a transaction's votes, decides on the snapshot
- * in the view, commits with guards, and decides again if a guard fails.
+ * Writes votes to etcd. It waits briefly to gather an id's votes, decides on the snapshot in the
+ * tally cache, commits with guards, and decides again if a guard fails.
  *
  * Every node holds every vote until it sees it recorded. The id's owner writes first, and the other
- * nodes (backups) follow by rank if it does not (R4). So a vote is lost only if all nodes that hold
- * it crash before one has written it.
+ * nodes (backups) follow in turn if it does not. So a vote is lost only if all nodes that hold it
+ * crash before one has written it.
  *
  * Side effects (bans, metrics) happen only after the commit that justifies them.
  */
@@ -48,8 +48,8 @@ export class VotePipeline implements VoteRecorder {
   readonly #retries = new Set<() => void>();
   #config: ClusterConfig;
   /**
-   * When a commit last failed, by the monotonic clock. It is never compared with a record's times,
-   * which come from another node's clock.
+   * When a commit last failed, by the monotonic clock. It is never compared with the times stored
+   * with an id, which come from another node's clock.
    */
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
@@ -58,7 +58,7 @@ export class VotePipeline implements VoteRecorder {
    * next commit until etcd answers, or at most until `holdsUntilMs`.
    */
   readonly #underWay = { batches: 0, transactions: 0, backups: 0, holdsUntilMs: 0 };
-  /** Transactions with dissent, which are at the head of the queue. */
+  /** Ids with dissent, which are at the head of the queue. */
   readonly #dissents = new Set<PendingTx>();
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
@@ -88,8 +88,8 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * Returns this node's already verified copy of a trustee's vote, if the queue or the view has
-   * one, so that the watch need not decode the vote again.
+   * Returns this node's already verified copy of a trustee's vote, if the queue or the tally cache
+   * has one, so that the watch need not decode the vote again.
    */
   readonly expected = (txId: TxId, nodeId: NodeId): VerifiedVote | undefined => {
     const waiting = this.#pending.get(txId)?.votes.find((p) => p.vote.vote.nodeId === nodeId);
@@ -149,9 +149,9 @@ export class VotePipeline implements VoteRecorder {
     }
     const tx = known ?? this.#pendingTx(txId);
     const sinceMs = this.#deps.clock.monotonicMs();
-    // A backup restarts its wait with each new trustee's vote, since the owner may be busy with the
-    // earlier ones. A second value from the same trustee does not restart it, or a double voter
-    // could postpone the write for ever.
+    // A backup writer restarts its wait with each new trustee's vote, since the primary writer may
+    // be busy with the earlier votes. A second value from the same trustee does not restart the
+    // wait, or a double voter could postpone the write for ever.
     if (tx.rank > 0 && named.length === 0) tx.dueMs = this.#dueMs(tx.rank, sinceMs, tx.votes[0]);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
@@ -161,8 +161,8 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * Makes a transaction due at once if it has dissent or all its votes. A transaction with dissent
-   * goes to the front of the queue, and does not wait for commits in flight.
+   * Makes an id due at once if it has dissent or all its votes. An id with dissent goes to the
+   * front of the queue, and does not wait for commits in flight.
    */
   #hurry(tx: PendingTx, isComplete = false): void {
     const dissents = tx.votes.some(({ vote }) => this.#isDissent(vote));
@@ -177,9 +177,10 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * Whether the tally already has this vote. If a caller awaits the outcome, the stored vote must
-   * be identical, proof included, because it may be forged. Otherwise an equal value is enough,
-   * which makes duplicates cheap: the voter's own node does the strict check.
+   * Whether the tally already has this vote.
+   *
+   * For a gossiped vote an equal value is enough, which makes duplicates cheap. With `isAwaited`,
+   * as for this node's own votes, the stored copy must be identical, because it may be forged.
    */
   #isRecorded(vote: VerifiedVote, isAwaited: boolean): boolean {
     const { txId, nodeId, value, epoch } = vote.vote;
@@ -196,15 +197,18 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * Schedules a decision on a transaction whose deadline has passed. Its pending votes are
-   * included, so that their trustees do not count as silent.
+   * Schedules a decision on an id whose deadline has passed. Its pending votes are included, so
+   * that their trustees do not count as silent.
    * @param sinceMs when this node saw the deadline start, by its monotonic clock
    */
   judgeDeadline(txId: TxId, sinceMs: number): void {
     if (!this.#stopping.signal.aborted) this.#pendingTx(txId).overdueSinceMs = sinceMs;
   }
 
-  /** Call with the ids that have changed in the view. Drops pending votes that are now recorded. */
+  /**
+   * Call with the ids that have changed in the tally cache. Drops pending votes that are now
+   * recorded.
+   */
   onView(touched: Iterable<TxId>): void {
     const nowMs = this.#deps.clock.monotonicMs();
     for (const txId of touched) {
@@ -254,9 +258,9 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * Returns when this node should write a transaction's votes. The wait is capped at half the
-   * deadline (watch lag may add another third), so that even the last-ranked node writes in time.
-   * This is not a guarantee, because a postponed transaction queues behind newer ones.
+   * Returns when this node should write an id's votes. The wait is capped at half the deadline
+   * (watch lag may add another third), so that even the last-ranked node writes in time. This is
+   * not a guarantee, because a postponed id queues behind newer ones.
    */
   #dueMs(rank: number, nowMs: number, oldest?: PendingVote): number {
     const latestMs = (oldest?.sinceMs ?? nowMs) + this.#config.set.rules.deadlineMs / 2;
@@ -307,8 +311,8 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * Takes a transaction from the queue, unless the entry is stale: it was queued twice, or another
-   * node has recorded it.
+   * Takes an id from the queue, unless the entry is stale: it was queued twice, or another node has
+   * recorded it.
    */
   #accept(tx: PendingTx): boolean {
     if (tx.state !== "WAITING") return false;
@@ -340,15 +344,15 @@ export class VotePipeline implements VoteRecorder {
           fields,
         );
       else this.#deps.logger.error("commit failed", fields);
-      // Retry the transactions of the failed commit. If etcd applied it after all, the watch or the
-      // retry's guard shows that.
+      // Retry the ids of the failed commit. If etcd applied it after all, the watch or the retry's
+      // guard shows that.
       for (const tx of open) if (tx.state === "COMMITTING") this.#retryLater(tx, "commit failed");
     }
   }
 
   /**
-   * Decides a batch of transactions and commits it in one call to the store.
-   * @returns the transactions that must be decided again
+   * Decides a batch of ids and commits it in one call to the store.
+   * @returns the ids that must be decided again
    */
   async #commitOnce(batch: readonly PendingTx[], hasLost: boolean): Promise<readonly PendingTx[]> {
     const { store, view, metrics, spans, clock } = this.#deps;
@@ -412,8 +416,8 @@ export class VotePipeline implements VoteRecorder {
   }
 
   /**
-   * @returns null if the stored state violates the rules' assumptions. That transaction is retried
-   * later, and its batch continues.
+   * @returns null if the stored state violates the rules' assumptions. That id is retried later,
+   * and its batch continues.
    */
   #decide(
     tx: PendingTx,
@@ -448,9 +452,9 @@ export class VotePipeline implements VoteRecorder {
   }
 
   async #base({ txId, overdueSinceMs }: PendingTx): Promise<VersionedSnapshot> {
-    // If the deadline has passed and the view lacks the id, read the store, since the id may have
-    // been evicted. Normally a commit's guard catches a stale snapshot, but an empty snapshot would
-    // produce no commit here.
+    // If the deadline has passed, confirm a cache miss by reading the store, since the id may have
+    // been evicted. A stale snapshot is normally caught when its commit fails, but an empty
+    // snapshot would produce no commit here.
     const known = overdueSinceMs === null ? this.#deps.view.snapshot(txId) : null;
     return known ?? currentSnapshot(txId, this.#deps, { signal: this.#stopping.signal });
   }
@@ -482,7 +486,7 @@ export class VotePipeline implements VoteRecorder {
     if (judged) tx.overdueSinceMs = null;
     tx.hasDissenters = decision.more;
     tx.failures = 0;
-    // Queue the transaction again if more work arrived during the commit.
+    // Queue the id again if more work arrived during the commit.
     if (hasWork(tx)) this.#wait(tx, this.#pace.waitMs(0));
     else this.#end(tx);
     this.#hurry(tx, tx.rank === 0 && tx.votes.length > 0 && this.#hasAllVotes(tx));

@@ -42,8 +42,9 @@ const LOCK_OUT_POLL_MS = 5_000;
 
 /**
  * Keeps a node from using a retired id again. An id is "spent" when the contract holds its result,
- * and "retired" when etcd no longer has its claim either. To the rest of the node a retired id
- * looks archived, whatever has been written under it since. `tla/Retirement.tla` is the model.
+ * and "retired" when etcd no longer has its claim (the key that locks in the result) either. To the
+ * rest of the node a retired id looks archived, whatever has been written under it since.
+ * `tla/Retirement.tla` is the model.
  *
  * The contract is always read before etcd. A claim is written before its result reaches the
  * contract, so if etcd then lacks the claim, it must have been removed.
@@ -52,8 +53,8 @@ export class RetiredIds {
   readonly #deps: RetiredIdsDependencies;
   readonly #spent: SpentKeys;
   /**
-   * Ids whose claim this process saw before the contract held their result, and whose votes are
-   * still in etcd.
+   * Ids whose result this process saw locked in (claimed) before the contract held it, and whose
+   * votes are still in etcd.
    */
   readonly #followed = new Set<TxId>();
   #isOpen = false;
@@ -87,7 +88,8 @@ export class RetiredIds {
   }
 
   /**
-   * The contract's final `Recorded` events that were recently read to fill the index of spent keys.
+   * The contract's final `Recorded` events that were recently read to fill the local index of
+   * recorded ids.
    */
   get events(): FinalEvents {
     return this.#spent.events;
@@ -119,8 +121,8 @@ export class RetiredIds {
   }
 
   /**
-   * Returns a retired id's value, "unknown" if that can't be determined now, and null for any other
-   * id.
+   * Returns the value of a retired id (one that is recorded on the chain and removed from etcd).
+   * Returns "unknown" if that can't be determined now, and null for any other id.
    */
   async lookUp(txId: TxId, options: AbortOptions): Promise<Value | "unknown" | null> {
     if (!this.#isRetiring || this.#followed.has(txId)) return null;
@@ -161,7 +163,9 @@ export class RetiredIds {
     return refused;
   }
 
-  /** The store's `read`, but a retired id appears as archived. */
+  /**
+   * The store's `read`, except that an id whose result was removed from etcd appears as archived.
+   */
   readonly read: TallyStore["read"] = async (txId, options) => {
     const value = this.#isRetiring ? this.#spent.get(txId) : undefined;
     const read = await this.#deps.store.read(txId, options);
@@ -169,8 +173,8 @@ export class RetiredIds {
   };
 
   /**
-   * Like the store's `commit`, but a commit on a retired id returns a conflict, as it would have
-   * before the id left etcd.
+   * Like the store's `commit`, but a commit on an id that was removed from etcd returns a conflict,
+   * as it would have before the removal.
    */
   readonly commit: TallyStore["commit"] = async (commits, epochVersion, options) => {
     const { store } = this.#deps;
@@ -187,16 +191,16 @@ export class RetiredIds {
   };
 
   /**
-   * Whether results are being removed from etcd. False while the index is closed, because API
-   * requests may arrive while the node starts or stops.
+   * Whether results are being removed from etcd. False while the index of recorded ids is closed,
+   * because API requests may arrive while the node starts or stops.
    */
   get #isRetiring(): boolean {
     return this.#isOpen && this.#spent.isRetiring;
   }
 
   /**
-   * Whether `cluster upgrade`, which enables retirement, may have run. To be safe, this is also
-   * true if etcd's data version can't be read.
+   * Whether `cluster upgrade`, which enables the removal of old results from etcd, may have run. To
+   * be safe, this is also true if etcd's data version can't be read.
    */
   get #mayBeUpgraded(): boolean {
     return this.#deps.config().dataVersion !== DATA_VERSIONS.oldest;
@@ -204,7 +208,8 @@ export class RetiredIds {
 
   /**
    * How strictly to check that an id is unused before voting on it. A node of the first charter, or
-   * one upgraded from release 0.1.0, may vote before it has built its first index of spent keys.
+   * one upgraded from release 0.1.0, may vote before it has built its first index of the ids that
+   * the contract holds.
    */
   get #voteCaution(): Caution {
     const { journal, index, config } = this.#deps;
@@ -217,8 +222,8 @@ export class RetiredIds {
   }
 
   /**
-   * Prevents a rollback to release 0.1.0, which has no index of spent keys and would vote on
-   * retired ids.
+   * Prevents a rollback to release 0.1.0, which keeps no index of recorded ids, and would vote
+   * again on ids that were removed from etcd.
    */
   async #lockOutOlderReleases(): Promise<void> {
     const { index, outcomes } = this.#deps;
@@ -245,11 +250,11 @@ export class RetiredIds {
     // Skip the lookup before `cluster upgrade`. Nothing removes a reopened id from etcd then, so
     // blocking its commits would leave it open for ever.
     if (!this.#isRetiring && !this.#mayBeUpgraded) return false;
-    // No lookup is needed: retiring the id would change its version in etcd, and so fail the
-    // commit's guard.
+    // No lookup is needed: removing the id from etcd would change its version there, and so fail
+    // the commit's guard.
     if (version > 0n && this.#followed.has(writes.txId)) return false;
-    // Check decisions and bans in any case, because a new node on a restored etcd may not know of
-    // retirement yet.
+    // Check decisions and bans in any case, because a new node on a restored etcd may not know yet
+    // that old results are being removed.
     return this.#isRetiring || writes.decision !== null || writes.bans.length > 0;
   }
 
@@ -276,7 +281,7 @@ export class RetiredIds {
 }
 
 /**
- * Builds the snapshot that etcd held just before the id was retired: the decision and the
+ * Builds the snapshot that etcd held just before the id was removed: the decision and the
  * violations.
  */
 function asArchived({ snapshot, revision }: VersionedSnapshot, value: Value): VersionedSnapshot {

@@ -28,8 +28,8 @@ export interface IndexerDependencies extends Uses<"clock"> {
 const FRESH_MS = 15_000;
 /**
  * Maximum age at which the index is still trusted while the chain is unreachable. It equals the
- * default time that results stay in etcd, so any result missing from the index is still in etcd. A
- * shorter retention is detected through the retirement mark (see `SpentKeys`).
+ * default time that results stay in etcd, so any result missing from the index is still in etcd.
+ * `SpentKeys` detects a shorter retention period.
  */
 const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
 /**
@@ -48,7 +48,7 @@ const PACE = { burstReads: 1_000, burstMs: 50, steadyMs: 1_000 } as const;
 type Direction = "newer" | "older";
 
 /**
- * Fills the index of spent keys from final `Recorded` events on which the endpoints agree.
+ * Fills the local index of recorded ids from final `Recorded` events on which the endpoints agree.
  *
  * A new index starts at the final head and grows in both directions. It is complete only once it
  * has found the contract's deployment, so pruned logs are never mistaken for an empty history.

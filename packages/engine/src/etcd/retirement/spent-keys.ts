@@ -40,7 +40,7 @@ export interface Caution {
   readonly mustAsk?: boolean;
   /**
    * If the contract can't be read, require an up-to-date index, even if etcd shows that no result
-   * was ever retired.
+   * was ever removed from etcd.
    */
   readonly needsIndex?: boolean;
 }
@@ -86,7 +86,7 @@ export class SpentKeys {
   #mark: bigint | null = null;
   /**
    * How many decisions this node has seen deleted from etcd. `#removalsAtMark` is this count at the
-   * last read of the retirement mark.
+   * last read of etcd's marker of how far results have been removed.
    */
   #removals = 0;
   #removalsAtMark = 0;
@@ -125,7 +125,10 @@ export class SpentKeys {
     return `the index of spent keys holds ${held}, and ${lack}: ${effect}${causes}`;
   }
 
-  /** Polls the chain's events and etcd's retirement mark until aborted. */
+  /**
+   * Polls the chain's events, and etcd's marker of how far results have been removed, until
+   * aborted.
+   */
   run(options: Options): Promise<void> {
     const indexing = {
       name: JOBS.indexing,
@@ -171,7 +174,7 @@ export class SpentKeys {
 
   /**
    * Marks the index as stale if etcd was restored. A restore removes all results since the backup
-   * from etcd, and the retirement mark does not reflect that.
+   * from etcd, without advancing etcd's marker of removed results.
    */
   noteLineage(lineage: string): void {
     const { index } = this.#deps;
@@ -195,22 +198,22 @@ export class SpentKeys {
     this.#removalsAtMark = removals;
     if (this.#mark === null) return;
     this.#deps.index.noteRetirement();
-    // If results were retired beyond the index's last block, save that the index is stale. etcd
-    // could lose the retirement mark before the index has caught up.
+    // If etcd has removed results that are newer than the index, persist that the index is stale.
+    // etcd could lose its marker of removed results before the index has caught up.
     if (this.#mark > (this.#deps.index.coverage()?.throughBlock ?? 0n)) this.#indexer.expire();
   }
 
   /**
-   * Whether results are being retired from etcd. After a decision is deleted, this is assumed until
-   * the retirement mark has been read again.
+   * Whether old results are being removed from etcd. After any decision is deleted, this is assumed
+   * until etcd's marker of removed results has been read again.
    */
   get isRetiring(): boolean {
     return this.#deps.index.hasSeenRetirement() || this.#removals > this.#removalsAtMark;
   }
 
   /**
-   * Looks up which of the ids are spent. If a server fails, ids are reported as `unknown` and the
-   * call does not reject.
+   * Looks up which of the ids the contract already holds. If a server fails, ids are reported as
+   * `unknown` and the call does not reject.
    */
   async lookUp(txIds: readonly TxId[], caution: Caution = {}): Promise<Lookup> {
     const misses = txIds.filter((txId) => this.get(txId) === undefined);
@@ -288,7 +291,7 @@ export class SpentKeys {
     try {
       await this.readMark();
     } catch {
-      // The job that polls the retirement mark reports this failure.
+      // The job that polls the same etcd key reports this failure.
       return txIds;
     }
     if (!this.isRetiring) return [];

@@ -15,10 +15,7 @@ interface DrainDependencies {
   /** The verified charters, by epoch. */
   readonly sets: Charters;
   readonly clock: Clock;
-  /**
-   * Called with the number of transactions that still need the trustee, at the start and on each
-   * change.
-   */
+  /** Called with the number of ids that still need the trustee, at the start and on each change. */
   readonly onProgress?: (open: number) => void;
 }
 
@@ -27,10 +24,10 @@ const DRAIN_POLL_MS = 500;
 const READS_AT_ONCE = 32;
 
 /**
- * Waits until no transaction of the trustee's epochs needs the trustee any more: none still
- * collects votes, and each decided one has the trustee's vote or is past its deadline. The wait for
- * lone ids (too few votes to start a deadline) is limited to one deadline period. Otherwise a
- * single trustee could delay the drain for a day.
+ * Waits until no id of the trustee's epochs needs the trustee any more: none still collects votes,
+ * and each decided one has the trustee's vote or is past its deadline. Ids with too few votes to
+ * start a deadline are awaited for only one deadline period. Otherwise a single trustee could delay
+ * the drain for a day.
  */
 export async function drainTrustee(
   { nodeId, peerId }: Pick<Trustee, "nodeId" | "peerId">,

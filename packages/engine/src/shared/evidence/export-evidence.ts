@@ -41,9 +41,9 @@ export interface ExportDependencies extends Pick<VoteSearchDependencies, "yieldT
 }
 
 /**
- * Builds the signed evidence file of one violation. Evidence of grade OPINION (a minority vote or a
- * missed deadline) includes the id's votes. If those are archived, they come from the stored
- * evidence for a minority vote, and from the ledger for a missed deadline.
+ * Builds the signed evidence file of one violation. Evidence of a minority vote or a missed
+ * deadline includes the id's votes. If those have been purged from the tally, they come from the
+ * stored evidence for a minority vote, and from the ledger for a missed deadline.
  * @returns the file's text, or why it can't be built
  */
 export async function exportEvidence(

@@ -22,8 +22,8 @@ interface MutedDependencies extends Uses<"verify" | "config"> {
 
 /**
  * Sets aside the votes and violations that a banned trustee writes into etcd on ids opened after
- * its ban (R7). "After" follows the order of this process's own change stream, because the offender
- * can forge stored times and records. Ids that existed at start-up count as opened before the ban.
+ * its ban. "After" follows the order of this process's own change stream, because the offender can
+ * forge stored times and records. Ids that existed at start-up count as opened before the ban.
  */
 export class Muted {
   readonly #deps: MutedDependencies;
@@ -42,20 +42,20 @@ export class Muted {
   }
 
   /**
-   * @param bans the bans that were read before the view was filled
-   * @param inherited ids that existed at start-up but are not in the view
+   * @param bans the bans that were read before the tally cache was filled
+   * @param inherited ids that existed at start-up but are not in the tally cache
    */
   load(bans: ReadonlyMap<PeerId, BanEntry>, inherited: Iterable<TxId> = []): void {
     this.#inherited = new Set(inherited);
     for (const ban of bans.values()) this.#take(ban);
   }
 
-  /** Adds more ids that existed at start-up, as the sweep finds them. */
+  /** Adds more ids that existed at start-up, as the background scan of the store finds them. */
   inherit(txIds: Iterable<TxId>): void {
     for (const txId of txIds) this.#inherited.add(txId);
   }
 
-  /** Call with each revision, after it has been applied to the view. */
+  /** Call with each revision, after it has been applied to the tally cache. */
   onChanges({ changes }: ChangeSet): void {
     const { epoch } = this.#deps.config().set;
     if (epoch !== this.#epoch) {

@@ -42,8 +42,8 @@ interface SeenVotesDependencies extends Uses<"clock" | "verify"> {
 
 /**
  * Remembers the votes that this process has seen in the tally, and when, because a writer of etcd
- * can delete them and mark the transaction aborted or archived. Forged votes never start a
- * deadline. They can only make the threshold seem to have been reached earlier.
+ * can delete them and mark the id aborted or archived. Forged votes never start a deadline. They
+ * can only make the threshold seem to have been reached earlier.
  */
 export class SeenVotes {
   readonly #deps: SeenVotesDependencies;

@@ -18,9 +18,9 @@ type Violation = StandaloneViolation["violation"];
 
 /**
  * Whether a violation from the tally is backed by its own evidence: genuine signatures, by this
- * peer, in this transaction. A writer of etcd can forge a violation or copy a genuine one to other
- * transactions, so only those that pass this check lower a score (I6). A silence has no signature,
- * and is accepted if it names a trustee. Pure.
+ * peer, on this id. A writer of etcd can forge a violation or copy a genuine one to other ids, so
+ * only those that pass this check lower a reputation score. A missed deadline has no signature, and
+ * is accepted if it names a trustee. Pure.
  */
 export function verifyViolation(violation: Violation, sets: Charters, verify: Verify): boolean {
   const { evidence, type, grade, peerId, nodeId, txId } = violation;
@@ -33,17 +33,14 @@ export function verifyViolation(violation: Violation, sets: Charters, verify: Ve
   return found.ok && found.value.peerId === peerId && found.value.txId === txId;
 }
 
-/**
- * All charters, including those too old to have open transactions, because a proof is valid for
- * ever.
- */
+/** All charters, including those too old to have open ids, because a proof is valid for ever. */
 export function everyCharter({ signed }: Pick<ClusterConfig, "signed">): Charters {
   return new Map(signed.map(({ charter }) => [charter.epoch, charter]));
 }
 
 /**
  * Whether a violation verifies, and was committed with the key that its trustee has in this epoch.
- * The key must be compared because transactions identify voters by name, and a trustee's key can be
+ * The key must be compared because the tally identifies voters by name, and a trustee's key can be
  * replaced.
  */
 export function countsIn(
@@ -60,7 +57,7 @@ export function countsIn(
 
 /**
  * Returns the violation that a ban's evidence proves against the banned peer, or null if it proves
- * none (I5, I6).
+ * none.
  */
 export function violationBehind(
   { reason: type, bannedAtMs: detectedAtMs, ...rest }: BanEntry,

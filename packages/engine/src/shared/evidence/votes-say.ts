@@ -29,7 +29,7 @@ export interface VotesSayDependencies extends Uses<"clock" | "verify" | "config"
   readonly muted?: Muted | undefined;
 }
 
-/** The outcome that a transaction's genuine votes support, and the charter under which they do. */
+/** The outcome that an id's genuine votes support, and the charter under which they do. */
 export interface VotesSay {
   readonly charter: Charter;
   readonly backing: Backing;
@@ -55,8 +55,7 @@ export function openCharters({
 }
 
 /**
- * Evaluates a transaction from its genuine votes. Violations whose evidence does not verify are
- * ignored.
+ * Evaluates an id from its genuine votes. Violations whose evidence does not verify are ignored.
  */
 export async function votesSay(
   snapshot: TxSnapshot,

@@ -17,7 +17,7 @@ import {
 import { News } from "@quorate/runtime";
 import type { Options, Uses } from "../uses.ts";
 
-/** A claim (the content of a ledger entry) with its position in the order of commits. */
+/** A candidate ledger entry (a claim), with its position in the order of commits. */
 export interface OwnClaim extends Place {
   readonly claim: Claim;
 }
@@ -41,9 +41,9 @@ export const isLost = (error: unknown): boolean =>
  */
 const WAITING_MAX = 50_000;
 /**
- * Maximum ledger claims per catch-up read. It is large because each read opens a watch at a past
- * revision, which makes etcd scan all later revisions and block writers. With small reads the feed
- * could fall further behind.
+ * Maximum candidate ledger entries per catch-up read. It is large because each read opens a watch
+ * at a past revision, which makes etcd scan all later revisions and block writers. With small reads
+ * the feed could fall further behind.
  */
 const CLAIMS_PER_READ = WAITING_MAX;
 const READ_MS = 10_000;
@@ -53,8 +53,8 @@ interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
 }
 
 /**
- * Yields the ledger claims of all commits, in order. It shares the process's etcd watch, and opens
- * a second watch only to catch up.
+ * Yields the candidate ledger entries (claims) of all commits, in order. It shares the process's
+ * etcd watch, and opens a second watch only to catch up.
  */
 export class ClaimFeed {
   readonly #source: OrderSource;
@@ -68,13 +68,13 @@ export class ClaimFeed {
    */
   #readMs = READ_MS;
   /**
-   * Claims buffered from the process's shared etcd watch. They cover the revisions after `from`, up
-   * to and including `through`.
+   * Candidate ledger entries buffered from the process's shared etcd watch. They cover the
+   * revisions after `from`, up to and including `through`.
    */
   #live = { from: Infinity, through: 0, claims: [] as OwnClaim[], weight: 0 };
   /**
-   * Claims that were fetched but not yet consumed, stored newest first so that `pop` returns the
-   * next one. They start at `position`, and end with the revision `through`.
+   * Candidate ledger entries that were fetched but not yet consumed, stored newest first so that
+   * `pop` returns the next one. They start at `position`, and end with the revision `through`.
    */
   #read = { position: { revision: 1, step: 0 }, through: 0, claims: [] as OwnClaim[] };
 
@@ -90,7 +90,7 @@ export class ClaimFeed {
     return this.#live.through;
   }
 
-  /** The position of the first claim that has not been consumed. */
+  /** The position of the first candidate ledger entry that has not been consumed. */
   get position(): LedgerPosition {
     const { position, through, claims } = this.#read;
     const { revision, step } = claims.at(-1) ?? { revision: through + 1, step: 0 };
@@ -109,7 +109,7 @@ export class ClaimFeed {
   }
 
   /**
-   * Empties the buffer of claims from the shared etcd watch.
+   * Empties the buffer of candidate ledger entries from the shared etcd watch.
    * @param after the revision after which the watch continues, if that is known
    */
   restart(after = Infinity): void {
@@ -126,8 +126,8 @@ export class ClaimFeed {
   }
 
   /**
-   * Returns the next claim without consuming it, or null if the revisions up to `through` have no
-   * more.
+   * Returns the next candidate ledger entry without consuming it, or null if the revisions up to
+   * `through` have no more.
    * @throws StoreError if etcd no longer has those revisions (see `isLost`)
    */
   async peek(through: number, options: Options): Promise<OwnClaim | null> {
@@ -139,8 +139,8 @@ export class ClaimFeed {
   }
 
   /**
-   * Makes the buffered live claims available to `takeIf`, if that needs neither a catch-up nor a
-   * wait.
+   * Makes the candidate entries buffered from the shared etcd watch available to `takeIf`, if that
+   * needs neither a catch-up nor a wait.
    */
   readLive(): void {
     const [{ claims, through }, live] = [this.#read, this.#live];
@@ -155,7 +155,10 @@ export class ClaimFeed {
     this.#read = { position, through: more.through, claims };
   }
 
-  /** Consumes and returns the next claim, if it is already fetched and `fits` accepts it. */
+  /**
+   * Consumes and returns the next candidate ledger entry, if it is already fetched and `fits`
+   * accepts it.
+   */
   takeIf(fits: (own: OwnClaim) => boolean): OwnClaim | null {
     const own = this.#read.claims.at(-1);
     if (own === undefined || !fits(own)) return null;
@@ -163,7 +166,7 @@ export class ClaimFeed {
     return own;
   }
 
-  /** Consumes the claim that `peek` has returned. */
+  /** Consumes the candidate ledger entry that `peek` has returned. */
   take(): void {
     const own = this.#read.claims.pop();
     if (own !== undefined) this.#read.position = positionAfter(own);
@@ -222,9 +225,10 @@ export class ClaimFeed {
 }
 
 /**
- * Estimates the memory use of ledger claims, with one vote as the unit. Evidence that embeds a
- * gossip message counts as 100, because a forged message can be that large. A missed deadline
- * counts as only 1, since it embeds no message and every id has one while a trustee is offline.
+ * Estimates the memory use of candidate ledger entries, with one vote as the unit. Evidence that
+ * embeds a gossip message counts as 100, because a forged message can be that large. A missed
+ * deadline counts as only 1, since it embeds no message and every id has one while a trustee is
+ * offline.
  */
 const weightOf = (claims: readonly OwnClaim[]): number =>
   claims.reduce((sum, { claim }) => {

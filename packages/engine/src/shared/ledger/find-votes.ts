@@ -55,7 +55,9 @@ function* outwardsFrom(starts: readonly number[], count: number): Generator<numb
 
 const bundlesIn = ({ head }: Shard): number => Math.ceil(head.size / TILE_WIDTH);
 
-/** The bundles of entries of all shards, numbered from the oldest. */
+/**
+ * The ledger's bundles (files of entries) across all its yearly shards, numbered from the oldest.
+ */
 class Bundles {
   readonly count: number;
   readonly #shards: readonly Shard[];

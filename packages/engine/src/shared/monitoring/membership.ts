@@ -4,11 +4,11 @@ import type { Charter, Epoch, NodeId, PeerId } from "@quorate/core";
 export interface Membership {
   readonly set: Charter;
   readonly sets: ReadonlyMap<Epoch, Charter>;
-  /** Returns the epochs that still have open transactions. It scans the whole view. */
+  /** Returns the epochs that still have open ids. It scans the whole tally cache. */
   readonly openEpochs: () => ReadonlySet<Epoch>;
 }
 
-/** Whether any open transaction belongs to an epoch in which this peer was a trustee. */
+/** Whether any open id belongs to an epoch in which this peer was a trustee. */
 function isDraining(peerId: PeerId, { sets, openEpochs }: Membership): boolean {
   return [...openEpochs()].some((epoch) => sets.get(epoch)?.byPeerId.has(peerId) === true);
 }

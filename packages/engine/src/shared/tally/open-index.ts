@@ -10,10 +10,7 @@ import type {
   TransactionsPage,
 } from "@quorate/ports";
 
-/**
- * Transactions per read of the store. Parsing one page blocks the event loop for a few
- * milliseconds.
- */
+/** Ids per read of the store. Parsing one page blocks the event loop for a few milliseconds. */
 export const PAGE = 500;
 /**
  * The page size at start-up. It is smaller because start-up waits for one page of a backlog, and
@@ -45,9 +42,9 @@ export async function* pagesOf(
 }
 
 /**
- * Yields the pages of the open-id index that start-up waits for. It stops after the first page in
- * which most ids are decided, because that indicates a backlog, which can be long after an outage
- * of the chain or the submitter. The sweep reads the rest.
+ * Yields the pages of etcd's index of unfinished ids that a process reads before it starts. It
+ * stops after the first page in which most ids are already decided: such a backlog can be very long
+ * after an outage. A background scan (`Sweep`) reads the rest.
  */
 export async function* pagesAtStart(
   store: TransactionLists,
@@ -60,15 +57,15 @@ export async function* pagesAtStart(
   }
 }
 
-/** Whether the transaction is confirmed and expects no more votes. */
+/** Whether the id is confirmed and expects no more votes. */
 export function isFinished({ status, record }: ListedTransaction, nowMs: number): boolean {
   if (status !== "CONFIRMED") return false;
   return !awaitsVotes(record) || nowMs >= (record.deadlineAtMs ?? 0);
 }
 
 /**
- * Returns the entries that these transactions need in the index of open ids. Aborted ids need none,
- * because the submitter's background scan reviews all of them.
+ * Returns the entries that these ids need in the index of open ids. Aborted ids need none, because
+ * the submitter's background scan reviews all of them.
  */
 export function entriesFor(stored: readonly ListedTransaction[], nowMs: number): IndexRepair[] {
   return stored
@@ -84,8 +81,8 @@ export interface FillDependencies {
 }
 
 /**
- * Reads all transactions and adds the open ones to the index. Idempotent, and safe beside a working
- * cluster. The index is complete afterwards if no process of release 0.1.0 has written meanwhile.
+ * Reads all ids and adds the open ones to the index. Idempotent, and safe beside a working cluster.
+ * The index is complete afterwards if no process of release 0.1.0 has written meanwhile.
  */
 export async function fillOpenIndex(
   { store, clock, onProgress }: FillDependencies,

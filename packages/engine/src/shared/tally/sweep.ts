@@ -13,9 +13,9 @@ import { entriesFor, isFinished, PAGE } from "./open-index.ts";
 type Options = { readonly signal: AbortSignal };
 
 export interface SweepPlan {
-  /** Receives every stored transaction at least once. If it throws, the page is read again. */
+  /** Receives every stored id at least once. If it throws, the page is read again. */
   readonly onPage: (page: readonly ListedTransaction[], options: Options) => Promise<void>;
-  /** Called once `onPage` has received all stored transactions. */
+  /** Called once `onPage` has received all stored ids. */
   readonly onEnd?: (options: Options) => Promise<void>;
   /**
    * Returns those of the given aborts that need no more work. If omitted, all aborts stay in the
@@ -32,7 +32,10 @@ export interface SweepPlan {
    * ids is complete.
    */
   readonly storedAfterMs?: number;
-  /** False while open ids may be missing from the index, and wait for the sweep to find them. */
+  /**
+   * False while the index of open ids may lack some, which only the scan of all stored ids can
+   * find.
+   */
   readonly isIndexFilled: () => boolean;
 }
 
@@ -43,7 +46,10 @@ export interface SweepDependencies extends JobDependencies {
 
 /** The pause after a page, as a multiple of the time that the page took. */
 const REST_FACTOR = { urgent: 1, backlog: 9, slow: 19 };
-/** One slow answer of the store must not suspend the sweep for minutes. */
+/**
+ * Maximum pause between pages, in ms, so that one slow answer of the store does not suspend the
+ * scan for minutes.
+ */
 const REST_MS_MAX = 2_000;
 
 /**
@@ -104,9 +110,9 @@ export class Sweep implements Running {
   }
 
   /**
-   * Chooses how long to pause after a page. The pause is longer if most of its results are already
-   * claimed: they only wait for the chain, and reading them should not slow down a process that has
-   * just started.
+   * Chooses how long to pause after a page. A page that mostly has SUBMITTED results gets a longer
+   * pause. Those results only wait for the chain, so reading them should not slow down a process
+   * that has just started.
    */
   #paceAfter({ transactions }: TransactionsPage): keyof typeof REST_FACTOR {
     if (this.#phase === "pruning") return "slow";

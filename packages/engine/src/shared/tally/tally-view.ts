@@ -38,8 +38,8 @@ interface Entry {
   /** The entry includes all changes up to this revision. */
   asOf: bigint;
   /**
-   * False if the view missed the transaction's earlier changes. Then no decision may be based on
-   * this entry.
+   * False if this cache missed the id's earlier changes. Then no decision may be based on this
+   * entry.
    */
   complete: boolean;
   /** When `waitsMs` first saw the entry with this status. */
@@ -87,7 +87,9 @@ export class TallyView {
     return this.#presence;
   }
 
-  /** Ids of the transactions in view with a given status. Linear; for status pages and start-up. */
+  /**
+   * The cached ids with a given status. Takes linear time, so it is for status pages and start-up.
+   */
   withStatus(status: TxStatus): TxId[] {
     const txIds: TxId[] = [];
     this.#entries.forEach((entry, txId) => entry.status === status && txIds.push(txId));
@@ -108,7 +110,7 @@ export class TallyView {
     return waits;
   }
 
-  /** The transactions that changed last, newest first. Default: all in view. */
+  /** The ids that changed last, newest first. Default: all cached ids. */
   recent(limit = Infinity): TxId[] {
     return [...this.#entries.keys()].slice(-limit).reverse();
   }
@@ -121,7 +123,7 @@ export class TallyView {
     for (const p of presence) this.#presence.set(p.peerId, p);
   }
 
-  /** Adds an incomplete entry for a transaction that existed before the stream began. */
+  /** Adds an incomplete entry for an id that existed before the stream began. */
   noteExisting(txId: TxId, status: TxStatus, record: TxRecord): void {
     if (this.#entries.has(txId)) return;
     this.#put(txId, { ...newEntry(), status, record, complete: false });
@@ -133,9 +135,9 @@ export class TallyView {
   }
 
   /**
-   * Whether the vote completes a violation on an id that is not claimed yet: it contradicts a value
-   * with t votes, is a trustee's second value, or brings a value to t against a recorded vote. Such
-   * a vote must be recorded at once, within the settle window.
+   * Whether the vote completes a violation on an id that dissent can still abort: it contradicts a
+   * value with t votes, is a trustee's second value, or brings a value to t against a recorded
+   * vote. Such a vote must be recorded at once, before the time for dissent ends.
    */
   isDissent({ txId, nodeId, value }: Pick<Vote, "txId" | "nodeId" | "value">, t: number): boolean {
     const entry = this.#get(txId);
@@ -158,15 +160,15 @@ export class TallyView {
     return this.#get(txId)?.violations ?? NONE;
   }
 
-  /** Whether the view knows that the transaction's votes are archived. */
+  /** Whether this cache knows that the id's votes have been purged (archived). */
   isArchived(txId: TxId): boolean {
     const entry = this.#get(txId);
     return entry !== undefined && entry.complete && isArchived(entry);
   }
 
   /**
-   * Returns the snapshot to decide on. It is empty for an unknown transaction, and null if the
-   * entry is incomplete and the store must be read.
+   * Returns the snapshot to decide on. It is empty for an unknown id, and null if the entry is
+   * incomplete and the store must be read.
    */
   snapshot(txId: TxId): VersionedSnapshot | null {
     const entry = this.#get(txId);
@@ -178,7 +180,7 @@ export class TallyView {
     return { snapshot, version, revision: this.#revision };
   }
 
-  /** Stores a snapshot from a direct read or write, unless the view already has a newer one. */
+  /** Stores a snapshot from a direct read or write, unless this cache already has a newer one. */
   adopt(fresh: VersionedSnapshot): void {
     const { txId, status, record, votes, violations, claim, decision } = fresh.snapshot;
     const entry = this.#get(txId);
@@ -201,7 +203,7 @@ export class TallyView {
     });
   }
 
-  /** Removes an id from the view, as an eviction does. */
+  /** Removes an id from this cache, as an eviction does. */
   forget(txId: TxId): void {
     this.#lastId = "";
     this.#confirmed.delete(txId);
@@ -223,7 +225,7 @@ export class TallyView {
 
   /**
    * Applies one revision.
-   * @returns the transactions that it touched
+   * @returns the ids that it touched
    */
   apply(set: ChangeSet): ReadonlySet<TxId> {
     assert(set.revision > this.#revision, "revisions come in order");
@@ -246,7 +248,7 @@ export class TallyView {
       } else if (change.kind === "violation") {
         const { txId, nodeId, type } = change.violation;
         if (nodeId === null || skip.has(txId)) continue;
-        // If the id is not open yet or not in the view, the entry is incomplete, so a decision
+        // If the id is not open yet or not in this cache, the entry is incomplete, so a decision
         // reads the store.
         const entry = this.#get(txId) ?? { ...newEntry(), complete: false };
         const violations = copyOf(entry.violations);
@@ -294,7 +296,7 @@ export class TallyView {
     else if (change.kind === "vote") entry.votes.set(change.vote.vote.nodeId, change.vote);
     else if (change.kind === "claim") entry.claim = change.value;
     else if (change.kind === "decision") entry.decision = change.decision;
-    // Only decided ids are archived. If the view missed the decision, the entry is incomplete.
+    // Only decided ids are archived. If this cache missed the decision, the entry is incomplete.
     else if (change.kind === "archived") {
       entry.votes.clear();
       if (entry.decision === null) entry.complete = false;

@@ -18,8 +18,7 @@ export type ListingStore = Pick<TallyFeed, "read"> &
 
 /**
  * Adds `listOpen` and `listStored` to a store that lacks them. Such a store has no index of open
- * ids, so both lists return all its transactions. Readers of the index must expect finished ids
- * anyway.
+ * ids, so both lists return all its ids. Readers of the index must expect finished ids anyway.
  */
 export function withLists<Store extends ListingStore>(store: Store): Store & TransactionLists {
   if (hasLists(store)) return store;

@@ -9,7 +9,8 @@ export const growingLru = <Key extends {}, Value extends {}>(max: number): LRUCa
   new LRUCache({ maxSize: max, sizeCalculation: () => 1 });
 
 /**
- * Deletes the oldest keys, by insertion order, once there are more than the tally view can hold.
+ * Deletes the oldest keys, by insertion order, once there are more than the in-memory tally cache
+ * can hold.
  */
 export function forgetOldest<Key>(kept: Set<Key> | Map<Key, unknown>): void {
   const surplus = kept.size - LIMITS.viewTransactionsMax;

@@ -9,16 +9,16 @@ import {
 import { LRUCache } from "lru-cache";
 
 /**
- * Maximum length of a cached message. A frame's signed root is shorter, and longer messages are
- * rare.
+ * Maximum length of a cached message. The signed Merkle root of a batch of votes is shorter, and
+ * longer messages are rare.
  */
 const MESSAGE_BYTES_MAX = 64;
 
 const remembering = new WeakSet<Verify>();
 
 /**
- * Wraps `verify` with a cache of valid signatures. All votes of a frame share one signature, but
- * are read from etcd separately. Idempotent.
+ * Wraps `verify` with a cache of valid signatures. All votes of one gossip message share one
+ * signature, but are read from etcd separately. Idempotent.
  */
 export function verifyOnce(verify: Verify): Verify {
   if (remembering.has(verify)) return verify;

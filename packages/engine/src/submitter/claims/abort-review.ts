@@ -32,7 +32,7 @@ const REASON = "it is aborted in etcd, and the votes or the time that passed sup
  * Verifies the aborts in etcd, since any writer can forge one. An abort is justified if there is
  * dissent, or if t votes are still missing a full deadline after this process saw the deadline
  * start. An unjustified abort is removed. A justified one is stored in PostgreSQL before trustees
- * are asked to sign it, and its id is never claimed.
+ * are asked to sign it, and its id never gets a result.
  */
 export class AbortReview implements Running {
   readonly #deps: AbortReviewDependencies;

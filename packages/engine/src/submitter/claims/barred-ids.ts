@@ -8,7 +8,8 @@ export interface BarredIdsDependencies extends SubmitterUses<"logger" | "problem
 
 /**
  * Tracks ids that are decided in etcd but permanently aborted in PostgreSQL. One of the two was
- * forged or restored from a backup. Such ids are not claimed, and an operator must investigate.
+ * forged or restored from a backup. Such ids are not sent to the chain, and an operator must
+ * investigate.
  */
 export class BarredIds {
   readonly #deps: BarredIdsDependencies;

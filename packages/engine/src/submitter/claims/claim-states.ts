@@ -1,19 +1,17 @@
 import type { TxId } from "@quorate/core";
 
-/**
- * A transaction's state in `SubmissionClaims`, which lists the transitions. Times are monotonic.
- */
+/** An id's state in `SubmissionClaims`, which lists the transitions. Times are monotonic. */
 export type ClaimState =
   | {
       readonly kind: "settling";
       /**
-       * When the settle window ends. Null after a refused claim, so that the id's next change
-       * starts a new window.
+       * When the time for dissent (the settle window) ends. Null after an attempt to lock in the
+       * result was refused, so that the id's next change starts a new window.
        */
       readonly untilMs: number | null;
       /**
-       * When a claim is tried: at the end of the window, or at once if all trustees appear to have
-       * voted.
+       * When the submitter tries to lock in (claim) the result: when the time for dissent ends, or
+       * at once if all trustees appear to have voted.
        */
       readonly dueMs: number;
     }
@@ -23,7 +21,7 @@ export type ClaimState =
 
 type Kind = ClaimState["kind"];
 
-/** One state for each transaction. */
+/** One state for each id. */
 export class ClaimStates {
   readonly #states = new Map<TxId, ClaimState>();
   /** An index of `#states` by kind, so that a round need not scan the many queued or ended ids. */

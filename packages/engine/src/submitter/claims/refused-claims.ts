@@ -9,7 +9,7 @@ export type Refusal =
 
 type Reporters = SubmitterUses<"logger" | "metrics">;
 
-/** Logs and counts why a transaction is not claimed. */
+/** Logs and counts why an id's result is not locked in (claimed) for delivery. */
 export function reportRefusedClaim(
   txId: TxId,
   claim: Refusal,
@@ -35,7 +35,10 @@ const MESSAGES = {
   archived: "this transaction id was submitted long ago and is archived; it is refused",
 };
 
-/** Logs and counts a claim that the queue refused. Does nothing for a claim that it took. */
+/**
+ * Logs and counts a result that the submission queue refused. Does nothing if the queue took the
+ * result.
+ */
 export function reportRefusedRow(
   { txId, value }: NewSubmission,
   outcome: EnqueueOutcome,

@@ -39,7 +39,7 @@ import { isTaken, TallyRepair } from "./tally-repair.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 
 export interface ClaimsOptions {
-  /** Minimum time between two rounds of claims, in ms. */
+  /** Minimum time between two rounds of locking in (claiming) results, in ms. */
   readonly windowMs: number;
   readonly batchMax: number;
 }
@@ -52,15 +52,15 @@ export interface ClaimsDependencies
   readonly muted: Muted;
   readonly seen: SeenVotes;
   /**
-   * Returns those of the ids whose result was already delivered and removed from etcd. They were
-   * reopened, and must not be claimed a second time.
+   * Returns those of the ids whose result was already delivered and removed from etcd. Such ids
+   * were reopened, and must not get a second result.
    */
   readonly retiredAmong?:
     | ((txIds: readonly TxId[], options: Options) => Promise<ReadonlySet<TxId>>)
     | undefined;
   /**
-   * If the certifier is idle, the commit that writes the claims also asks the trustees to sign
-   * them.
+   * If the certifier (which collects signatures) is idle, the etcd commit that locks in results
+   * also asks the trustees to sign them.
    */
   readonly certifier?: {
     readonly isIdle: boolean;
@@ -72,7 +72,7 @@ export interface ClaimsDependencies
 
 type Decided = { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal };
 
-/** A claimed result that is to be queued. */
+/** A result that is locked in (claimed) in etcd, and is to be queued in PostgreSQL. */
 interface Claimed {
   readonly txId: TxId;
   readonly value: Value;
@@ -80,19 +80,23 @@ interface Claimed {
   readonly epoch: Epoch;
 }
 
-/** Retry delay for a transaction that can't be claimed now, in ms. */
+/** Retry delay for an id whose result can't be locked in (claimed) now, in ms. */
 const AGAIN_MS = 60_000;
-/** Retry delay for a claim that could be neither queued nor removed, in ms. */
+/**
+ * Retry delay, in ms, for a result that etcd shows as locked in, but that could be neither queued
+ * nor removed as forged.
+ */
 const RETRY_MS = 5_000;
-/** Retry delay for a transaction under a charter that this process has yet to adopt, in ms. */
+/** Retry delay for an id under a charter that this process has yet to adopt, in ms. */
 const AHEAD_MS = 1_000;
-/** Maximum transactions in the state `ended` that one database query looks up. */
+/** Maximum ids in the state `ended` that one database query looks up. */
 const ENDED_AT_ONCE = 1_000;
 
 /**
- * Claims decided transactions: waits out the settle window, verifies the votes, writes the claim to
+ * Claims decided ids. The claim is a result's commit point: dissent can no longer abort it. This
+ * class waits out the settle window (the time for dissent), verifies the votes, writes the claim to
  * etcd, and then queues the result in PostgreSQL. After a crash every claim is queued again, which
- * is harmless. Each transaction has one state, or none:
+ * is harmless. Each id has one state, or none:
  *
  *     settling  open for dissent, until the window ends
  *     claimed   etcd shows a claim, which PostgreSQL may lack
@@ -111,7 +115,7 @@ const ENDED_AT_ONCE = 1_000;
  *     ended          → claimed   PostgreSQL has never heard of it. Else → none
  *
  * This process times the charter's settle window from when it saw the threshold. No record and no
- * other clock can shorten it (R5). Only the genuine votes of all trustees end it early.
+ * other clock can shorten it. Only the genuine votes of all trustees end it early.
  */
 export class SubmissionClaims {
   readonly #options: ClaimsOptions;
@@ -121,16 +125,16 @@ export class SubmissionClaims {
   readonly #paid: PaidRows;
   readonly #states = new ClaimStates();
   /**
-   * Ids that have changed but have no status in the bounded view, so they must be read from the
-   * store.
+   * Ids that have changed but have no status in the bounded tally cache, so they must be read from
+   * the store.
    */
   readonly #unread = new Set<TxId>();
   readonly #job: Job;
   readonly #rest: Rest;
   #nextRoundMs = Number.NEGATIVE_INFINITY;
   /**
-   * Errors of this round's repairs. The first is thrown only at the round's end, so that they delay
-   * no claim.
+   * Errors of this round's repairs. The first is thrown only at the round's end, so that a failed
+   * repair delays no other id.
    */
   #failures: unknown[] = [];
 
@@ -156,7 +160,7 @@ export class SubmissionClaims {
     this.#job.wake();
   }
 
-  /** Call with transactions listed from the store, which may be more than the view can hold. */
+  /** Call with ids listed from the store, which may be more than the tally cache can hold. */
   onListed(open: Iterable<OpenTransaction>): void {
     // The change stream may be ahead of the list.
     for (const { txId, status, record } of open)
@@ -189,8 +193,8 @@ export class SubmissionClaims {
   }
 
   /**
-   * Notes that etcd shows an id as finished. A claimed id keeps its state and is still verified and
-   * queued, because etcd's status may be forged.
+   * Notes that etcd shows an id as finished. An id in the state `claimed` keeps that state and is
+   * still verified and queued, because etcd's status may be forged.
    */
   #noteEnded(txId: TxId): void {
     if (this.#states.get(txId)?.kind !== "claimed") this.#states.set(txId, { kind: "ended" });
@@ -203,8 +207,8 @@ export class SubmissionClaims {
 
   async #claimAll(options: Options): Promise<void> {
     const { clock } = this.#deps;
-    // Space the rounds, so that claims share a commit. The first round after a pause starts at
-    // once.
+    // Space the rounds, so that several results share an etcd commit. The first round after a pause
+    // starts at once.
     const waitMs = Math.max(this.#nextRoundMs - clock.monotonicMs(), this.#rest.leftMs());
     if (waitMs > 0) await clock.sleep(waitMs, options);
     this.#nextRoundMs = clock.monotonicMs() + this.#options.windowMs;
@@ -250,8 +254,8 @@ export class SubmissionClaims {
     const commits: TxCommit[] = turns.map(({ base, writes }) => ({
       version: base.version,
       writes,
-      // An unclaimed id can't have a decision yet, so a stored decision is forged. Remove it, or it
-      // would block the claim for ever.
+      // An id's decision is written only by this commit, so a decision that is already stored is
+      // forged. Remove it, or the commit would fail for ever.
       removes: base.snapshot.decision !== null,
     }));
     const ask = mayAsk
@@ -297,8 +301,8 @@ export class SubmissionClaims {
   }
 
   /**
-   * Filters out the ids that the database has as aborted or retired, and schedules those for a
-   * later retry.
+   * Filters out the ids that the database has as aborted, or as delivered and removed from etcd,
+   * and schedules those for a later retry.
    */
   async #ready(some: readonly TxId[], now: number, options: Options): Promise<readonly TxId[]> {
     const isOpen = (txId: TxId): boolean => this.#states.get(txId)?.kind === "settling";
@@ -315,8 +319,8 @@ export class SubmissionClaims {
   }
 
   /**
-   * Follows up a refused claim where possible: aborts the id if its charter has expired, or repairs
-   * its status from the votes.
+   * Follows up a result that could not be locked in (claimed): aborts the id if its charter has
+   * expired, or repairs its status from the votes.
    */
   async #redress(base: VersionedSnapshot, { kind }: Refusal, options: Options): Promise<void> {
     const { config, charters } = this.#deps;
@@ -324,8 +328,8 @@ export class SubmissionClaims {
     if (kind !== "unbacked" && kind !== "expired") return;
     const said = await this.#repair.votesSay(snapshot, options);
     const named = config().sets.get(snapshot.record?.epoch ?? config().set.epoch);
-    // Abort only if the record's charter has expired and there are no valid votes under an open
-    // charter.
+    // Abort only if the id's stored charter has expired, and no charter that is still valid has
+    // genuine votes for the id.
     const isOver = named !== undefined && charters.closedAt(named.epoch) !== null;
     const hasVotes = said.backing.kind !== "unbacked" || said.backing.validVotes > 0;
     const isMisfiled = hasVotes && said.charter.epoch !== named?.epoch;
@@ -352,7 +356,7 @@ export class SubmissionClaims {
   }
 
   /**
-   * Decides on the view's snapshot, for speed. Before a claim is refused, decides again on a fresh
+   * Decides on the cached tally, for speed. Before a result is refused, decides again on a fresh
    * read of the store.
    */
   async #decide(seen: VersionedSnapshot, options: Options): Promise<Decided> {
@@ -389,7 +393,7 @@ export class SubmissionClaims {
     for (const txId of some)
       this.#states.move(txId, "ended", known.has(txId) ? null : { kind: "claimed", dueMs: now });
     // A new leader may have a week of finished ids to check against PostgreSQL. Check one page per
-    // round, so that claims are not delayed.
+    // round, so that new results are not delayed.
     if (some.length === ENDED_AT_ONCE) this.#job.wake();
   }
 
@@ -405,7 +409,8 @@ export class SubmissionClaims {
         untilMs: null,
         dueMs: now + (isEarly ? AHEAD_MS : AGAIN_MS),
       });
-    // A stale event or a forged status may have hidden an existing claim.
+    // A stale event or a forged status may have hidden that the result is already locked in
+    // (claimed).
     else
       this.#states.move(
         txId,
@@ -416,9 +421,9 @@ export class SubmissionClaims {
   }
 
   /**
-   * Queues results that are claimed in etcd and may be missing from PostgreSQL. Verifies the votes
-   * again, because status and claim can be forged. Dissent after the claim changes nothing (R5),
-   * but the value needs t votes under one charter.
+   * Queues results that etcd shows as locked in (claimed) and that PostgreSQL may lack. It verifies
+   * the votes again, because etcd's keys can be forged. The value needs t votes under one charter,
+   * but dissent is ignored by now.
    */
   async #recoverOnce(options: Options): Promise<void> {
     const { store, view, clock } = this.#deps;
@@ -440,7 +445,10 @@ export class SubmissionClaims {
     }
   }
 
-  /** Removes a claim that the votes do not support, and retries later if that fails. */
+  /**
+   * Removes etcd's claim key, which locks in a result, if the votes do not support it. Retries
+   * later if that fails.
+   */
   async #dropClaim(fresh: VersionedSnapshot, options: Options): Promise<void> {
     const { txId } = fresh.snapshot;
     const later = { kind: "claimed", dueMs: this.#deps.clock.monotonicMs() + RETRY_MS } as const;
@@ -464,14 +472,15 @@ export class SubmissionClaims {
   }
 
   /**
-   * Removes a claim or decision that neither the votes nor the database support.
+   * Removes an id's claim or decision key from etcd if neither the votes nor the database support
+   * it.
    * @returns false if the removal must be retried
    */
   async #removeForged(fresh: VersionedSnapshot, options: Options): Promise<boolean> {
     const { snapshot } = fresh;
     const { txId, claim, status } = snapshot;
     if (!isTaken(snapshot)) return true;
-    // A confirmed id may have had its votes purged. An unconfirmed claim without votes is forged.
+    // A confirmed id may have had its votes purged. An unconfirmed result without votes is forged.
     if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return true;
     if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return true;
     if (this.#repair.isAhead(snapshot)) return false;

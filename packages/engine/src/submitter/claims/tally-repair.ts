@@ -28,8 +28,8 @@ export interface RepairDependencies extends VotesSayDependencies {
 }
 
 /**
- * Repairs a transaction's status, record, decision or claim in etcd from its votes. Any writer of
- * etcd can forge those keys, but votes are signed and name their own charter.
+ * Repairs the etcd keys that hold an id's outcome (status, record, decision and claim) from its
+ * votes. Any writer of etcd can forge those keys, but votes are signed and name their own charter.
  */
 export class TallyRepair {
   readonly #deps: RepairDependencies;
@@ -129,8 +129,8 @@ export class TallyRepair {
 }
 
 /**
- * Whether the store shows the id as already claimed or finished, so that at most it needs to be
- * queued.
+ * Whether the store shows the id's result as already locked in (claimed) or finished, so that at
+ * most it needs to be queued.
  */
 export function isTaken(snapshot: TxSnapshot): boolean {
   const { status, decision } = withClaim(snapshot);

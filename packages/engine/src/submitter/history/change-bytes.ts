@@ -2,8 +2,8 @@ import type { Evidence } from "@quorate/core";
 import type { Change, ChangeSet } from "@quorate/ports";
 
 /**
- * Generous estimates of memory use, in bytes. `plain` is the base cost of any change, enough for a
- * transaction's record. The other sizes are added per vote (with its Merkle proof), per receipt,
+ * Generous estimates of memory use, in bytes. `plain` is the base cost of any change, enough for an
+ * id's metadata. The other sizes are added per vote (with its Merkle proof), per refusal receipt,
  * and per item of a batch.
  */
 const BYTES = { vote: 1_200, receipt: 1_000, batchItem: 200, plain: 400 } as const;

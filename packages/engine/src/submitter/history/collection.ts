@@ -13,7 +13,7 @@ import type { DropDependencies } from "./drop-lone.ts";
 
 export interface CollectionOptions {
   readonly retention: RetentionOptions;
-  /** Transactions per page. The default of 300 is purged in about a second. */
+  /** Ids per page. The default of 300 is purged in about a second. */
   readonly pageMax?: number;
 }
 
@@ -32,7 +32,9 @@ const ROWS_MAX = 1_000;
  * a compaction, which must first wait for watchers to catch up.
  */
 const PAGES_PER_PASS = 16;
-/** How long an urgent compaction waits for the projector to see the purge, in ms. */
+/**
+ * How long an urgent compaction waits for the purge to be copied to PostgreSQL's history, in ms.
+ */
 const PROJECTION_WAIT_MS = 10_000;
 const PROJECTION_POLL_MS = 100;
 /**
@@ -77,26 +79,26 @@ export async function whyNotPurge(
 }
 
 /**
- * One run of the garbage collector. It purges transactions that are settled, are in history, and
- * can't be submitted again. An abort keeps its decision in etcd, and the `Retirer` removes a
- * result's. Every step is idempotent and bounded, and may be interrupted at any point.
+ * One run of the garbage collector. It purges ids that are settled, are in history, and can't be
+ * submitted again. An abort keeps its decision in etcd, and the `Retirer` removes a result's. Every
+ * step is idempotent and bounded, and may be interrupted at any point.
  */
 export class Collection {
   readonly done = {
-    /** Transactions whose votes, or whose status and record, were purged because of their age. */
+    /** Ids whose votes, or whose status and record, were purged because of their age. */
     purgedVotes: 0,
     purgedRecords: 0,
     /**
-     * Like the counts above, but for transactions that were purged early because etcd was running
-     * out of space.
+     * Like the counts above, but for ids that were purged early because etcd was running out of
+     * space.
      */
     earlyVotes: 0,
     earlyRecords: 0,
     /** Results that were removed from the tally entirely. */
     retiredResults: 0,
     /**
-     * Transactions that were due for purging, but have changes not yet copied to PostgreSQL. They
-     * are left for the next collection.
+     * Ids that were due for purging, but have changes not yet copied to PostgreSQL. They are left
+     * for the next collection.
      */
     kept: 0,
     archivedSubmissions: 0,
@@ -130,8 +132,8 @@ export class Collection {
   }
 
   /**
-   * Purges transactions that are past their retention, and younger ones too while etcd's size is
-   * above the configured limits.
+   * Purges ids that are past their retention, and younger ones too while etcd's size is above the
+   * configured limits.
    */
   async purgeTally(before: TallyStorage): Promise<void> {
     const { votesMs, recordsMs } = this.#options.retention;
@@ -153,7 +155,10 @@ export class Collection {
     await this.#compact({ inBackground: !isLarge && !isFull(before) });
   }
 
-  /** Archives old submissions and retires old votes in PostgreSQL, in bounded transactions. */
+  /**
+   * Archives old submissions and removes old votes from PostgreSQL's live tables, in bounded
+   * database transactions.
+   */
   async retireHistory(): Promise<void> {
     const { retention } = this.#deps;
     const { submissionsMs, voteHistoryMs, voteHistory } = this.#options.retention;
@@ -234,8 +239,8 @@ export class Collection {
   }
 
   /**
-   * Retires purged results. A failure is only logged, because purging must continue during a chain
-   * outage. A later sweep retires the rest.
+   * Removes what is left of purged results from etcd. A failure is only logged, because purging
+   * must continue during a chain outage. A later scan removes the rest.
    */
   async #retire(txIds: readonly TxId[]): Promise<void> {
     const { retirer, logger } = this.#deps;
@@ -253,8 +258,8 @@ export class Collection {
   }
 
   /**
-   * Purges the oldest transactions before their retention ends, until etcd's size is below the
-   * low-water mark or nothing more may be purged.
+   * Purges the oldest ids before their retention ends, until etcd's size is below the low-water
+   * mark or nothing more may be purged.
    */
   async #purgeEarly(graceMs: number): Promise<void> {
     const { highMark, lowMark, earlyAfterMs } = this.#options.retention;
@@ -287,7 +292,8 @@ export class Collection {
   }
 
   /**
-   * Compacts away what was just purged, as soon as the projector and watchers have seen the purge.
+   * Compacts away what was just purged, as soon as PostgreSQL's history and etcd's watchers have
+   * seen the purge.
    */
   async #compactUrgently(graceMs: number): Promise<void> {
     const { store, audit, clock } = this.#deps;

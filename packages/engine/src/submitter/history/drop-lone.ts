@@ -21,9 +21,9 @@ export interface DropDependencies {
 const PAGE = 300;
 
 /**
- * Removes lone ids (too few votes to start a deadline) from etcd: after a day by PostgreSQL's
- * clock, or as soon as their charter has expired. No decision is left, so such an id may open
- * again. Idempotent.
+ * Removes from etcd the ids that never got enough votes to start a deadline: after a day by
+ * PostgreSQL's clock, or as soon as their charter has expired. No decision is left, so such an id
+ * may open again. Idempotent.
  * @returns how many ids were removed
  */
 export async function dropLone(

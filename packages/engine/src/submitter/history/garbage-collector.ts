@@ -60,8 +60,8 @@ const STEPS = {
 } as const;
 
 /**
- * Schedules each `Collection`, and the removal of lone ids. Concurrent collectors are harmless, and
- * the election only saves work.
+ * Schedules each `Collection`, and the removal of ids that never got enough votes to start a
+ * deadline. Concurrent collectors are harmless, and the election only saves work.
  */
 export class GarbageCollector {
   readonly #options: CollectorOptions;

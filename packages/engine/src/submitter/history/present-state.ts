@@ -2,19 +2,19 @@ import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
 import { pagesOf } from "../../shared/tally/open-index.ts";
 import { withLists } from "../../shared/tally/with-lists.ts";
 
-/** Transactions per yielded page. All their votes are held in memory at once. */
+/** Ids per yielded page. All their votes are held in memory at once. */
 const PAGE_MAX = 100;
 const VIOLATIONS_PAGE_MAX = 500;
 /**
- * Maximum receipts read. That is more than a node reports at once, and older receipts expire with
- * their leases anyway.
+ * Maximum refusal receipts (nodes' signed notes of refused votes) to read. That is more than a node
+ * reports at once, and older receipts expire with their leases anyway.
  */
 const RECEIPTS_MAX = 10_000;
 
 /**
- * Yields a store's entire current state, in pages, as the changes that would create it:
- * transactions with their votes, violations, bans and receipts. Concurrent changes may or may not
- * be included, so follow it with a watch from a revision that was read beforehand.
+ * Yields a store's entire current state, in pages, as the changes that would create it: ids with
+ * their votes, violations, bans and refusal receipts. Concurrent changes may or may not be
+ * included, so follow it with a watch from a revision that was read beforehand.
  */
 export async function* presentState(
   store: TallyFeed,

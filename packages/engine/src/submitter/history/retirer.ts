@@ -31,7 +31,7 @@ interface FullDependencies extends RetirerDependencies {
 }
 
 const PAGE = 500;
-/** Maximum pages per sweep. A sweep stops earlier at a page with nothing to retire. */
+/** Maximum pages per call of `sweep`. A call stops earlier at a page with no result to remove. */
 const PAGES_MAX = 20;
 
 /**
@@ -162,8 +162,8 @@ export class Retirer {
   }
 
   /**
-   * Lowers a forged retirement mark that lies beyond the chain's head, which would make every node
-   * refuse votes.
+   * Lowers etcd's marker of the block up to which results were removed, if it lies beyond the
+   * chain's head. Such a forged marker would make every node refuse votes.
    */
   async #repairMark(options: AbortOptions): Promise<void> {
     const { store, chain, retention, logger } = this.#deps;
@@ -171,7 +171,8 @@ export class Retirer {
     if (mark === null) return;
     const head = await agreedHead(chain, options);
     if (mark <= head) return;
-    // Do not lower the retirement mark if the submitter's own endpoints are lagging.
+    // The submitter's own endpoints are lagging, so the marker of removed results may be correct.
+    // Leave it.
     if (head < (await retention.newestResultBlock(options))) return;
     if (await store.moveRetiredThrough(mark, head, options))
       logger.error(

@@ -30,7 +30,7 @@ export interface AppenderDependencies extends Uses<"clock" | "logger" | "config"
   readonly charters: Pick<TrustedCharters, "readConfig" | "follow">;
   readonly chain: Pick<Chain, "domain">;
   readonly logSigner: VoteSigner;
-  /** Omitted if no result is ever retired from etcd. */
+  /** Omitted if no result is ever removed from etcd. */
   readonly retirer?: Pick<Retirer, "purgedAmong"> | undefined;
 }
 
@@ -60,8 +60,8 @@ export class Appender {
   #lineage: string | null = null;
   #search: Search | null = null;
   /**
-   * Up to this revision a restored etcd repeats genuine decisions. They are too many to check for
-   * retired ids.
+   * Up to this revision a restored etcd repeats genuine decisions. They are too many to check
+   * against the results that the ledger already has.
    */
   #restoredThrough = 0;
   /** If set, the reason for a gap entry that is due although the writer has lost nothing. */
@@ -81,8 +81,8 @@ export class Appender {
   }
 
   /**
-   * Appends the claims up to a revision, or as many as fit in one turn. After a failure it resumes
-   * where it stopped.
+   * Appends the ledger entries for commits up to a revision, or as many as fit in one turn. After a
+   * failure it resumes where it stopped.
    * @returns whether more remain
    */
   async advance(through: number, options: Options): Promise<boolean> {
@@ -97,7 +97,7 @@ export class Appender {
       this.#gap(id, this.#feed.position, this.#unverifiable);
       this.#unverifiable = null;
     }
-    // Process at least one claim, however long the steps above took.
+    // Process at least one candidate entry, however long the steps above took.
     for (let taken = 0; !copy.isFull; taken++) {
       if (taken > 0 && this.#deps.clock.monotonicMs() > untilMs) break;
       const own = await this.#feed.peek(through, options).catch(async (error: unknown) => {
@@ -133,13 +133,17 @@ export class Appender {
   }
 
   #place(claim: Claim): void {
-    // After a restart within a gap, the feed is behind the last entry.
+    // After a restart while etcd's state was being re-entered (a gap), the feed's position is
+    // behind the last entry.
     const [{ position }, { cursor }] = [this.#feed, this.#copy.fold];
     const at = claim.type !== "gap" && isBefore(position, cursor) ? cursor : position;
     this.#copy.offer(claim, { ...at, placed: true });
   }
 
-  /** Begins a shard where one is due, and brings key, charters and lineage up to date. */
+  /**
+   * Begins a new yearly shard of the ledger if one is due. Also enters any change of the signing
+   * key, the charters or the etcd cluster.
+   */
   async #open(options: Options): Promise<void> {
     const { store, clock, config, logSigner, chain } = this.#deps;
     const { fold, head } = this.#copy;
@@ -175,10 +179,12 @@ export class Appender {
   }
 
   /**
-   * Returns the claim without decisions on retired ids, which the fold has forgotten. PostgreSQL
-   * only suggests candidates. Each trustee accepts an omission only if it finds the result in its
-   * own entries, so the writer searches its entries too.
-   * @returns null after each step of that search, because history waits meanwhile
+   * Returns the candidate entry without its decisions on ids whose result was delivered long ago
+   * and removed from etcd. The ledger's in-memory state has forgotten those ids.
+   *
+   * PostgreSQL only suggests which ids to omit. Each trustee accepts an omission only if it finds
+   * the result in its own ledger, so the writer searches its ledger too.
+   * @returns null after each step of that search, because copying history waits meanwhile
    */
   async #withoutRetired(own: OwnClaim, options: Options): Promise<Claim | null> {
     const { retirer, logger } = this.#deps;
@@ -209,8 +215,9 @@ export class Appender {
   }
 
   /**
-   * Appends a claim, after inserting any charter or votes that it needs. Inserted votes may push
-   * the id's other votes out of the fold's window.
+   * Appends a candidate entry, after inserting any charter or votes that it needs. The ledger's
+   * in-memory state holds a limited number of votes, so inserted votes may evict the id's other
+   * votes.
    */
   async #offer(own: OwnClaim, options: Options): Promise<void> {
     const [{ claim }, { fold }, { past, verify }] = [own, this.#copy, this.#deps];
@@ -220,8 +227,9 @@ export class Appender {
     const lacking = () =>
       decisions.filter((one) => !fold.judgeDecision(one).ok && !this.#hasResult(one.txId));
     const supplies = new Map<TxId, readonly Claim[]>();
-    // Read the missing votes at the decision's revision, since a trustee may have deleted them
-    // since. They lie before a gap, before the shard, or outside the fold's window.
+    // Read the missing votes from etcd at the decision's revision, since a trustee may have deleted
+    // them since. They are missing because they precede a gap in the ledger or its current shard,
+    // or were evicted from memory.
     const supply = async ({ txId }: { txId: TxId }) =>
       supplies.set(txId, voteClaims(await past.votesAt(txId, own.revision, options), verify));
     let [size, left] = [-1, lacking()];
@@ -283,7 +291,7 @@ export class Appender {
   async #placePresent(options: Options): Promise<true> {
     const present = this.#present;
     const page = await present?.pages.next().catch((error: unknown) => {
-      // A generator is finished once it throws, so start over. The fold refuses entries that it
+      // A generator is finished once it throws, so start over. The ledger refuses entries that it
       // already has.
       present.pages = presentState(this.#deps.store, options);
       throw error;
@@ -298,13 +306,15 @@ export class Appender {
 
 const ASK_AGAIN_MS = 5_000;
 /**
- * Maximum time that one call of `advance` spends on claims, in ms, because history waits meanwhile.
+ * Maximum time that one call of `advance` spends on appending entries, in ms, because copying
+ * history waits meanwhile.
  */
 const TURN_MS = 250;
 
 /**
- * Reconstructs a claim or an abort from the stored status and record, which are all that is left of
- * it. Receipts are omitted, because their original batches are lost.
+ * Reconstructs the change that locked in or aborted an id from its stored status and metadata,
+ * which are all that is left. Refusal receipts are omitted, because their original batches are
+ * lost.
  */
 function asCommitted(change: Change, at: number, all: readonly Change[]): Change[] {
   const before = all[at - 1];

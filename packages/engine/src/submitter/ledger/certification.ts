@@ -18,8 +18,8 @@ export interface CertificationDependencies extends RoundDependencies {
 }
 
 /**
- * Asks the trustees which checkpoint they last cosigned. The writer appends nothing until q have
- * answered, because its database may have been restored, and it must not fork the ledger.
+ * Asks the trustees which checkpoint they last cosigned. The writer appends nothing until a quorum
+ * has answered, because its database may have been restored, and it must not fork the ledger.
  */
 export class RollCall {
   readonly #word: string;
@@ -54,8 +54,8 @@ export class RollCall {
 
   /**
    * Returns the reported heads that are longer than the writer's own, most often reported first,
-   * since one trustee may hold an abandoned history. A head must be signed by the log's key or, as
-   * that key may be new, be reported by enough trustees to block a quorum.
+   * since one trustee may hold an abandoned history. A head must be signed by the ledger's key or,
+   * as that key may be new, be reported by enough trustees to block a quorum.
    * @param prefix the common prefix of this cluster's checkpoint origins
    */
   longerThan(own: ShardHead | null, charter: Charter, prefix: string) {

@@ -15,8 +15,8 @@ export interface ChainFactsDependencies extends Uses<"clock" | "config"> {
 const DUE_MAX = 25 * LIMITS.chainBatchMax;
 
 /**
- * Reads results and anchors that are final on the chain, as claims for the writer to insert into
- * the ledger.
+ * Reads results and anchors (checkpoints stored in the contract) that are final on the chain, as
+ * candidate entries for the writer to insert into the ledger.
  */
 export class ChainFacts {
   readonly #finality: FinalityMode;
@@ -35,8 +35,8 @@ export class ChainFacts {
   }
 
   /**
-   * Returns one claim per chain transaction with final results. History may be forged, so it only
-   * names candidates, which are verified in the contract.
+   * Returns one candidate ledger entry per chain transaction with final results. History may be
+   * forged, so it only suggests ids, which are verified in the contract.
    */
   async finals(options: Options): Promise<Claim[]> {
     const due = await this.#deps.files.due(DUE_MAX, options);
@@ -79,8 +79,8 @@ export class ChainFacts {
   }
 
   /**
-   * Returns a claim for the sent anchor once it is final. If a reorg removed it, it is forgotten,
-   * and the next checkpoint is anchored.
+   * Returns a candidate ledger entry for the sent anchor (a checkpoint stored in the contract) once
+   * it is final. If a reorg removed it, it is forgotten, and the next checkpoint is anchored.
    */
   async anchors(options: Options): Promise<Claim[]> {
     const sent = this.#sent;

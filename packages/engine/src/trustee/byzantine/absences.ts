@@ -16,12 +16,13 @@ interface Absence {
 }
 
 /**
- * Tracks absent trustees: those that missed a deadline and have not voted since that transaction
- * began. Absence is only reported to operators, and no rule depends on it. All times are ms since
- * the Unix epoch.
+ * Tracks absent trustees: those that missed a deadline and have not voted since that id began.
+ * Absence is only reported to operators, and no rule depends on it. All times are ms since the Unix
+ * epoch.
  *
- * Any trustee can forge a record, so a record is believed only if the transaction has verified
- * votes of two trustees. A forger can still hide a true absence, or change its start time.
+ * Any trustee can forge the note of a missed deadline, so such a note is believed only if the id
+ * has verified votes of two trustees. A forger can still hide a true absence, or change its start
+ * time.
  */
 export class Absences {
   readonly #deps: Dependencies;
@@ -38,7 +39,7 @@ export class Absences {
     this.#deps = dependencies;
   }
 
-  /** When the first transaction that the trustee missed was opened; null unless it is absent. */
+  /** When the first id that the trustee missed was opened; null unless it is absent. */
   sinceMs(nodeId: NodeId): number | null {
     const absent = this.#absent.get(nodeId);
     return absent !== undefined && absent.dueMs <= this.#deps.clock.nowMs() ? absent.sinceMs : null;
@@ -57,7 +58,7 @@ export class Absences {
     this.#listed.delete(nodeId);
   }
 
-  /** Call after the change set has been applied to the view. */
+  /** Call after the change set has been applied to the tally cache. */
   onChanges({ changes }: ChangeSet): void {
     const noted = new Set<NodeId>();
     for (const change of changes)
@@ -68,7 +69,7 @@ export class Absences {
         this.#judge({ ...change, votes: this.#deps.view.votes(change.txId) });
   }
 
-  /** Call after start-up with every stored transaction, in any order. Then call `restore`. */
+  /** Call after start-up with every stored id, in any order. Then call `restore`. */
   noteStored(tx: OpenTransaction): void {
     const { sets, clock } = this.#deps;
     const charter = sets().get(tx.record.epoch);
@@ -78,8 +79,8 @@ export class Absences {
   }
 
   /**
-   * Rebuilds the absences from the stored transactions and checks them against the votes, so that
-   * an absence survives a restart.
+   * Rebuilds the absences from the stored ids and checks them against the votes, so that an absence
+   * survives a restart.
    */
   async restore(options: AbortOptions): Promise<void> {
     const { store, clock } = this.#deps;
@@ -110,8 +111,7 @@ export class Absences {
       const claimedMs = this.#listed.get(nodeId)?.sinceMs ?? record.openedAtMs;
       const sinceMs = Math.max(votedAtMs, Math.min(claimedMs, clock.nowMs()));
       if (known !== undefined && known.sinceMs <= sinceMs) continue;
-      // Use the second newest signed time, so that one trustee can't make an old transaction look
-      // new.
+      // Use the second newest signed time, so that one trustee can't make an old id look new.
       const calledAtMs = validVotes({ txId, votes }, charter, verify)
         .map(({ vote }) => Math.min(vote.issuedAtMs, clock.nowMs()))
         .toSorted((a, b) => b - a)[Math.min(2, charter.threshold) - 1];

@@ -28,15 +28,15 @@ export interface AccusationDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics" | "sets"> {
   readonly store: Pick<TallyRecorder, "recordViolation"> & Pick<TallyFeed, "read">;
   readonly journal: AccusationJournal;
-  /** Submits a vote to be judged and recorded in its transaction. */
+  /** Submits a vote to be judged and recorded in the tally. */
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
-  /** Called for a ban that this node recorded on its own, outside a transaction's commit. */
+  /** Called for a ban that this node recorded on its own, outside an id's commit. */
   readonly onBan: (ban: BanEntry, committedAtMs: number) => void;
 }
 
 /**
  * Maximum concurrent accusations against one peer. The first one recorded bans the peer for ever,
- * and each costs a disk sync. Further double votes are still judged in their transactions.
+ * and each costs a disk sync. Further double votes are still judged by the normal voting rules.
  */
 const UNDER_WAY_MAX = 4;
 /** Rate limit, per trustee, on the store reads that check its refused votes. */
@@ -46,9 +46,9 @@ const READS = { perSecond: 2, burst: 10 } as const;
  * Gets every accusation into the tally, even across crashes. An accusation is first written to this
  * node's journal, and is removed only once the tally has it.
  *
- * If possible, two conflicting votes by one key are judged in their transaction, so that ban and
- * abort share one commit. Votes that the transaction refuses (from a banned voter, or of another
- * epoch) are still evidence (I4), and are recorded as a standalone violation.
+ * If possible, two conflicting votes by one key are judged by the normal voting rules, so that ban
+ * and abort share one commit. Votes that those rules refuse (from a banned voter, or of another
+ * epoch) are still evidence, and are recorded as a standalone violation.
  */
 export class Accusations {
   readonly #deps: AccusationDependencies;
@@ -62,8 +62,8 @@ export class Accusations {
    */
   #unsettled = false;
   /**
-   * Votes that the rules refused, by transaction and key. A later vote for another value proves a
-   * double vote.
+   * Votes that the rules refused, by id and key. A later vote for another value proves a double
+   * vote.
    */
   readonly #refused = growingLru<string, VerifiedVote>(LIMITS.refusedVotesMax);
 
@@ -96,8 +96,8 @@ export class Accusations {
   }
 
   /**
-   * Accuses the author of a validly signed gossip message that holds a bad vote signature (R2).
-   * Only one such accusation per author runs at a time.
+   * Accuses the author of a validly signed gossip message that holds a bad vote signature. Only one
+   * such accusation per author runs at a time.
    */
   badSignature(entry: StandaloneViolation): void {
     this.#pursue(entry.ban.peerId, "a bad signature", { kind: "violation", entry }, () =>
@@ -142,8 +142,8 @@ export class Accusations {
     else if (earlier.vote.value !== value) this.conflict(earlier, vote);
     const { view, store, clock } = this.#deps;
     this.#holdAgainst(vote, view.votes(txId));
-    // If the view lacks the id, read the store. Beyond the rate limit the vote stays unchecked
-    // until it arrives again.
+    // If the tally cache lacks the id, read the store. Beyond the rate limit the vote stays
+    // unchecked until it arrives again.
     if ((view.snapshot(txId)?.version ?? 0n) > 0n) return;
     const reads = this.#reads.get(vote.peerId) ?? new TokenBucket(READS, clock.monotonicMs());
     this.#reads.set(vote.peerId, reads);

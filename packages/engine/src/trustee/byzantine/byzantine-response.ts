@@ -39,8 +39,7 @@ const COMPARE_MS = 60_000;
 /** Minimum time between two comparisons, in ms, because each write by a forger triggers one. */
 const PAUSE_MS = 500;
 /**
- * Maximum number of transactions remembered in `#unproven`. Each costs a read when the next charter
- * arrives.
+ * Maximum number of ids remembered in `#unproven`. Each costs a read when the next charter arrives.
  */
 const UNPROVEN_MAX = 1_000;
 
@@ -60,8 +59,8 @@ export class ByzantineResponse {
    */
   #saved: readonly BanEntry[] = [];
   /**
-   * Transactions with a violation that did not verify, each with the epoch at that time. The
-   * evidence may be signed under a later charter.
+   * Ids with a violation that did not verify, each with the epoch at that time. The evidence may be
+   * signed under a later charter.
    */
   readonly #unproven = new LRUCache<TxId, number>({ max: UNPROVEN_MAX });
 

@@ -1,9 +1,7 @@
 import { type Charter, LIMITS, type NodeId, type TxId } from "@quorate/core";
 import type { OpenTransaction } from "@quorate/ports";
 
-/**
- * A run of consecutive deadlines that a trustee has missed. Times are when the transactions opened.
- */
+/** A run of consecutive deadlines that a trustee has missed. Times are when the ids opened. */
 export interface MissedRun {
   readonly sinceMs: number;
   readonly last: Opened;
@@ -17,8 +15,8 @@ interface Opened {
 interface Attendance {
   presentAtMs: number;
   /**
-   * The opening times of transactions that the trustee missed. One of them starts its latest run of
-   * missed deadlines.
+   * The opening times of ids that the trustee missed. One of them starts its latest run of missed
+   * deadlines.
    */
   missedAtMs: number[];
   lastMissed: Opened | null;
@@ -36,17 +34,17 @@ const CANDIDATES_MAX = 1_000;
  */
 export class MissedDeadlines {
   readonly #trustees = new Map<NodeId, Attendance>();
-  /** The most recently opened transactions, newest first. */
+  /** The most recently opened ids, newest first. */
   #newest: readonly Opened[] = [];
 
-  /** The transactions that opened last. */
+  /** The ids that opened last. */
   get newest(): readonly TxId[] {
     return this.#newest.map(({ txId }) => txId);
   }
 
   /**
-   * Notes which trustees took part in a stored transaction. Idempotent.
-   * @param charter the charter under which the transaction opened
+   * Notes which trustees took part in a stored id. Idempotent.
+   * @param charter the charter under which the id opened
    */
   note({ txId, record }: OpenTransaction, charter: Charter): void {
     const opened = { txId, atMs: record.openedAtMs };
@@ -72,7 +70,7 @@ export class MissedDeadlines {
 
   /**
    * Returns each trustee's latest run of missed deadlines, unless the trustee took part in a later
-   * transaction.
+   * id.
    */
   runs(): Map<NodeId, MissedRun> {
     const runs = new Map<NodeId, MissedRun>();

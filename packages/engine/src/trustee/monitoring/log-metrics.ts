@@ -1,11 +1,13 @@
 import type { LogStatus, MetricsFactory } from "@quorate/ports";
 
 export interface LogReadings extends LogStatus {
-  /** The age of the oldest claimed result that is not final; 0 without one. */
+  /**
+   * The age of the oldest decided result that is not final on the chain, in ms; 0 if there is none.
+   */
   readonly oldestClaimMs: number;
 }
 
-/** Gauges of the trustees' log, read at each scrape. @param read null until the log is loaded */
+/** Gauges of the consensus log, read at each scrape. @param read null until that log is loaded */
 export function logMetrics(factory: MetricsFactory, read: () => LogReadings | null): void {
   const gauge = (name: string, help: string, valueOf: (log: LogReadings) => number): void => {
     const collect = (): number => {

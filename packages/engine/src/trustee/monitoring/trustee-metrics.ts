@@ -99,15 +99,15 @@ export class TrusteeBoard {
   }
 
   /**
-   * Counts a change set's votes and silences. Call before the set is applied to the view, because
-   * the previous status determines whether a vote is late.
+   * Counts a change set's votes and missed deadlines. Call before the set is applied to the tally
+   * cache, because the previous status determines whether a vote is late.
    */
   note({ changes }: ChangeSet, view: Pick<TallyView, "status" | "votes">): void {
     const counts = new Map<NodeId, number>();
     for (const change of changes)
       if (change.kind === "vote") {
         const { nodeId } = change.vote.vote;
-        // After a reconnection the stream may repeat votes that the view already has.
+        // After a reconnection the stream may repeat votes that the tally cache already has.
         if (view.votes(change.txId).has(nodeId) || !this.#known.has(nodeId)) continue;
         counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
         if (isSettled(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
@@ -180,7 +180,7 @@ export class TrusteeBoard {
     }
     metrics.threshold.set({}, set.threshold);
     metrics.trustees.set({}, set.trustees.length);
-    // While etcd is unreachable, the view of who is online is stale.
+    // While etcd is unreachable, this node's list of who is online is stale.
     const isBlind = checks.some(({ name, ok }) => name === "etcd" && !ok);
     metrics.reachable.set({}, isBlind ? Number.NaN : reachable);
     metrics.voting.set({}, isBlind ? Number.NaN : voting);

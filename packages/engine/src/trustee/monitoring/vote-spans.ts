@@ -4,11 +4,11 @@ import { LRUCache } from "lru-cache";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
 import { attributesOf, type TracedVote, type TurnDependencies, VoteTurn } from "./vote-turn.ts";
 
-/** How a frame of votes arrived by gossip. */
+/** How a frame (a gossip message with a batch of votes) arrived. */
 export interface Hearing {
-  /** Who published the frame. */
+  /** Who published the gossip message. */
   readonly author: PeerId;
-  /** When the frame arrived, and when its signature check began. */
+  /** When the gossip message arrived, and when its signature check began. */
   readonly heardAtMs: number;
   readonly checkingAtMs: number;
   /** False when the queue was full. */
@@ -23,8 +23,7 @@ const OWN = "";
 
 /**
  * Creates the tracing spans of votes on one node, from reception to commit. Sampling depends only
- * on the transaction id, so all nodes trace the same transactions, subject to a rate limit per
- * author.
+ * on the id, so all nodes trace the same ids, subject to a rate limit per author.
  *
  * This object exists only if tracing is on. It allocates nothing for a vote that is not traced.
  */
@@ -33,8 +32,8 @@ export class VoteSpans {
   /** Each traced vote's `vote.validate` span, which is the parent of its commit spans. */
   readonly #validations = new WeakMap<VerifiedVote, Span>();
   /**
-   * The open spans of this node's own votes, from the client's request until their frame is
-   * published.
+   * The open spans of this node's own votes, from the client's request until their gossip message
+   * is published.
    */
   readonly #casts = new LRUCache<TxId, Span>({ max: LIMITS.tracedCastsMax });
   readonly #budgets = new LRUCache<string, TokenBucket>({ max: LIMITS.authorAllowancesMax });
@@ -48,7 +47,7 @@ export class VoteSpans {
     return this.#deps.clock.monotonicMs();
   }
 
-  /** Starts a root span of the transaction's trace when this trustee is asked to vote. */
+  /** Starts a root span of the id's trace when this trustee is asked to vote. */
   cast(txId: TxId): void {
     const { tracer, nodeId } = this.#deps;
     if (!tracer.samples(txId)) return;
@@ -96,9 +95,9 @@ export class VoteSpans {
   }
 
   /**
-   * Starts tracing a turn: one attempt to decide on a transaction's votes and commit them.
+   * Starts tracing a turn: one attempt to decide on an id's votes and commit them.
    * @param startMs when the turn began, before the snapshot was fetched
-   * @param batch how many transactions share the turn
+   * @param batch how many ids share the turn
    * @returns null if none of the votes is traced
    */
   turn(

@@ -1,7 +1,7 @@
 import type { DecideStep, Decision, NodeId, TxSnapshot, VerifiedVote, Vote } from "@quorate/core";
 import type { Clock, Span, SpanAttributes, SpanName, Tracer } from "@quorate/ports";
 
-/** A traced vote in a turn (one attempt to decide on a transaction and commit it). */
+/** A traced vote in a turn (one attempt to decide on an id and commit it). */
 export interface TracedVote {
   /** The vote's index among the votes of the turn. */
   readonly place: number;
@@ -18,7 +18,7 @@ export interface TurnDependencies {
   readonly nodeId: NodeId;
 }
 
-/** How one attempt to decide on a transaction and commit it ended. */
+/** How one attempt to decide on an id and commit it ended. */
 export type TurnOutcome =
   | "committed"
   /** Another writer committed first, or a voter was banned. */
@@ -32,17 +32,17 @@ export type TurnOutcome =
 interface Decided {
   readonly decision: Decision;
   readonly before: TxSnapshot;
-  /** The transaction's status after the decision. */
+  /** The id's status after the decision. */
   readonly status: string;
 }
 
 const FAILED: readonly TurnOutcome[] = ["unknown", "undecidable"];
 
 /**
- * Traces one attempt to decide on a transaction and commit it. Each traced vote gets a `vote.store`
- * span, from fetching the snapshot to etcd's answer, with a child span for each step of `decide`.
- * Those steps write nothing: counter, status, violations and bans are written afterwards, in one
- * etcd Txn.
+ * Traces one attempt to decide on an id and commit it. Each traced vote gets a `vote.store` span,
+ * from fetching the snapshot to etcd's answer, with a child span for each step of `decide`. Those
+ * steps write nothing: counter, status, violations and bans are written afterwards, in one etcd
+ * Txn.
  */
 export class VoteTurn {
   readonly #votes: readonly TracedVote[];

@@ -43,13 +43,13 @@ export interface ConfirmationDependencies
    * not cover.
    */
   readonly events?: FinalEvents | undefined;
-  /** Whether enough trustees have signed that the transaction is aborted. */
+  /** Whether enough trustees have signed that the id is aborted. */
   readonly isAborted: (txId: TxId) => boolean;
-  /** Called with transactions that the contract holds at a final block. */
+  /** Called with ids that the contract holds at a final block. */
   readonly onConfirmed: (txIds: ReadonlySet<TxId>, block: bigint) => void;
 }
 
-/** A transaction's status, as far as this node has verified it. */
+/** An id's status, as far as this node has verified it. */
 export interface Standing {
   readonly status: TxStatus | null;
   /**
@@ -154,8 +154,7 @@ export class Confirmations {
   }
 
   /**
-   * Returns the transaction's status. A contract record or a certified abort overrides the status
-   * in etcd.
+   * Returns the id's status. A contract record or a certified abort overrides the status in etcd.
    */
   standingOf(snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">): Standing {
     const { txId } = snapshot;
@@ -167,7 +166,7 @@ export class Confirmations {
     return unverifiedStanding(snapshot);
   }
 
-  /** Call with the ids that have changed in the view. */
+  /** Call with the ids that have changed in the tally cache. */
   onView(touched: Iterable<TxId>): void {
     const { view } = this.#deps;
     for (const txId of touched) {
@@ -337,15 +336,14 @@ export class Confirmations {
     const shown = new Map<TxId, Value>();
     for (const [i, txId] of txIds.entries()) {
       const record = records[i] ?? null;
-      // Stop waiting for a claimed result that was later aborted because it could no longer be
-      // delivered.
+      // Stop waiting for a result that was later aborted because it could no longer be delivered.
       if (record === null && isAborted(txId)) {
         this.#awaited.delete(txId);
         this.#missing.delete(txId);
         continue;
       }
-      // Reload an id that the view has evicted (confirmed ids go first), so that eviction does not
-      // clear the alarm.
+      // Reload an id that the tally cache has evicted (confirmed ids go first), so that eviction
+      // does not clear the alarm.
       if (record === null && this.#missing.has(txId) && view.status(txId) === null)
         await currentSnapshot(txId, this.#deps, { signal });
       this.#noteMissing(txId, record === null);

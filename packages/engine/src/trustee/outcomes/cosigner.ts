@@ -111,14 +111,14 @@ const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 10_000;
 
 /**
- * Signs batches of results and aborts after verifying them. A result must be claimed and have t
- * votes. An abort must be of an aborted, unclaimed id, and the votes must support it. This
- * trustee's own vote and dissent after the claim are ignored, or one trustee could block
- * everything.
+ * Signs batches of results and aborts after verifying them. A result must be locked in (claimed)
+ * and have t votes. An abort must be of an aborted id without a locked-in result, and the votes
+ * must support it. This trustee's own vote and dissent after the lock-in are ignored, or one
+ * trustee could block everything.
  *
- * It signs only one outcome per transaction, and writes it to the journal first. A batch is signed
- * entirely or not at all. A batch that can't be signed yet commits the trustee to nothing, and is
- * retried with back-off and when its ids change.
+ * It signs only one outcome per id, and writes it to the journal first. A batch is signed entirely
+ * or not at all. A batch that can't be signed yet commits the trustee to nothing, and is retried
+ * with back-off and when its ids change.
  */
 export class Cosigner implements BatchListener {
   readonly #options: CosignerOptions;
@@ -182,7 +182,7 @@ export class Cosigner implements BatchListener {
   }
 
   /**
-   * Call with each revision, after it has been applied to the view. In etcd mode its changes
+   * Call with each revision, after it has been applied to the tally cache. In etcd mode its changes
    * include the batches.
    */
   onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
@@ -468,7 +468,8 @@ export class Cosigner implements BatchListener {
 }
 
 /**
- * Whether the store marks the id as aborted and unclaimed. For a purged id, its decision is used.
+ * Whether the store marks the id as aborted, with no locked-in (claimed) result. For a purged id,
+ * its stored decision is used.
  */
 function isAborted(snapshot: TxSnapshot): boolean {
   const { status, claim, decision } = withClaim(snapshot);

@@ -23,8 +23,8 @@ import type { Refusal, RefusalSink } from "./refusal.ts";
 
 export const RECEIPT_BOUNDS = {
   /**
-   * Rate limit on individual receipts per peer, enough for honest mistakes. Further refusals go
-   * into aggregated receipts.
+   * Rate limit on individual refusal receipts per peer, enough for honest mistakes. Further
+   * refusals go into aggregated receipts.
    */
   ownPerPeer: { burst: 20, perSecond: 1 / 3 },
   /**
@@ -38,18 +38,18 @@ export const RECEIPT_BOUNDS = {
   namedPerWindow: 64,
   /** How long refusals are counted into one aggregated receipt, in ms. */
   windowMs: 10_000,
-  /** How often receipts are written, in ms. */
+  /** How often refusal receipts are written to the store, in ms. */
   flushMs: 1_000,
   /** Maximum retry delay while the store is unavailable, in ms. */
   retryMsMax: 30_000,
   /**
-   * Maximum receipts buffered while the store is unavailable (0.5 MB). Further refusals are
+   * Maximum refusal receipts buffered while the store is unavailable (0.5 MB). Further refusals are
    * aggregated, never dropped.
    */
   unwrittenMax: 900,
   /**
-   * How many recent receipts are kept for the API. It exceeds `unwrittenMax`, so all unwritten
-   * receipts fit.
+   * How many recent refusal receipts are kept for the API. It exceeds `unwrittenMax`, so all
+   * unwritten receipts fit.
    */
   recentMax: 1_000,
 } as const;
@@ -81,9 +81,9 @@ interface Dependencies {
 }
 
 /**
- * Covers every refused message with a signed receipt (I9): an individual one while the peer is
- * within its rate limit, and otherwise an aggregated one. The counts of all receipts add up to the
- * number of refused messages.
+ * Covers every refused message with a signed receipt: an individual one while the peer is within
+ * its rate limit, and otherwise an aggregated one. The counts of all receipts add up to the number
+ * of refused messages.
  */
 export class ReceiptBook implements RefusalSink {
   readonly #run: Refuser & Pick<Receipt, "runStartedAtMs">;
@@ -96,7 +96,7 @@ export class ReceiptBook implements RefusalSink {
    * `namedPerWindow` keys, by reason alone.
    */
   readonly #counted = new Map<string, Messages>();
-  /** Receipts not yet written to the store, oldest first. `#recent` has the same order. */
+  /** Refusal receipts not yet written to the store, oldest first. `#recent` has the same order. */
   readonly #unwritten: Receipt[] = [];
   readonly #recent: Receipt[] = [];
   /**

@@ -11,14 +11,14 @@ export interface RecordReaderDependencies extends Uses<"clock" | "problems"> {
 }
 
 /**
- * The pause between reads of the contract's events, in ms. It can be longer than for the index of
- * spent keys, because no vote waits for these reads.
+ * The pause between reads of the contract's events, in ms. It can be longer than for etcd mode's
+ * index of recorded ids, because no vote waits for these reads.
  */
 const PAUSE_MS = { current: 10_000, catchingUp: 1_000 } as const;
 
 /**
  * Reads the contract's final records and passes them to `RecordReview`. It runs only on a node
- * without an index of spent keys, which would otherwise supply them.
+ * without etcd mode's index of recorded ids, which would otherwise supply them.
  */
 export class RecordReader implements Running {
   readonly #finality: FinalityMode;

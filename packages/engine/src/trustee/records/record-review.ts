@@ -26,9 +26,14 @@ import { type ResultSources, storedResults } from "./stored-results.ts";
 /** What a node needs to review the contract's records. */
 export interface ReviewPorts extends Pick<ResultSources, "listDecided"> {
   readonly file: ReviewFile;
-  /** Set in etcd mode only, where a restore or retirement can remove results from the tally. */
+  /**
+   * Set in etcd mode only, where a restore or garbage collection can remove results from the tally.
+   */
   readonly etcd?: RetirementMark & Pick<TallyStore, "lineage">;
-  /** Whether the tally may lack claims that the cluster has made. Absent where reads are linearizable. */
+  /**
+   * Whether the tally may lack results that the cluster has decided. Absent where reads are
+   * linearizable.
+   */
   readonly isBehind?: () => boolean;
 }
 
@@ -50,12 +55,12 @@ const JOBS = {
  */
 const EVERY_MS = 5_000;
 /**
- * Maximum claimed results remembered until their record appears in the contract (about 15 MB). If
+ * Maximum decided results remembered until their record appears in the contract (about 15 MB). If
  * one is evicted, it is searched for in the store instead.
  */
 const CLAIMS_MAX = 100_000;
 /**
- * Maximum unchecked contract records that one review compares with the claimed results in memory.
+ * Maximum unchecked contract records that one review compares with the decided results in memory.
  */
 const RECENT_MAX = 10_000;
 /** After each page a search pauses for `factor` times the page's duration, but at most `msMax`. */
@@ -80,9 +85,10 @@ const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
  *                 ├─ the node is behind, or a loss has not lapsed ────────→ stays unjudged
  *                 └→ unexplained, until an operator acknowledges it
  *
- * A claim precedes its record, so a current tally that lacks the claim never had it, or has lost it.
- * The tally loses results by retirement, a restore of etcd or a restart of the log, but not by a
- * snapshot. Each loss raises the floor: the block up to which records are not judged.
+ * A claim (the cluster's commitment to a result) precedes its record, so a current tally that lacks
+ * the claim never had it, or has lost it. The tally loses results by garbage collection, a restore
+ * of etcd or a restart of the consensus log, but not by a snapshot. Each loss raises the floor: the
+ * block up to which records are not judged.
  */
 export class RecordReview implements Running {
   readonly #clusterId: ClusterId;
@@ -185,8 +191,8 @@ export class RecordReview implements Running {
     const known = this.throughBlock;
     let floor = known === null ? final : this.#progress.floor;
     if (known !== null && fromBlock - 1n > max(known, floor)) {
-      // Blocks were skipped, because an older release ran meanwhile or the index of spent keys was
-      // rebuilt.
+      // Blocks were skipped, because an older release ran meanwhile or the index of recorded ids
+      // was rebuilt.
       floor = fromBlock - 1n;
       logger.warn(
         "this node has not read the records of some blocks, and will not check them against decisions",
@@ -212,7 +218,7 @@ export class RecordReview implements Running {
     this.#noteRestartsAndLapse();
     const recent = file.list("unjudged", RECENT_MAX);
     if (recent.length === 0) return;
-    // The contract's event may have reached this node before the claim did.
+    // The contract's event may have reached this node before the cluster's own decision did.
     file.explain(recent.filter(({ key, value }) => this.#claims.peek(key) === value));
     const { count, lastBlock } = file.summary("unjudged");
     if (count === 0 || isBehind?.()) return;

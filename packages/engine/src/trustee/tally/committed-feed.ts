@@ -3,13 +3,14 @@ import type { ChangeSet } from "@quorate/ports";
 import { News } from "@quorate/runtime";
 
 /**
- * Called with a revision's changes and the transactions that it touched. Also called, with no
- * changes, for transactions that this node has verified in the contract.
+ * Called with a revision's changes and the ids that it touched. Also called, with no changes, for
+ * ids that this node has verified in the contract.
  */
 export type CommittedListener = (set: ChangeSet, touched: ReadonlySet<TxId>) => void;
 
 /**
- * Publishes each committed revision to listeners, in order, after it has been applied to the view.
+ * Publishes each committed revision to listeners, in order, after it has been applied to the tally
+ * cache.
  */
 export class CommittedFeed {
   readonly #listeners = new Set<CommittedListener>();
@@ -23,7 +24,7 @@ export class CommittedFeed {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Resolves at the next change that touches the transaction, or when the signal aborts. */
+  /** Resolves at the next change that touches the id, or when the signal aborts. */
   nextChange(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void> {
     const news = new News();
     const end = this.subscribe((_, touched) => touched.has(txId) && news.tell());

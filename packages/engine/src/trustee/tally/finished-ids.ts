@@ -1,8 +1,8 @@
 import { LIMITS, type TxId } from "@quorate/core";
 
 /**
- * How long a finished id's votes are kept. Until then a replayed frame is not stale, and must be
- * recognized as a duplicate.
+ * How long a finished id's votes are kept. Until then a replayed gossip message passes the age
+ * check, and must be recognized as a duplicate.
  */
 const KEPT_MS = LIMITS.clockSkewRejectedMs + LIMITS.clockSkewToleratedMs;
 

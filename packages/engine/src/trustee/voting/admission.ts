@@ -46,10 +46,7 @@ export type AdmissionReason = RefusalReason | "duplicate";
 
 export interface AdmissionDependencies
   extends NodeUses<"clock" | "verify" | "view" | "metrics" | "spans"> {
-  /**
-   * Whether a peer may publish: a current trustee, or a trustee of a transaction that is still
-   * open.
-   */
+  /** Whether a peer may publish: a current trustee, or a trustee of an id that is still open. */
   readonly isAuthor: (peer: PeerId) => boolean;
   /** Whether the cluster used an id before its migration. */
   readonly isOld?: (txId: TxId) => boolean;
@@ -59,31 +56,31 @@ export interface AdmissionDependencies
   readonly offer: (vote: VerifiedVote) => boolean;
   /**
    * Called for a bad vote signature inside a validly signed envelope. Only the envelope's author is
-   * blamed (R2).
+   * blamed.
    */
   readonly onBadSignature: (entry: StandaloneViolation) => void;
   /**
-   * Called with genuine votes that are refused (stale, over quota, or under an OPINION ban). Two
-   * that conflict still prove a double vote (I4).
+   * Called with genuine votes that are refused (stale, over quota, or from a trustee banned for a
+   * minority vote). Two that conflict still prove a double vote.
    */
   readonly onRefusedVote: (vote: VerifiedVote) => void;
   /**
-   * Called with one vote from each verified frame that a trustee published itself, to estimate that
-   * trustee's clock offset.
+   * Called with one vote from each verified gossip message that a trustee published itself, to
+   * estimate that trustee's clock offset.
    */
   readonly onHeard?: ((vote: SignedVote) => void) | undefined;
-  /** Called once for each frame from which a vote was offered to the queue. */
+  /** Called once for each gossip message from which a vote was offered to the queue. */
   readonly onOffered?: ((nodeId: NodeId) => void) | undefined;
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
 }
 
 type Refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict;
 
-/** A successfully decoded frame. */
+/** A successfully decoded frame (a gossip message with a batch of votes). */
 interface Heard {
   readonly opened: OpenedFrame;
   readonly stale: boolean;
-  /** When the frame arrived, for tracing. */
+  /** When the gossip message arrived, for tracing. */
   readonly heardAtMs: number;
 }
 
@@ -91,7 +88,7 @@ interface Heard {
 interface Allowance {
   readonly votes: TokenBucket;
   /**
-   * Rate limit on votes in frames that only open new ids beyond the author's quota (see
+   * Rate limit on votes in gossip messages that only open new ids beyond the author's quota (see
    * `LoneTransactions`).
    */
   readonly held: TokenBucket;
@@ -129,8 +126,8 @@ export class Admission {
   }
 
   /**
-   * Call with the ids that have changed in the view. Forgets votes that the view now holds, and
-   * those of ids that have left etcd, which may be voted on again.
+   * Call with the ids that have changed in the tally cache. Forgets votes that the tally cache now
+   * holds, and those of ids that have left etcd, which may be voted on again.
    */
   onView(touched: Iterable<TxId>): void {
     const { view } = this.#deps;
@@ -193,7 +190,8 @@ export class Admission {
 
   #isRepeated(vote: Vote): boolean {
     const { txId, nodeId, value, epoch, charter } = vote;
-    // A vote under an unknown charter is never a duplicate, so that it is refused with a receipt.
+    // A vote under an unknown charter is never a duplicate, so that it is refused with a signed
+    // refusal receipt.
     if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
     if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
     const taken = this.#seen.get(txId)?.find((one) => one.nodeId === nodeId);

@@ -3,7 +3,7 @@ import type { Gossip, Presence } from "@quorate/ports";
 
 /**
  * The peers that may connect and publish votes: the current trustees, and those of the previous
- * charter while it has open transactions.
+ * charter while it has open ids.
  */
 export class Authors {
   readonly #gossip: Gossip;
@@ -28,8 +28,9 @@ export class Authors {
   /**
    * Recomputes the allowed peers.
    * @param counting the valid charters. Trustees of an expired charter are never allowed, because
-   * an open transaction in etcd may be forged
-   * @param openEpochs scans the whole view, so it is called only while two charters are valid
+   * an open id in etcd may be forged
+   * @param openEpochs scans the whole tally cache, so it is called only while two charters are
+   * valid
    */
   refresh(set: Charter, counting: readonly Charter[], openEpochs: () => ReadonlySet<Epoch>): void {
     const others = counting.filter(({ fingerprint }) => fingerprint !== set.fingerprint);

@@ -14,9 +14,12 @@ import { rendezvousRank } from "./rendezvous.ts";
 
 export interface DeadlineOptions {
   readonly nodeId: NodeId;
-  /** Extra delay per rank before a node other than the id's owner judges its deadline, in ms. */
+  /**
+   * Delay, in ms, between the successive backup nodes that handle an id's expired deadline if its
+   * primary writer does not.
+   */
   readonly staggerMs: number;
-  /** How often the open transactions are scanned, in ms. */
+  /** How often the ids with a running deadline are scanned, in ms. */
   readonly intervalMs: number;
 }
 
@@ -32,38 +35,39 @@ export interface DeadlineDependencies extends NodeUses<"clock" | "problems" | "v
 interface OpenTransaction {
   /** When this node saw the deadline start, by its monotonic clock. */
   readonly sinceMs: number;
-  /** When the transaction is judged next, by the monotonic clock. */
+  /** When the id is judged next, by the monotonic clock. */
   dueMs: number;
   readonly epoch: Epoch;
 }
 
 /**
- * Delay before a transaction that is still open after being judged is judged again, in ms. Without
- * it, a stuck transaction would be judged in every sweep.
+ * Delay before an id that is still open after being judged is judged again, in ms. Without it, a
+ * stuck id would be judged in every scan.
  */
 const REJUDGE_MS = 5_000;
 /**
- * Maximum transactions read from the store between two scans, so that the reads do not delay the
- * handling of expired deadlines.
+ * Maximum ids read from the store between two scans, so that the reads do not delay the handling of
+ * expired deadlines.
  */
 const READS_PER_SWEEP = 64;
 
 /**
- * Has silence judged when a transaction's deadline passes. The deadline starts when this node has
- * itself verified enough votes (`hasClock`), so no trustee can end an id, or make others late, by
- * voting early. No stored record or wall clock can shorten it, and it starts anew after a restart.
+ * Triggers the check for missing votes when an id's deadline passes. The deadline starts when this
+ * node has itself verified enough votes (`hasClock`), so no trustee can end an id, or make others
+ * late, by voting early. No stored record or wall clock can shorten it, and it starts anew after a
+ * restart.
  *
- * The transaction's owner judges first, and the other nodes follow by rank. The record's `absent`
- * field is written once, under the status guard, so silence is recorded only once.
+ * The id's owner judges first, and the other nodes follow by rank. The record's `absent` field is
+ * written once, under the status guard, so silence is recorded only once.
  */
 export class DeadlineMonitor {
   readonly #options: DeadlineOptions;
   readonly #deps: DeadlineDependencies;
-  /** The running deadlines. They are kept here because the view may evict a transaction. */
+  /** The running deadlines. They are kept here because the tally cache may evict an id. */
   readonly #open = new Map<TxId, OpenTransaction>();
   /**
-   * Ids with an incomplete entry in the view. They must be read from the store to tell whether
-   * their deadline has started.
+   * Ids that the in-memory tally cache holds only in part. They must be read from the store to tell
+   * whether their deadline has started.
    */
   readonly #unread = new Set<TxId>();
   readonly #news = new News();
@@ -82,8 +86,8 @@ export class DeadlineMonitor {
   }
 
   /**
-   * The epochs of all open transactions, including lone ones. Trustees of these epochs may still
-   * vote.
+   * The epochs of all open ids, including those whose deadline has not started. Trustees of these
+   * epochs may still vote.
    */
   openEpochs(): ReadonlySet<Epoch> {
     const { view } = this.#deps;
@@ -94,7 +98,7 @@ export class DeadlineMonitor {
   onView(touched: Iterable<TxId>): void {
     const { view } = this.#deps;
     for (const txId of touched) {
-      // An evicted transaction returns to the view without its record when a vote arrives. Its
+      // An evicted id returns to the tally cache without its record when a vote arrives. Its
       // deadline remains valid.
       const isOpen =
         view.record(txId) === null ? view.status(txId) !== null : this.#needsJudging(txId);
@@ -154,13 +158,12 @@ export class DeadlineMonitor {
     const nowMs = clock.monotonicMs();
     const live = [...view.presence.values()].map((p) => p.nodeId).sort();
     for (const [txId, open] of this.#open) {
-      // Check the time first: computing a rank costs hashes, and most open transactions are not
-      // due.
+      // Check the time first: computing a rank costs hashes, and most open ids are not due.
       if (nowMs < open.dueMs) continue;
       const rank = rendezvousRank(txId, this.#options.nodeId, live);
       if (nowMs < open.dueMs + rank * this.#options.staggerMs) continue;
-      // If the view has evicted the id, the pipeline reads it back in, which also shows whether it
-      // is already judged.
+      // If the tally cache has evicted the id, the pipeline reads it back in, which also shows
+      // whether it is already judged.
       if (view.record(txId) === null || this.#needsJudging(txId)) {
         open.dueMs = nowMs + REJUDGE_MS;
         pipeline.judgeDeadline(txId, open.sinceMs);
@@ -177,8 +180,8 @@ export class DeadlineMonitor {
     if (view.isArchived(txId)) return false;
     // An id without votes has nothing to judge.
     if (view.snapshot(txId)?.snapshot.votes.size === 0) return false;
-    // Judge even if silence was recorded before and the threshold was lost since. Nothing else
-    // would end the id.
+    // Judge the id even if missing votes were recorded before, since it may have dropped below the
+    // threshold afterwards. Nothing else would end the id.
     if (status === "COLLECTING") return true;
     const set = this.#deps.sets().get(record.epoch);
     // The epoch's charter is no longer kept, so the expected voters are unknown.
@@ -196,9 +199,9 @@ export class DeadlineMonitor {
   }
 
   /**
-   * Whether the id has dissent or double votes that may keep the submitter from claiming it. Such
-   * votes were written to etcd without applying the rules, so the id stays open until a node
-   * decides it again.
+   * Whether the id has dissent or double votes that may keep the submitter from locking in its
+   * result. Such votes were written to etcd without applying the rules, so the id stays open until
+   * a node decides it again.
    */
   #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold, byNodeId }: Charter): boolean {
     const { view } = this.#deps;

@@ -23,9 +23,9 @@ interface Dependencies
   readonly isOwnTally: boolean;
   readonly absences: Absences;
   readonly muted: Muted;
-  /** Called for each aborted id that the sweep finds. */
+  /** Called for each aborted id that the background scan of stored ids finds. */
   readonly onAborted: (txId: TxId) => void;
-  /** Called with each page of the sweep, as soon as it is read. */
+  /** Called with each page of the background scan of stored ids, as soon as it is read. */
   readonly onListed: (page: readonly ListedTransaction[]) => void;
 }
 
@@ -71,14 +71,14 @@ export class EarlierIds {
   }
 
   /**
-   * False until the sweep ends. Until then the store may hold a vote of this trustee that its
-   * journal lacks (I6).
+   * False until the background scan of all stored ids ends. Until then the store may hold a vote of
+   * this trustee that its journal lacks, so the journal alone can't prevent a double vote.
    */
   get isJournalComplete(): boolean {
     return this.#isJournalComplete;
   }
 
-  /** Puts the ids that are being voted on into the view. */
+  /** Loads the ids that are still being voted on into the in-memory tally cache. */
   async load(options: AbortOptions): Promise<void> {
     for await (const page of pagesAtStart(this.#deps.store, options)) {
       await completeJournal(this.#nodeId, page, this.#deps, options);
@@ -91,7 +91,7 @@ export class EarlierIds {
   /**
    * Runs until aborted.
    * @param startRevision where this node's change stream began
-   * @param onFound called with ids that are being voted on, once they are in the view
+   * @param onFound called with ids that are being voted on, once they are in the tally cache
    */
   async sweep(
     startRevision: bigint,
@@ -104,8 +104,8 @@ export class EarlierIds {
       await this.#putInView(voting, options);
       onFound(voting.map(({ txId }) => txId));
     };
-    // Errors can be ignored here, because the sweep reads the index again and reports a failing
-    // store.
+    // Errors can be ignored here, because the background scan below reads the index again and
+    // reports a failing store.
     if (!this.#hasLoadedAll) await this.#searchBacklog(takeUp, options).catch(() => {});
     this.#searched.resolve();
     const plan: SweepPlan = {
@@ -164,8 +164,8 @@ export class EarlierIds {
   }
 
   /**
-   * Adds the ids to the view. Those that still collect votes are read in full, because deadline and
-   * quota depend on the votes.
+   * Adds the ids to the tally cache. Those that still collect votes are read in full, because
+   * deadline and quota depend on the votes.
    */
   async #putInView(voting: readonly ListedTransaction[], options: AbortOptions): Promise<void> {
     const { store, view } = this.#deps;

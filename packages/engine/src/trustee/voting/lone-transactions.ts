@@ -17,7 +17,7 @@ export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" |
 
 /** One trustee's use of its quota of lone ids (ids with too few votes to start a deadline). */
 interface Account {
-  /** How many lone ids the trustee has opened. */
+  /** How many ids the trustee has opened that still have too few votes to start a deadline. */
   opened: number;
   /** The opened ids that the tally does not show yet. */
   readonly unrecorded: Set<TxId>;
@@ -60,7 +60,7 @@ export class LoneTransactions {
     this.#deps = dependencies;
   }
 
-  /** The number of lone ids in the tally. */
+  /** The number of ids in the tally that have too few votes to start a deadline. */
   get size(): number {
     return this.#accounts.values().reduce((n, one) => n - one.unrecorded.size, this.#lone.size);
   }
@@ -104,9 +104,9 @@ export class LoneTransactions {
   }
 
   /**
-   * Queues another trustee's vote for recording, after `take`. Opening lone ids is rate-limited,
-   * because a whole quota at once would delay all other votes for seconds. A second vote on the id
-   * ends the wait.
+   * Queues another trustee's vote for recording, after `take`. A first vote on a new id is
+   * rate-limited, because a trustee's whole quota of new ids at once would delay all other votes
+   * for seconds. A second vote on the id ends the wait.
    * @returns false if the queue is full
    */
   offer(verified: VerifiedVote): boolean {
@@ -133,8 +133,8 @@ export class LoneTransactions {
   }
 
   /**
-   * Updates the counts from the view, including ids that other nodes recorded or that predate
-   * start-up.
+   * Updates the counts from the tally cache, including ids that other nodes recorded or that
+   * predate start-up.
    */
   onView(touched: Iterable<TxId>): void {
     for (const txId of touched) {

@@ -29,8 +29,8 @@ function isInJournal({ txId, value, epoch }: Vote, journal: VoteJournal): boolea
 }
 
 /**
- * Adds this trustee's stored votes on these transactions to the journal, in case it was lost or
- * restored from an older copy. Idempotent.
+ * Adds this trustee's stored votes on these ids to the journal, in case it was lost or restored
+ * from an older copy. Idempotent.
  */
 export async function completeJournal(
   nodeId: NodeId,
@@ -47,8 +47,8 @@ export async function completeJournal(
   const found = stored
     .flatMap((vote) => ownVote(vote, dependencies) ?? [])
     .filter((vote) => !isInJournal(vote, journal));
-  // A transaction's record is kept after its votes are purged. If it shows that this trustee voted,
-  // the journal is missing that vote.
+  // An id's record is kept after its votes are purged. If it shows that this trustee voted, the
+  // journal is missing that vote.
   const hasVoted = unknown.some(
     ({ record }) =>
       dependencies.sets().get(record.epoch)?.byNodeId.has(nodeId) === true &&

@@ -2,21 +2,21 @@ import type { Charter, NodeId, TxId } from "@quorate/core";
 import type { TallyView } from "../../shared/tally/tally-view.ts";
 
 /**
- * Maximum number of nodes that own ids. Every commit wakes every process, so fewer and larger
- * commits are cheaper.
+ * Maximum number of nodes that act as the primary writer (owner) of ids. Every commit wakes every
+ * process, so fewer and larger commits are cheaper.
  */
 const OWNERS_MAX = 5;
 
-/** The trustees that may own a transaction: online and not banned. */
+/** The trustees that may be the primary writer (owner) of an id: online and not banned. */
 export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyView): NodeId[] {
   const live = trustees.filter(({ peerId }) => presence.has(peerId) && !bans.has(peerId));
   return live.map(({ nodeId }) => nodeId);
 }
 
 /**
- * Ranks this node among the live nodes for a transaction, by rendezvous (highest random weight)
- * hashing (R4). Nodes that see the same live set agree without communicating. The backups are drawn
- * from all nodes, or five faulty owners would hold the first five ranks of every id.
+ * Ranks this node among the live nodes for an id, by rendezvous (highest random weight) hashing.
+ * Nodes that see the same live set agree without communicating. The backups are drawn from all
+ * nodes, or five faulty owners would hold the first five ranks of every id.
  *
  * The rank affects only performance, never safety. If two nodes disagree about who is live, both
  * write, and the store's guards resolve the conflict.
@@ -31,7 +31,7 @@ export function rendezvousRank(txId: TxId, self: NodeId, live: readonly NodeId[]
     .length;
 }
 
-/** The index of a transaction's owner in `live`. */
+/** The index in `live` of the id's owner, the node that writes its votes first. */
 export function ownerOf(txId: TxId, live: readonly NodeId[]): number {
   const start = startOf(txId);
   const weights = live.slice(0, OWNERS_MAX).map((node) => weight(start, node));

@@ -30,11 +30,12 @@ export interface PublisherOptions {
   /** How long a local vote waits for others to share its signature, in ms. */
   readonly windowMs: number;
   /**
-   * Minimum time between two partly filled frames of a busy node, in ms. Gossip's cost is per
-   * message, so under load votes share frames. On an idle node a vote waits only `windowMs`.
+   * Minimum time between two partly filled frames (gossip messages of votes) of a busy node, in ms.
+   * Gossip's cost is per message, so under load votes share messages. On an idle node a vote waits
+   * only `windowMs`.
    */
   readonly intervalMs: number;
-  /** Maximum votes per frame, which has one signature. 1 turns batching off. */
+  /** Maximum votes per frame (gossip message), which has one signature. 1 turns batching off. */
   readonly frameVotesMax: number;
 }
 
@@ -46,8 +47,8 @@ export interface PublisherDependencies
   readonly set: () => Charter;
   readonly view: TallyView;
   /**
-   * Returns the votes that must not be signed, each with its outcome. Called once per frame, before
-   * the journal is written. Never rejects.
+   * Returns the votes that must not be signed, each with its outcome. Called once per gossip
+   * message, before the journal is written. Never rejects.
    */
   readonly screen?:
     | ((votes: readonly Pick<Vote, "txId" | "value">[]) => Promise<ReadonlyMap<TxId, CastOutcome>>)
@@ -58,11 +59,11 @@ export interface PublisherDependencies
 }
 
 /**
- * The interval between frames is this multiple of the measured timer lateness, which indicates CPU
- * load. With five trustees, 4 keeps gossip to a fraction of a CPU core.
+ * The interval between gossip messages is this multiple of the measured timer lateness, which
+ * indicates CPU load. With five trustees, 4 keeps gossip to a fraction of a CPU core.
  */
 const LATENESS_FACTOR = 4;
-/** Maximum frame interval, as a multiple of the configured `intervalMs`. */
+/** Maximum interval between gossip messages, as a multiple of the configured `intervalMs`. */
 const INTERVALS_MAX = 8;
 
 interface Waiting {
@@ -90,8 +91,8 @@ interface UnderWay {
  * Signs and publishes this trustee's votes. Votes that arrive together share one signature and one
  * gossip message, because gossip's cost is per message.
  *
- * A vote is binding for ever: no second value is signed for a transaction, even if a client asks
- * for one or etcd loses the first.
+ * A vote is binding for ever: no second value is signed for an id, even if a client asks for one or
+ * etcd loses the first.
  */
 export class VotePublisher {
   readonly #options: PublisherOptions;
@@ -131,16 +132,16 @@ export class VotePublisher {
     if (view.isArchived(txId)) return { kind: "ARCHIVED" };
     let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
     let earlier = this.#underWay.get(txId) ?? journal.get(txId);
-    // Read the store if an earlier vote may exist that the view has evicted, or that a journal with
-    // gaps lacks.
+    // Read the store if this trustee may have voted before. That vote may have been evicted from
+    // the tally cache, or be missing from a journal that was once lost.
     const mayLackVotes = journal.hasGaps || this.#deps.isJournalComplete?.() === false;
     const mayBeOld = earlier !== undefined || mayLackVotes;
     if (recorded === undefined && mayBeOld && !this.#underWay.has(txId)) {
       const read = await store.read(txId).catch((error: unknown) => {
         if (earlier === undefined) throw error;
       });
-      // During the read the publisher may have stopped, or another request for the transaction may
-      // have arrived.
+      // During the read the publisher may have stopped, or another request for the id may have
+      // arrived.
       if (this.#stopped) return { kind: "STOPPED" };
       if (read !== undefined && isArchived(read.snapshot)) return { kind: "ARCHIVED" };
       recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
@@ -154,8 +155,8 @@ export class VotePublisher {
   }
 
   /**
-   * Casts a vote from the journal again if its transaction is open under the same charter and lacks
-   * the vote. If the charter differs, the client must ask again.
+   * Casts a vote from the journal again if its id is open under the same charter and lacks the
+   * vote. If the charter differs, the client must ask again.
    */
   onView(touched: Iterable<TxId>): void {
     const { view, journal } = this.#deps;
@@ -171,9 +172,7 @@ export class VotePublisher {
     }
   }
 
-  /**
-   * Whether the vote stored in this trustee's name is genuine, and under the transaction's charter.
-   */
+  /** Whether the vote stored in this trustee's name is genuine, and under the id's charter. */
   #stands(txId: TxId): boolean {
     const { view } = this.#deps;
     const stored = view.votes(txId).get(this.#options.nodeId);
@@ -198,7 +197,7 @@ export class VotePublisher {
     return view.isDissent({ txId, nodeId: this.#options.nodeId, value }, set().threshold);
   }
 
-  /** Publishes at once, because dissent must not wait for the next frame. */
+  /** Publishes at once, because dissent must not wait for the next scheduled gossip message. */
   #hurry(): void {
     this.#isUrgent = this.#waiting.length > 0;
     this.#flushNow();
@@ -251,9 +250,9 @@ export class VotePublisher {
   }
 
   /**
-   * The current time between two frames. It grows with the number of trustees, and when late timers
-   * indicate a busy CPU. It changes in powers of two, so that nodes with different intervals still
-   * share publishing times.
+   * The current time between two gossip messages of this node's votes. It grows with the number of
+   * trustees, and when late timers indicate a busy CPU. It changes in powers of two, so that nodes
+   * with different intervals still share publishing times.
    */
   get intervalMs(): number {
     return this.#intervalMsAt(this.#latenessMs.value);
@@ -341,8 +340,8 @@ export class VotePublisher {
   }
 
   /**
-   * Resolves a vote's outcome. If the transaction has just opened under another epoch, signs the
-   * same value again for that epoch.
+   * Resolves a vote's outcome. If the id has just opened under another epoch, signs the same value
+   * again for that epoch.
    */
   #settle(vote: Vote, outcome: CastOutcome, waiting: Waiting): void {
     if (outcome.kind !== "WRONG_EPOCH") return waiting.resolve(outcome);
@@ -353,8 +352,8 @@ export class VotePublisher {
   }
 
   /**
-   * Reads the id's charter from the store and signs again. The view lacks ids that were decided
-   * before this node started, perhaps under an earlier charter.
+   * Reads the id's charter from the store and signs again. The tally cache lacks ids that were
+   * decided before this node started, perhaps under an earlier charter.
    */
   async #signAsStored(refused: Vote, waiting: Waiting): Promise<void> {
     const read = await this.#deps.store.read(refused.txId).catch(() => null);

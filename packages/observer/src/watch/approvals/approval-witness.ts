@@ -86,8 +86,8 @@ export class ApprovalWitness {
   }
 
   /**
-   * The current state of a log's hold, including its approvals. Null if the guard does not hold the
-   * log.
+   * The state of the hold on a deposit, including its approvals. Null if the guard is not holding
+   * that deposit.
    */
   standingOf(logHash: Hex, block: number, signal: AbortSignal): Promise<OpenStanding | null> {
     return this.#guard.readAgreed<OpenStanding | null>(

@@ -40,7 +40,7 @@ export async function obstacleToApproval(
 
 /**
  * Approves the genuine holds of an approval guard. It keeps comparing each hold with the guard's
- * views, and approves whenever they lack this guardian's approval. A restart, a reorg and a change
+ * state, and approves whenever that lacks this guardian's approval. A restart, a reorg and a change
  * of guardians therefore need no special handling.
  *
  *     Held event → HoldBook → ApprovalWitness → ReceiptVerifier → BatchScheduler → guardian
@@ -145,7 +145,10 @@ export class Approver {
     return this.#deps.clock.monotonicMs() - sinceMs >= WATCH_LIMITS.lapseMs ? problem : null;
   }
 
-  /** @throws Doubt */
+  /**
+   * Reads the guard's guardians and required approvals, and checks that this guardian can approve.
+   * @throws Doubt if the read is inconclusive
+   */
   async #readRule(signal: AbortSignal): Promise<void> {
     const { clock, guardian } = this.#deps;
     const block = await this.#witness.headNumber(signal);

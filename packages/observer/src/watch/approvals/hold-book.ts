@@ -22,7 +22,7 @@ export interface OpenStanding {
 
 /** The result of checking a hold. Any stage can follow any other, because of reorgs. */
 export type HoldCheck =
-  /** The chain lacks this guardian's approval, and the source does not confirm the log. */
+  /** The chain lacks this guardian's approval, and the source does not confirm the deposit. */
   | (OpenStanding & { readonly stage: "unverified"; readonly why: string })
   /** `verified`: the approval is to be sent. `approved`: the chain has it. */
   | (OpenStanding & { readonly stage: "verified" | "approved" })
@@ -169,7 +169,7 @@ export class HoldBook {
   }
 
   /**
-   * How many open holds lack approvals.
+   * How many pending holds lack approvals.
    * @param lateByMs counts only the holds whose alert is due by this time
    */
   countWaiting(required: number, lateByMs = Infinity): number {
@@ -179,7 +179,7 @@ export class HoldBook {
     return Number(row?.["count"]);
   }
 
-  /** The few open holds that have lacked approvals for the longest time. */
+  /** The few pending holds that have lacked approvals for the longest time. */
   longestWaiting(required: number): readonly WaitingHold[] {
     return this.#database
       .prepare(`SELECT * FROM hold WHERE ${LACKS_APPROVALS} ORDER BY late_ms LIMIT ?`)

@@ -6,15 +6,17 @@ export const APPROVAL_LIMITS = {
    */
   checksPerRound: { new: 16, unverified: 4, verified: 4, approved: 4, closed: 4 },
   /**
-   * Maximum wait between two checks of an open hold, in ms. A lost approval can go unnoticed for
+   * Maximum wait between two checks of a pending hold, in ms. A lost approval can go unnoticed for
    * this long.
    */
   openCheckMsMax: 30_000,
-  /** Maximum wait between two checks of a closed hold, in ms. Only a reorg can reopen it. */
+  /**
+   * Maximum wait between two checks of a hold that has ended, in ms. Only a reorg can restore it.
+   */
   closedCheckMsMax: 120_000,
   /**
-   * How many checks must find a hold closed before it is forgotten. With default polling that takes
-   * six minutes.
+   * How many checks must find that a hold has ended before it is forgotten. With default polling
+   * that takes six minutes.
    */
   closedChecksMin: 8,
   /**

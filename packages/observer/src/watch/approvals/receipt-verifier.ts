@@ -37,7 +37,7 @@ export interface Hold extends Claim {
 
 interface FinalReceipt {
   readonly block: number;
-  /** All logs of the event, by ordinal. */
+  /** The transaction's logs of the route's event, in order. */
   readonly logs: readonly ObservedLog[];
 }
 
@@ -59,7 +59,7 @@ export class ReceiptVerifier {
     this.#source = composeSource(settings, dependencies).source;
   }
 
-  /** Why the hold must not be approved at present. Null if the source confirms its log. */
+  /** Why the hold must not be approved at present. Null if the source confirms its deposit. */
   async objectionTo(hold: Hold, signal: AbortSignal): Promise<string | null> {
     try {
       return this.#judge(hold, await this.#readTransaction(hold.transactionHash, signal));
@@ -70,7 +70,9 @@ export class ReceiptVerifier {
     }
   }
 
-  /** Accepts only a log that this route's observer would vote for. @throws SourceSettingError */
+  /**
+   * Accepts only an event log that this route's observer would vote for. @throws SourceSettingError
+   */
   #judge(hold: Hold, { block, logs }: FinalReceipt): string | null {
     const { startBlock, endBlock } = this.#settings;
     const { route, firstSourceBlock } = this.#deps;
@@ -86,7 +88,10 @@ export class ReceiptVerifier {
     return null;
   }
 
-  /** @throws Doubt */
+  /**
+   * Reads a source transaction's event logs from its final receipt.
+   * @throws Doubt if the read is inconclusive
+   */
   async #readTransaction(transactionHash: Hex, signal: AbortSignal): Promise<FinalReceipt> {
     const block = this.#deps.sourceBlockOf(transactionHash);
     if (block !== undefined && block <= (await this.#source.finalBlock(signal))) {

@@ -77,7 +77,7 @@ export class CountCheck {
     ];
   }
 
-  /** Forgets what was read of the blocks after this one, which a reorg has replaced. */
+  /** Forgets what was read of the blocks after this one, which were reorged. */
   rewind(block: number): void {
     this.#rewinds++;
     this.#matchedBlock = Math.min(this.#matchedBlock, block);

@@ -10,9 +10,11 @@ interface Head {
 }
 
 interface Progress {
-  /** The first block of the recent window, in which the audit must keep up with the chain. */
+  /**
+   * The first of the recent blocks whose audit for omitted event logs must keep up with the chain.
+   */
   auditFrom: number;
-  /** The head that the audit has to reach next. */
+  /** The head that the audit for omitted event logs has to reach next. */
   auditGoal: Head;
   /** The logs of the blocks from `listFrom` to `listGoal` have yet to be queried a third time. */
   listFrom: number;
@@ -30,7 +32,10 @@ export class RecentBlocks {
   readonly #clock: Clock;
   /** Null until the follower has reached the head. */
   #progress: Progress | null = null;
-  /** The newest recent block whose audit has failed, and since when there has been one. */
+  /**
+   * The newest recent block that could not be audited for omitted event logs, and since when audits
+   * have been failing.
+   */
   #failure: { readonly block: number; readonly sinceMs: number } | null = null;
 
   constructor(follower: ChainFollower, clock: Clock) {
