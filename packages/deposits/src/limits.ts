@@ -30,8 +30,8 @@ export const SCAN_LIMITS = {
    */
   leadPagesMax: 8,
   /**
-   * After this many false candidates from a minority of endpoints in one backlog, the remaining
-   * candidates of that minority are dropped.
+   * After this many false candidate transactions that only a minority of endpoints reported, that
+   * minority's remaining candidates in the backlog are dropped.
    */
   falseLeadsMax: 128,
   /**
@@ -40,17 +40,18 @@ export const SCAN_LIMITS = {
    */
   doubtRetryMs: { min: 1_000, max: 60_000 },
   /**
-   * Maximum unused RPC calls that the audit for omitted logs may save up. This limits its bursts.
+   * Maximum unused RPC calls that the audit for event logs that endpoints omitted may save up. This
+   * limits its bursts.
    */
   auditCallsSavedMax: 64,
   /**
-   * An audit step starts no new work after this many ms, so that its caller can check the backlog
-   * regularly.
+   * A step of the audit for omitted event logs starts no new work after this many ms, so that its
+   * caller can check the backlog regularly.
    */
   auditStepMs: 5_000,
   /**
-   * The audit of recent blocks starts one parallel reader per 8 waiting blocks. Four readers keep
-   * up with 4 blocks a second at a latency of 1 s.
+   * The audit for omitted event logs starts one parallel reader per 8 waiting recent blocks. Four
+   * readers keep up with 4 blocks a second at a latency of 1 s.
    */
   auditReaders: { blocksEach: 8, perEndpointMax: 4 },
   /**

@@ -35,9 +35,12 @@ export interface BlockOptions extends ReadOptions {
 
 /** A consumer that only attests messages, which another bridge delivers. Each read may reject with a ChainError. */
 export interface Adapter {
-  /** Whether the adapter accepts a recorded log even if its key has been used before. */
+  /**
+   * Whether the adapter accepts a recorded event log again, even if it has accepted one with the
+   * same key before.
+   */
   readonly isRepeatable: boolean;
-  /** The hash that identifies the log's message in the adapter's `Attested` event. */
+  /** The hash that identifies an event log's message in the adapter's `Attested` event. */
   messageIdOf(log: ObservedLog): Hex;
   /**
    * Whether the adapter has attested this exact message. Null if the chain's state no longer shows

@@ -51,8 +51,8 @@ const BURNT = toEventSelector("PacketBurnt(uint32,bytes32,address,uint64,bytes32
 
 /**
  * Finds the LayerZero endpoint at which a message library is registered, or null. A library has no
- * view for that, so the candidates are the immutables in its code, and the application's optional
- * view `endpoint`.
+ * view function for that, so the candidates are the immutables in its code, and the application's
+ * optional view `endpoint`.
  */
 export async function findLayerZeroEndpoint(
   chain: AgreedChain,

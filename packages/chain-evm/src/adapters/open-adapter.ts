@@ -95,7 +95,7 @@ async function openDvn(
       );
       if (isVerified === 1n) return true;
       // The library deletes a verification when the packet is committed, so its absence proves
-      // something only while the nonce's slot is empty.
+      // something only while nothing is committed for the nonce.
       return (await channel.slotOf(nonce, options)) === "empty" ? false : null;
     },
     async deliveryOf(log: ObservedLog, options: BlockOptions): Promise<Delivery> {

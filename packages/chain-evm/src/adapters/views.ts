@@ -1,4 +1,4 @@
-// The views of the adapters and their bridges. They take and return only 32-byte words.
+// The view functions of the adapters and their bridges. They take and return only 32-byte words.
 
 import type { AbortOptions, Hex } from "@quorate/ports";
 import { concatHex, numberToHex, toFunctionSelector } from "viem";

@@ -94,8 +94,8 @@ export const COST_CAP_ADVICE =
 
 /**
  * Sends idempotent calls. Unlike the submitter it stores no nonce: a new process reads the
- * account's count. It keeps a `Slot` for each nonce in use, and `Bidder` chooses what is signed
- * for a slot. All differences between its users are in `policies.ts`.
+ * account's count. It keeps a `Slot` for each nonce in use, and `Bidder` chooses what is signed for
+ * that nonce. All differences between its users are in `policies.ts`.
  *
  * Call one of `send`, `tend` and `sendUntilMined` at a time. Each method may reject with a
  * ChainError or a SignerError, and can then be called again.

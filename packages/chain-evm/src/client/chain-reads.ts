@@ -174,8 +174,8 @@ export async function checkContract(call: RpcCall, label: string, contract: stri
     throw noContract(label, contract);
   }
   try {
-    // Call the view for the current charter (the trustee set). Recorders from earlier builds lack
-    // it, so this tells the versions apart.
+    // Call the view function for the current charter (the trustee set). Recorders from earlier
+    // builds lack it, so this tells the versions apart.
     const answer = await callContract(call, contract, IN_FORCE.data, "latest");
     if (answer !== "0x") return void IN_FORCE.decode(answer);
   } catch (error) {

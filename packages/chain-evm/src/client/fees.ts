@@ -38,8 +38,8 @@ const ASKED_TIP_WEI = 50_000_000_000n;
 export const LONE_CAP_WEI = 100_000_000_000n;
 
 /**
- * A price above `LONE_CAP_WEI` is implausible if it exceeds both the endpoint's `eth_gasPrice` and
- * its newest base fee by this factor.
+ * A price above 100 gwei (`LONE_CAP_WEI`) is implausible if it exceeds both the endpoint's
+ * `eth_gasPrice` and its newest base fee by this factor.
  */
 const PRICE_MULTIPLE_MAX = 10n;
 /** An implausible gas price on any chain: one whole coin per unit of gas. */

@@ -26,7 +26,8 @@ interface Query extends AbortOptions {
 
 /**
  * After an endpoint has listed this many false transactions, its further ones are not checked, so
- * it cannot delay a command by flooding. An honest index keeps only a few logs of reorged blocks.
+ * it cannot delay a command by flooding. An honest endpoint lists only a few stale event logs, from
+ * reorged blocks.
  */
 const FALSE_TRANSACTIONS_MAX = 16;
 

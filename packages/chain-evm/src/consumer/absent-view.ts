@@ -1,5 +1,5 @@
-// A basic guard is recognized by calling approval-guard views that it lacks. Some providers report
-// that revert as a generic error, so the contract's bytecode is checked instead.
+// A basic guard is recognized by calling an approval guard's view functions that it lacks. Some
+// providers report that revert as a generic error, so the contract's bytecode is checked instead.
 
 import { toFunctionSelector } from "viem";
 import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
@@ -10,8 +10,8 @@ const PROBED_VIEWS: readonly string[] = [
   toFunctionSelector("paidAndHeldCount()"),
 ];
 /**
- * Every guard has this view. If the bytecode lacks it, as a proxy's does, other missing selectors
- * prove nothing.
+ * Every guard has this view function. If the bytecode lacks it, as a proxy's does, other missing
+ * selectors prove nothing.
  */
 const COMMON_VIEW = toFunctionSelector("delaySeconds()");
 

@@ -23,15 +23,15 @@ export class ConsumerError extends Error {
 export interface ConsumerFacts {
   readonly route: Route;
   readonly isGuard: boolean;
-  /** No log from an earlier source block is ever recorded for this consumer. */
+  /** No event from an earlier source block is ever recorded for this consumer. */
   readonly firstSourceBlock: number;
 }
 
 export type Spending =
   | { readonly kind: "open" | "paid" }
   /**
-   * The guard has already paid a log with the same key but different content. The owner's `move`
-   * call can mark the key as unspent again.
+   * The guard has already paid a different deposit with the same key. The owner's `move` call can
+   * make the key payable again.
    */
   | { readonly kind: "displaced" }
   | { readonly kind: "held"; readonly untilMs: number; readonly isMatured: boolean };
@@ -45,7 +45,10 @@ const VIEW_WORDS = {
   sourceEvent: "event's topic",
 };
 
-/** Encodes the call that submits a log and its attempt number to the consumer's function `name`. */
+/**
+ * Encodes the call that submits an event log and its attempt number to the consumer's function
+ * `name`.
+ */
 export function encodePresentation(name: string, log: ObservedLog, attempt: number): Hex {
   return encodeFunctionData({ abi: [{ ...PRESENT, name }], args: [log, BigInt(attempt)] });
 }
@@ -101,8 +104,8 @@ export class ConsumerAt {
   }
 
   /**
-   * Whether a log is open, held or paid. At a block before the consumer's deployment, every log is
-   * open.
+   * Whether a deposit is unpaid (`open`), held or paid. At a block before the consumer's
+   * deployment, every deposit is unpaid.
    */
   async spendingOf(log: ObservedLog): Promise<Spending> {
     const { route, isGuard } = this.facts;
@@ -117,16 +120,19 @@ export class ConsumerAt {
     return { kind: "held", untilMs: Number(heldUntil) * 1_000, isMatured: state === "matured" };
   }
 
-  /** The first of these attempts whose result is the log's hash, in the recorder that the consumer reads. */
+  /**
+   * The first of these voting attempts whose result is the event log's hash, in the recorder that
+   * the consumer reads.
+   */
   async findAttempt(log: ObservedLog, attempts: readonly number[]): Promise<number | null> {
     const results = await this.#resultsOf(log, attempts);
     return attempts[results.indexOf(BigInt(logHashOf(this.facts.route, log)))] ?? null;
   }
 
   /**
-   * Whether these attempts have recorded only other hashes under the log's key. A consumer without
-   * a guard stores only that a key is spent, so this is the only sign that a forged log has spent
-   * it.
+   * Whether these voting attempts have recorded only other hashes under the event log's key. A
+   * consumer without a guard stores only that a key was paid, so this is the only sign that a
+   * forged deposit has used the key.
    */
   async hasOnlyOtherRecords(log: ObservedLog, attempts: readonly number[]): Promise<boolean> {
     const results = await this.#resultsOf(log, attempts);

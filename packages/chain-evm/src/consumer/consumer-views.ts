@@ -1,5 +1,5 @@
-// Reads the views that a QuorateLogConsumer and a guard share, and those that decide a payment.
-// This is not in `deposits`, because the node and the consumer kit need it too.
+// Calls the view functions that a QuorateLogConsumer and a guard share, and those that decide a
+// payment. This is not in `deposits`, because the node and the consumer kit need it too.
 
 import {
   decodeFunctionResult,
@@ -58,8 +58,8 @@ const STATES = ["open", "held", "matured", "paid", "displaced"] as const;
 
 export interface LogState {
   /**
-   * `open`: neither held nor paid. `displaced`: the guard has paid a log with the same key but
-   * different content.
+   * `open`: neither held nor paid. `displaced`: the guard has paid a different deposit with the
+   * same key.
    */
   readonly state: (typeof STATES)[number];
   /**
@@ -76,8 +76,8 @@ export function callAt({ read, address, block }: ContractAt, data: Hex): Promise
 }
 
 /**
- * Each view's result as a string, with addresses in lower case. Null for a view that the contract
- * lacks.
+ * Each view function's result as a string, with addresses in lower case. Null for a view that the
+ * contract lacks.
  */
 export function readViews(
   consumer: ContractAt,
@@ -95,7 +95,9 @@ export function readViews(
   return Promise.all(views);
 }
 
-/** Reads whether a guard has held or paid a log. Null at a block before the guard's deployment. */
+/**
+ * Reads whether a guard has held or paid a deposit. Null at a block before the guard's deployment.
+ */
 export async function readLogState(guard: ContractAt, log: ObservedLog): Promise<LogState | null> {
   const data = await callAt(guard, encodeFunctionData({ abi: STATE_OF, args: [log] }));
   if (data === "0x") return null;

@@ -6,17 +6,17 @@ import { encodeAbiParameters, keccak256, parseAbiParameters, stringToHex } from 
 
 export type Hex = `0x${string}`;
 
-/** Where a log is emitted, and which contract may act on it. */
+/** Where an event log is emitted, and which contract may act on it. */
 export interface Route {
   readonly sourceChainId: number;
-  /** The address of the contract that emits the log. */
+  /** The address of the contract that emits the event log. */
   readonly source: string;
   readonly destinationChainId: number;
-  /** The address of the contract that acts on the log. */
+  /** The address of the contract that acts on the event log. */
   readonly consumer: string;
 }
 
-/** A log as receipts and `eth_getLogs` give it. */
+/** An event log as receipts and `eth_getLogs` give it. */
 export interface SourceLog {
   readonly address: string;
   readonly transactionHash: string;
@@ -63,7 +63,7 @@ export function keyOf(clusterId: string, id: string): Hex {
 }
 
 /**
- * Gives each log its `ordinal`.
+ * Gives each event log its `ordinal`: its position among the transaction's logs of that event.
  * @param logs in the chain's order, and filtered by nothing but address and first topic
  * @example
  * ```ts

@@ -40,8 +40,8 @@ export interface PayableLogsOptions {
   /** The interval between polls of the chains, in ms. By default 2,000. */
   readonly pollMs?: number;
   /**
-   * A log that is still payable after this many ms is yielded again. The interval doubles each
-   * time. By default 60,000.
+   * An event log that is still payable after this many ms is yielded again. The interval doubles
+   * each time. By default 60,000.
    */
   readonly repeatMs?: number;
   /** Ends the iteration. */
@@ -57,8 +57,8 @@ export interface PayableLog {
   readonly attempt: number;
   readonly key: Hex;
   /**
-   * Every log before this source block has a final payment. Store it, and pass it as `fromBlock`
-   * after a restart.
+   * Every event log before this source block has a final payment. Store it, and pass it as
+   * `fromBlock` after a restart.
    */
   readonly resumeBlock: number;
 }
@@ -69,10 +69,11 @@ interface OpenLog {
   readonly seenMs: number;
   dueMs: number;
   looks: number;
-  /** How many times the log has been yielded since it last became payable. */
+  /** How many times the event log has been yielded since it last became payable. */
   offers: number;
   /**
-   * A block at which the log was seen as paid. Used only if the final block's state can't be read.
+   * A block at which the event log was seen as paid. Used only if the final block's state can't be
+   * read.
    */
   paidAt?: { readonly number: bigint; readonly hash: Hex };
 }
@@ -80,9 +81,9 @@ interface OpenLog {
 const REPEAT_MS_MAX = 86_400_000;
 
 /**
- * Yields each log that the consumer would accept now: recorded, not spent, and neither held nor
- * paused by a guard. A log is yielded again until its payment is final, which covers a failed
- * transaction, a reorg, a guard's delay and its move to another recorder. This sends no
+ * Yields each event log that the consumer would accept now: recorded, not yet paid, and neither
+ * held nor paused by a guard. A log is yielded again until its payment is final, which covers a
+ * failed transaction, a reorg, a guard's delay and its move to another recorder. This sends no
  * transaction, and keeps the unpaid logs in memory.
  * @throws TypeError for malformed options, and Error if the consumer is for another route
  * @example
@@ -128,14 +129,14 @@ export async function* payableLogs(options: PayableLogsOptions): AsyncGenerator<
   }
 }
 
-/** The cursor and the open logs of one iteration. */
+/** The state of one iteration: its cursor, and the event logs whose payment is not final. */
 class Follower {
   readonly #options: PayableLogsOptions;
   readonly #topic: Hex;
   readonly #source: Client;
   readonly #destination: Client;
   readonly #reader: ReceiptReader;
-  /** The logs whose payment is not final yet, in source block order. */
+  /** The event logs whose payment is not final yet, in source block order. */
   readonly #open = new Map<Hex, OpenLog>();
   #facts: ConsumerFacts | undefined;
   #nextBlock: number;
@@ -175,7 +176,7 @@ class Follower {
     return [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs).map(([key]) => key);
   }
 
-  /** @returns null unless the log is payable now */
+  /** @returns null unless the event log is payable now */
   async look(key: Hex): Promise<PayableLog | null> {
     const { repeatMs = 60_000 } = this.#options;
     const open = this.#open.get(key);

@@ -22,8 +22,8 @@ const CUT_LOGS = 1_000;
 
 /**
  * Reads one event's logs through the user's own client, also in a browser. As in an observer,
- * `eth_getLogs` only finds candidate transactions. It may omit some of a transaction's logs, so the
- * ordinals come from receipts.
+ * `eth_getLogs` only finds candidate transactions. It may omit some of a transaction's logs, so
+ * their positions come from receipts.
  */
 export class ReceiptReader {
   readonly #client: Client;
@@ -102,7 +102,7 @@ export class ReceiptReader {
         )
       )?.find(({ transactionHash }) => transactionHash === hash);
     if (receipt !== undefined) return receipt.logs ?? [];
-    // A log index may still list a log from a block that a reorg has replaced.
+    // An endpoint's index may still list an event log from a block that was reorged.
     const canonical = await this.#block(block);
     if (canonical.hash !== blockHash && !canonical.transactions.includes(hash)) return [];
     throw new Error(`the source's endpoint has no receipt of ${hash} in block ${block}`);

@@ -14,7 +14,10 @@ export interface Artifact {
   readonly bytecode: Hex;
   readonly isGuard: boolean;
   readonly isApprovalGuard: boolean;
-  /** The names of its functions that take a log and an attempt. */
+  /**
+   * The names of its functions that accept a deposit: they take an event log and a voting attempt
+   * number.
+   */
   readonly presenters: readonly string[];
 }
 

@@ -49,7 +49,7 @@ const VIEWS = parseAbi([
  * if a quorum confirms it. Each method may reject with a ChainError.
  */
 export class ConsumerHistory {
-  /** Reads the consumer's views. */
+  /** Calls the consumer's view functions. */
   readonly guard: GuardReader;
   readonly #chain: AgreedChain;
   readonly #logs: LogUnion;
@@ -103,8 +103,8 @@ export class ConsumerHistory {
   }
 
   /**
-   * The guard's latest payment for a log key. Null if the endpoints have neither the payment's
-   * event nor the state of its block.
+   * The guard's latest payment for a deposit's key. Null if the endpoints have neither the
+   * payment's event nor the state of its block.
    */
   async paymentOf(key: Hex): Promise<Inclusion | null> {
     const paymentIn = async (from: number, to: number): Promise<Inclusion | null> => {
@@ -120,7 +120,7 @@ export class ConsumerHistory {
   }
 
   /**
-   * The transaction in which a `QuorateLogConsumer` spent a log key, or null if it can't be found.
+   * The transaction in which a `QuorateLogConsumer` paid a deposit, or null if it can't be found.
    * That contract emits no event of its own, so this needs the state of old blocks, or an event
    * with the key as its first indexed argument.
    */
@@ -146,8 +146,8 @@ export class ConsumerHistory {
   }
 
   /**
-   * The transaction in which the guard's owner called `settle` for a log key. Null if the endpoints
-   * do not find it.
+   * The transaction in which the guard's owner called `settle` for a deposit's key. Null if the
+   * endpoints do not find it.
    */
   async settlementOf(key: Hex): Promise<Inclusion | null> {
     const [event] = (await newestOf(this.events({ kinds: ["settled"], key }, 0))) ?? [];
@@ -170,7 +170,7 @@ export class ConsumerHistory {
     return numberToHex(await this.#word(recorder, data, this.#lastBlock), { size: 32 });
   }
 
-  /** The newest payment or hold of a log. Null if these endpoints do not find it. */
+  /** The newest payment or hold of a deposit. Null if these endpoints do not find it. */
   async claimOf(
     { kind, key, logHash }: Pick<PaymentEvent, "kind" | "key" | "logHash">,
     block?: number,
@@ -231,8 +231,8 @@ export class ConsumerHistory {
   }
 
   /**
-   * Finds the block since which a view has had its current value. It searches back from the newest
-   * block in growing steps, so that a recent change needs no archive node.
+   * Finds the block since which a view function has returned its current value. It searches back
+   * from the newest block in growing steps, so that a recent change needs no archive node.
    */
   async #lastChangeOf(functionName: "isSpent" | "paidHashOf", key: Hex): Promise<number> {
     const data = encodeFunctionData({ abi: VIEWS, functionName, args: [key] });
@@ -248,8 +248,8 @@ export class ConsumerHistory {
   }
 
   /**
-   * Finds the transaction that submitted a log to the consumer: the block's first successful one
-   * whose call data contains the log's transaction hash and ordinal.
+   * Finds the transaction that submitted an event log to the consumer: the block's first successful
+   * one whose call data contains the log's transaction hash and position.
    */
   #presentationIn(block: number, log: ObservedLog): Promise<Inclusion | null> {
     const head = log.transactionHash.slice(2) + numberToHex(log.ordinal, { size: 32 }).slice(2);
@@ -267,7 +267,7 @@ export class ConsumerHistory {
     return readAgreed(this.#chain.pool, "block", read, this.#options);
   }
 
-  /** A view's result as a number, or zero if the contract lacks the view. */
+  /** A view function's result as a number, or zero if the contract lacks the function. */
   async #word(to: Hex, data: Hex, block: number): Promise<bigint> {
     const answer = await this.#chain.contractReader(this.#options)(
       { to, data },

@@ -39,8 +39,8 @@ export type CallOutcome =
 export interface GuardedBridge extends BridgeBase {
   readonly guard: GuardReader;
   /**
-   * The attempt under which the log is recorded in the cluster that the guard currently follows, or
-   * null.
+   * The voting attempt under which the event log is recorded in the cluster that the guard
+   * currently follows, or null.
    */
   recordedAttempt(log: ObservedLog): Promise<number | null>;
   present(log: ObservedLog, attempt: number): Promise<CallOutcome>;

@@ -17,7 +17,7 @@ export interface Allowance {
   readonly refillSeconds: number;
 }
 
-/** A payment that matches no genuine source log. */
+/** A payment that matches no genuine source event. */
 export interface ForgedPayment {
   readonly key: Hex;
   readonly logHash: Hex;

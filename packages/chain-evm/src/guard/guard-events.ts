@@ -9,7 +9,10 @@ const ABI = [...guardAbi, ...approvalGuardAbi] as const;
 /** Where on the destination chain an event was emitted. */
 export type EventPlace = Pick<ChainLog, "block" | "blockHash" | "transactionHash" | "logIndex">;
 
-/** A payment or a hold. `transactionHash` and `ordinal` name the log on the source chain. */
+/**
+ * A payment or a hold. `transactionHash` and `ordinal` (a position in that transaction) locate its
+ * event log on the source chain.
+ */
 export interface PaymentEvent {
   readonly kind: "paid" | "held";
   readonly at: EventPlace;
@@ -81,7 +84,7 @@ export function topicOf(kind: GuardEvent["kind"]): Hex {
   return encodeEventTopics({ abi: ABI, eventName: EVENT_NAMES[kind] })[0];
 }
 
-/** The first topics of the two events that name a source log. */
+/** The first topics of the guard's payment and hold events. */
 export const PAYMENT_TOPICS: readonly Hex[] = [topicOf("paid"), topicOf("held")];
 
 /** Decodes a guard's payment or hold event. Null for any other or malformed log. */
@@ -137,7 +140,10 @@ export function readNotice(log: Pick<ChainLog, "topics" | "data">): GuardNotice 
 /** Which of a guard's events to read. By default those of `DEFAULT_KINDS`. */
 export interface EventChoice {
   readonly kinds?: readonly GuardEvent["kind"][];
-  /** Restricts the search to the `paid`, `held`, `settled` and `unspent` events of one log key. */
+  /**
+   * Restricts the search to the `paid`, `held`, `settled` and `unspent` events of one deposit's
+   * key.
+   */
   readonly key?: Hex;
 }
 

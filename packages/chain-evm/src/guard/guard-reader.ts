@@ -24,7 +24,7 @@ import { approvalGuardAbi, guardAbi } from "./guard.generated.ts";
  */
 export type GuardRequest = (method: string, params: readonly unknown[]) => Promise<unknown>;
 
-/** Use a block number to read several views from the same state. */
+/** Use a block number to call several view functions on the same state. */
 export type GuardBlock = number | "latest" | "safe" | "finalized";
 
 /** A guard's immutable deployment settings. */
@@ -42,8 +42,8 @@ export interface GuardStatus {
   readonly clusterId: string;
   readonly moves: number;
   /**
-   * The block of the guard's last move to a recorder. No open hold is older. Like `resumedAtBlock`,
-   * it starts as the deployment's block.
+   * The block of the guard's last move to a recorder. No pending hold is older. Like
+   * `resumedAtBlock`, it starts as the deployment's block.
    */
   readonly movedAtBlock: number;
   readonly resumedAtBlock: number;
@@ -140,7 +140,7 @@ export class GuardReader {
   }
 
   /**
-   * When a log's hold began and ends. Null if the log was never held, or its hold was paid,
+   * When a deposit's hold began and ends. Null if the deposit was never held, or its hold was paid,
    * cancelled, or dropped by a move to another recorder.
    */
   async holdOf(logHash: Hex, block: GuardBlock = "latest"): Promise<HoldTimes | null> {
@@ -148,7 +148,10 @@ export class GuardReader {
     return until === 0n ? null : { since: Number(since), until: Number(until) };
   }
 
-  /** The hash of the log that the guard paid under a key. Null if the key is unspent. */
+  /**
+   * The hash of the deposit that the guard paid under a key. Null if nothing is paid under that
+   * key.
+   */
   async paidHashOf(key: Hex, block: GuardBlock = "latest"): Promise<Hex | null> {
     const hash = await this.#view("paidHashOf", [key], block);
     return BigInt(hash) === 0n ? null : hash;
@@ -193,11 +196,11 @@ export class GuardReader {
   }
 
   /**
-   * How many guardians must approve a hold. Null for a basic guard, which has no approvals and
-   * lacks this view.
+   * How many guardians must approve a hold. Null for a basic guard, which lacks this view function.
    *
-   * An endpoint that has lost its state also returns nothing. So null is returned only if a view
-   * that all guards have succeeds, and a second approval view is missing too.
+   * An endpoint that has lost its state also returns nothing. So before returning null, this checks
+   * that a function common to all guards succeeds, and that a second approval function is missing
+   * too.
    */
   async approvalsRequired(block: GuardBlock = "latest"): Promise<number | null> {
     const required = await this.#optionalView("approvalsRequired", [], block);
@@ -212,7 +215,9 @@ export class GuardReader {
     );
   }
 
-  /** The guardians that have approved a hold of an approval guard. Empty if the log is not held. */
+  /**
+   * The guardians that have approved a hold of an approval guard. Empty if the deposit is not held.
+   */
   async approversOf(logHash: Hex, block: GuardBlock = "latest"): Promise<Hex[]> {
     return (await this.#view("approversOf", [logHash], block)).map(lower);
   }
@@ -222,7 +227,7 @@ export class GuardReader {
     return Number(await this.#view("paidAndHeldCount", [], block));
   }
 
-  /** The log hash with which the guard's owner called `settle` for this key, or null. */
+  /** The deposit's hash with which the guard's owner called `settle` for this key, or null. */
   async settledHashOf(key: Hex, block: GuardBlock = "latest"): Promise<Hex | null> {
     const hash = await this.#view("settledHashOf", [key], block);
     return BigInt(hash) === 0n ? null : hash;

@@ -93,7 +93,7 @@ export function encodeAdvance(current: Charter, { charter, signatures }: SignedC
   });
 }
 
-/** A call of one of the contract's views, and how its answer is read. */
+/** A call of one of the contract's view functions, and how its answer is read. */
 export interface View<T> {
   readonly data: Hex;
   readonly decode: (answer: Hex) => T;
@@ -112,7 +112,10 @@ export const IN_FORCE: View<CharterInForce> = {
   },
 };
 
-/** The view that returns the fingerprint of an epoch's charter, or null if the epoch has none. */
+/**
+ * The view function that returns the fingerprint of an epoch's charter, or null if the epoch has
+ * none.
+ */
 export const charterAtView = (epoch: Epoch): View<Bytes32 | null> => ({
   data: encodeFunctionData({ abi, functionName: "charterAt", args: [BigInt(epoch)] }),
   decode: (data) => {
@@ -123,7 +126,7 @@ export const charterAtView = (epoch: Epoch): View<Bytes32 | null> => ({
   },
 });
 
-/** The view that returns each key's record, or null for a key without one. */
+/** The view function that returns each key's record, or null for a key without one. */
 export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | null)[]> => ({
   data: `0x${RECORDS_OF}${[LIST_AT, keys.length].map(wordOf).join("")}${keys.map(digitsOf).join("")}`,
   decode: (data) => {

@@ -116,7 +116,10 @@ export function createEvmChain(
   const read = <T>(what: string, work: Work<T>, how?: ReadOptions): Promise<T> =>
     how?.agreed === true ? readAgreed(pool, what, work, how) : pool.read(work, how);
 
-  /** Calls a view of the recorder. Returns null for a block before the contract's deployment. */
+  /**
+   * Calls a view function of the recorder. Returns null for a block before the contract's
+   * deployment.
+   */
   const view = <T>(
     what: string,
     asked: codec.View<T>,

@@ -34,8 +34,8 @@ interface Dependencies {
 
 /**
  * Has Web3Signer sign the Keccak-256 hash of a message, and verifies the answer. It is used to sign
- * a trustee's identity card. It needs the REST API, because the JSON-RPC methods add a prefix to
- * the message. Never retries.
+ * a trustee's card, the file with its public keys. It needs the REST API, because the JSON-RPC
+ * methods add a prefix to the message. Never retries.
  * @throws SignerError
  */
 export async function signMessageRemotely(

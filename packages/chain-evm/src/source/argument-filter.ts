@@ -5,7 +5,7 @@ import { parseEvent } from "./event-topic.ts";
 
 type Value = string | number | boolean;
 
-/** `source.where`: the values that a log's indexed arguments must have. */
+/** `source.where`: the values that an event log's indexed arguments must have. */
 export interface ArgumentFilter {
   /**
    * For each topic from a log's second on: the accepted values, sorted, or null for any. Equivalent
@@ -26,8 +26,8 @@ interface Argument {
 }
 
 /**
- * Whether a log passes the filter. Without a filter, every log does. Assign a transaction's
- * ordinals before filtering its logs.
+ * Whether an event log passes the filter. Without a filter, every log does. Number a transaction's
+ * logs before filtering them, because a log's key depends on its position.
  */
 export function isKept(
   log: { readonly topics: readonly Hex[] },

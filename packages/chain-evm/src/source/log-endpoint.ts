@@ -43,8 +43,8 @@ export interface LogEndpointOptions {
   /** The event's first topic, or those of several events. */
   readonly topic: Hex | readonly Hex[];
   /**
-   * Applies to `logs` and `mayHaveEvent`. A receipt keeps all logs of the event, because their
-   * ordinals depend on them.
+   * Applies to `logs` and `mayHaveEvent`. A receipt keeps all logs of the event, because each log's
+   * key depends on its position among them.
    */
   readonly filter?: ArgumentFilter | undefined;
   readonly finality: FinalityMode;
@@ -66,17 +66,17 @@ interface ReceiptOptions extends AbortOptions {
 
 interface HeaderOptions extends AbortOptions {
   /**
-   * Uses the answer of the last poll if that was this block. A reorg may have replaced the block
-   * since, so the caller must be able to notice that later.
+   * Uses the answer of the last poll if that was this block. The block may have been reorged since,
+   * so the caller must be able to notice that later.
    */
   readonly acceptsPolled?: boolean;
 }
 
 interface ListOptions extends AbortOptions {
   /**
-   * Lenient mode, for a caller that takes ordinals and content from `receipt`. The list may then
-   * contain logs of reorged blocks. A malformed log is listed without topics and data, and an entry
-   * that was not asked for is dropped.
+   * Lenient mode, for a caller that takes the logs' positions and content from `receipt`. The list
+   * may then contain logs of reorged blocks. A malformed log is listed without topics and data, and
+   * an entry that was not asked for is dropped.
    */
   readonly keepsUnreadable?: boolean;
   /**
@@ -287,7 +287,7 @@ export class LogEndpoint {
     this.#isVerified = true;
   }
 
-  /** Any other request, such as for a view of the contract. */
+  /** Any other request, such as for a view function of the contract. */
   async request(
     method: string,
     params: readonly unknown[],

@@ -26,8 +26,8 @@ export interface EventFilter {
   /** The event's first topic, or those of several events. */
   readonly topic: Hex | readonly Hex[];
   /**
-   * Applies to log listings and bloom checks. A receipt keeps all logs of the event, because their
-   * ordinals depend on them.
+   * Applies to log listings and bloom checks. A receipt keeps all logs of the event, because each
+   * log's key depends on its position among them.
    */
   readonly filter?: ArgumentFilter | undefined;
 }
@@ -60,7 +60,7 @@ export interface SourceReceipt {
   readonly transactionHash: Hex;
   readonly block: number;
   readonly blockHash: Hex;
-  /** The event's logs, in the order of their ordinals. */
+  /** The event's logs, in the order in which the transaction emitted them. */
   readonly logs: readonly SourceLog[];
 }
 
@@ -130,8 +130,8 @@ export function readListedLogs(
 }
 
 /**
- * Like `readListedLogs`, for a caller that derives ordinals from the list. A removed, repeated or
- * unrequested entry is an error.
+ * Like `readListedLogs`, for a caller that derives each log's position in its transaction from the
+ * list. A removed, repeated or unrequested entry is an error.
  */
 export function readCountableLogs(
   answer: unknown,
@@ -173,8 +173,8 @@ function hasTwoValues(pairs: readonly Pair[]): boolean {
 }
 
 /**
- * Parses a receipt. Null if the transaction is not mined. A receipt from which the ordinals can't
- * be derived reliably is refused.
+ * Parses a transaction receipt. Null if the transaction is not mined. A receipt is refused if the
+ * positions of its event logs are ambiguous, because a deposit's key depends on its position.
  */
 export function readSourceReceipt(answer: unknown, filter: EventFilter): SourceReceipt | null {
   if (answer === null) return null;

@@ -75,7 +75,7 @@ export interface PaymentTrial {
   /** A deployed consumer, or the data of the transaction that would deploy it. */
   readonly consumer: { readonly address: string } | { readonly creationData: Hex };
   readonly recorder: string;
-  /** The consumer's function that takes a log. */
+  /** The consumer's function that takes a deposit's event log. */
   readonly functionName: string;
   /** The assets that the consumer may pay. */
   readonly assets: readonly TrialAsset[];
@@ -120,8 +120,8 @@ const NOT_THE_MINTER = /pause|exceed|limit|receiver|recipient/i;
 const RECIPIENT_ABI = parseAbi(["function receiveMessage(bytes32, bytes, bytes)"]);
 
 /**
- * Simulates a deposit of one whole token, and returns its log. Null if the source contract accepts
- * none of the usual `deposit` calls.
+ * Simulates a deposit of one whole token, and returns its event log. Null if the source contract
+ * accepts none of the usual `deposit` calls.
  */
 export async function simulateDeposit(
   chain: AgreedChain,
@@ -153,7 +153,7 @@ export async function simulateDeposit(
 }
 
 /**
- * Simulates presenting the log from `simulateDeposit` to the consumer, and returns what the
+ * Simulates submitting the event log from `simulateDeposit` to the consumer, and returns what the
  * recipient gets.
  */
 export async function simulatePayment(
@@ -173,7 +173,7 @@ export async function simulatePayment(
   };
   const data = encodePresentation(functionName, log, FIRST_ATTEMPT);
   const calls = [{ from: SENDER, to: address, data }];
-  // A guard may hold the payment, so the log is presented again after the delay.
+  // A guard may hold the payment, so the deposit is submitted again after the delay.
   const now = Number((await chain.head({})).timestampSeconds);
   const blockOverrides = { time: numberToHex(now + delaySeconds + MARGIN_SECONDS) };
   const blocks = [...creation, { stateOverrides, calls }, { blockOverrides, calls }];

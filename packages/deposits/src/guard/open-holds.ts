@@ -5,14 +5,14 @@ import type { Hex } from "@quorate/ports";
 export type OpenHold = PaymentEvent & { readonly until: number };
 
 /**
- * Finds a guard's open holds (timelocked payments). The contract can't list them, so candidates
- * come from its events, and its `holdOf` view tells which are still open.
+ * Finds a guard's pending holds (timelocked payments). The contract can't list them, so candidates
+ * come from its events, and its `holdOf` function tells which are still pending.
  */
 export class OpenHolds {
   readonly #sizeMax: number;
   /**
-   * Possibly open holds by log hash, least recently looked up first. `until` is null until the
-   * guard has confirmed the hold.
+   * Holds that may still be pending, by the hash of their deposit, least recently looked up first.
+   * `until` is null until the guard has confirmed the hold.
    */
   readonly #candidates = new Map<
     Hex,
@@ -31,7 +31,7 @@ export class OpenHolds {
       .sort((a, b) => a.until - b.until || a.at.block - b.at.block);
   }
 
-  /** The log hashes to look up, the unconfirmed ones first. */
+  /** The hashes of the holds to look up in the guard, the unconfirmed ones first. */
   get candidates(): Hex[] {
     return [...this.#candidates.values()]
       .sort((a, b) => Number(a.until !== null) - Number(b.until !== null))
@@ -57,7 +57,7 @@ export class OpenHolds {
 
   /**
    * Records the guard's answer about a candidate hold.
-   * @param until the end of the hold's delay, or null if the log is not held
+   * @param until the end of the hold's delay, or null if the deposit is not held
    */
   resolve(logHash: Hex, until: number | null): void {
     const event = this.#candidates.get(logHash)?.event;
@@ -66,7 +66,7 @@ export class OpenHolds {
   }
 
   /**
-   * Adds a candidate hold. A log can be held again after a cancellation or a move to another
+   * Adds a candidate hold. A deposit can be held again after a cancellation or a move to another
    * recorder, so only its newest event is kept.
    */
   #add(event: PaymentEvent): void {

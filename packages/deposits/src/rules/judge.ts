@@ -9,7 +9,7 @@ export type Evidence =
   | { readonly kind: "refuted"; readonly why: string }
   /**
    * A quorum of endpoints has no receipt, and no block from `firstSourceBlock` up to the time
-   * `readUntilMs` contains the log.
+   * `readUntilMs` contains the deposit.
    */
   | { readonly kind: "absent"; readonly readUntilMs: number }
   | { readonly kind: "unknown"; readonly why: string };

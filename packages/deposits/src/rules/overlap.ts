@@ -1,5 +1,5 @@
-// Pure rules that detect whether two routes could accept the same source log. Each consumer tracks
-// a log under its own key, so both would pay it, and neither contract could notice.
+// Pure rules that detect whether two routes could accept the same source event. Each consumer
+// tracks an event under its own key, so both would pay it, and neither contract could notice.
 
 import type { Route } from "@quorate/chain-evm";
 import { type ArgumentFilter, argumentFilterOf } from "@quorate/chain-evm/internal";
@@ -16,10 +16,10 @@ interface Selection {
   readonly filter: ArgumentFilter["topics"];
 }
 
-/** The source logs that a route accepts. */
+/** The source events that a route accepts. */
 export interface Coverage extends Route, Selection {
   readonly topic: Hex;
-  /** The consumers that are declared to act on the same logs. */
+  /** The consumers that are declared to act on the same source events. */
   readonly sharedWith: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export function coverageOf(settings: CoverageSettings): Coverage {
 export const routeKeyOf = (coverage: Coverage): string => nameOfRoute(coverage, coverage.topic);
 
 /**
- * Merges a route's earlier and current coverage into all logs that it may ever have accepted.
+ * Merges a route's earlier and current coverage into all events that it may ever have accepted.
  * Raising the start block or narrowing the filter does not undo payments, so the wider value is
  * kept. The new end block applies, because observers refuse an end that is behind their cursor.
  */

@@ -1,4 +1,4 @@
-// Pure rules for routes: their names, the ids of their logs, and whether a consumer matches a
+// Pure rules for routes: their names, the ids of their event logs, and whether a consumer matches a
 // route.
 
 import { logHashOf, logKeyOf, numberLogs, type ObservedLog, type Route } from "@quorate/chain-evm";
@@ -26,7 +26,7 @@ export function nameOfRoute(route: Route, topic: Hex): string {
 }
 
 /**
- * Adds each log's key and content hash.
+ * Adds each event log's key and content hash.
  * @param logs must include all of each transaction's logs of the event, because a key depends on
  * the log's position among them
  */

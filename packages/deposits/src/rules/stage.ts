@@ -1,13 +1,13 @@
-// The payment status of a final source log at its consumer, for the relay and for `quorate
+// The payment status of a final source event at its consumer, for the relay and for `quorate
 // deposit`.
 
 import type { ObservedLog } from "@quorate/chain-evm";
 import type { ConsumerAt, Spending } from "@quorate/chain-evm/internal";
 
 /**
- * - `open`: it can be presented once it is recorded.
- * - `matured`: its hold has ended, and presenting it again pays it.
- * - `displaced`: a guard has paid its KEY for a log with other content.
+ * - `open`: it is unpaid, and can be submitted once it is recorded.
+ * - `matured`: its timelock has ended, and submitting it again pays it.
+ * - `displaced`: a guard has paid a different deposit with the same key.
  * - `excluded`: it is never paid by this consumer.
  */
 export type LogStage =
@@ -15,18 +15,18 @@ export type LogStage =
   | { readonly kind: "held" | "matured"; readonly untilMs: number };
 
 /**
- * Whether a log predates the guard's first source block. The previous consumer may have paid such a
- * log, and the guard can't check a log's block itself.
+ * Whether a source event predates the guard's first source block. The previous consumer may have
+ * paid such an event, and the guard can't check an event's block itself.
  */
 export const isExcluded = (block: number, firstSourceBlock: number): boolean =>
   block < firstSourceBlock;
 
-/** Whether a log is after `source.endBlock`, where the route's successor may pay it. */
+/** Whether a source event is after `source.endBlock`, where the route's successor may pay it. */
 export const isAfterEnd = (block: number, endBlock: number | undefined): boolean =>
   endBlock !== undefined && block > endBlock;
 
 /**
- * A held log is reported as `paused` while the guard is paused, because resuming restarts the
+ * A held deposit is reported as `paused` while the guard is paused, because resuming restarts the
  * hold's delay.
  */
 export function stageOf(
@@ -41,8 +41,8 @@ export function stageOf(
 }
 
 /**
- * Reads a log's payment status from the consumer, with only the calls that `stageOf` needs.
- * @param block the log's block on the source chain
+ * Reads a deposit's payment status from the consumer, with only the calls that `stageOf` needs.
+ * @param block the deposit's block on the source chain
  */
 export async function readStage(
   consumer: ConsumerAt,

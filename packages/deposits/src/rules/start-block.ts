@@ -16,9 +16,9 @@ const READS_AT_ONCE = 8;
  * deposit has been paid with its correct hash. The caller may stop early. The last value is the
  * block of the oldest unpaid deposit, or the block after the last page.
  *
- * A deposit that is held, or whose key a forged log has spent, counts as unpaid, because the new
- * cluster must record it. Nothing is yielded until a page lists a deposit, because endpoints that
- * list none may have no log index.
+ * A deposit that is held, or whose key was used by a forged payment, counts as unpaid, because the
+ * new cluster must record it. Nothing is yielded until a page lists a deposit, because endpoints
+ * that list none may have no index of event logs.
  * @param pages the deposits from the guard's first source block on
  */
 export async function* safeStartBlocks(

@@ -13,9 +13,11 @@ export type CheckVerdict = ClaimVerdict | "missing" | "unverified";
 
 /**
  * Returns a test of whether a payment or hold is old, meaning that it is not evidence against the
- * guard's current cluster. A refuted payment is old only once the guard uses another recorder,
- * because the stolen keys work until then. A payment that can't be verified, for example after
- * pruning, is also old once the owner has resumed the guard.
+ * guard's current cluster.
+ *
+ * A forged payment is old only once the guard uses another recorder, because the stolen keys work
+ * until then. A payment that can't be verified, for example after pruning, is also old once the
+ * owner has resumed the guard.
  * @param events in chain order, including the kinds `paid`, `moved` and `resumed`
  * @param firstRecorder the guard's recorder before these events, or null if unknown
  */
@@ -33,9 +35,9 @@ export function oldClaimsAmong(
 }
 
 /**
- * The newest event of each log that was paid or held under the current recorder. A cancellation, or
- * a move to the same recorder, undoes the hold or payment but leaves the record, so a thief could
- * present the log again.
+ * The newest event of each deposit that was paid or held under the current recorder. A
+ * cancellation, or a move to the same recorder, undoes the hold or payment but leaves the
+ * recorder's entry, so a thief could submit the deposit again.
  * @param events in chain order, including the kinds `paid`, `held` and `moved`
  */
 export function repeatableClaimsAmong(

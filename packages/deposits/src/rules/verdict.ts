@@ -1,14 +1,18 @@
-// Pure rules that check whether a log that a guard has paid or holds exists on the source chain.
+// Pure rules that check whether a deposit that a guard has paid or holds exists on the source
+// chain.
 
 import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
 import type { Hex } from "@quorate/ports";
 import { isAfterEnd, isExcluded } from "./stage.ts";
 
-/** A payment or a hold of the guard. It claims that the source has a log with this hash. */
+/** A payment or a hold of the guard. It claims that the source has an event log with this hash. */
 export interface Claim {
   readonly key: Hex;
   readonly logHash: Hex;
-  /** Together with `ordinal`, this locates the log on the source chain. */
+  /**
+   * Together with `ordinal` (its position in the transaction), this locates the event log on the
+   * source chain.
+   */
   readonly transactionHash: Hex;
   readonly ordinal: number;
 }
@@ -19,14 +23,15 @@ export interface Claim {
  */
 export interface FinalTransaction {
   readonly block: number;
-  /** The hashes of the transaction's logs of the source event, indexed by ordinal. */
+  /** The hashes of the transaction's logs of the source event, in order. */
   readonly logHashes: readonly Hex[];
 }
 
 /**
  * The result of comparing a payment or hold with the source chain's final receipt.
- * - `displacing`: the log at that position has other content, and can't be paid meanwhile.
- * - `invented`: the receipt has no log at that ordinal.
+ * - `displacing`: the event log at that position has other content, and the forgery blocks its
+ *   payment.
+ * - `invented`: the receipt has no event log at that position.
  * - `replayed`: a genuine log from before the guard's first source block.
  * - `late`: a genuine log from after the route's end, which the next route may pay too.
  */
@@ -49,7 +54,8 @@ export function verdictOn(
 }
 
 /**
- * The guard's payments, without those whose log key was later marked as unspent.
+ * The guard's payments, without those that its owner later undid so that their keys can be paid
+ * again.
  * @param events in chain order, including the kinds `paid` and `unspent`
  */
 export function paymentsAmong(events: readonly GuardEvent[]): PaymentEvent[] {

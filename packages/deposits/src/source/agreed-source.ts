@@ -30,7 +30,7 @@ export interface Survey extends Bounds {
   readonly leads: readonly Lead[];
 }
 
-/** A block range with its logs, according to the receipts of a quorum of endpoints. */
+/** A block range with its event logs, according to the receipts of a quorum of endpoints. */
 export interface Range extends Bounds {
   readonly logs: readonly SourceLog[];
 }

@@ -26,7 +26,7 @@ export const digestOf = (logs: readonly SourceLog[]): string =>
 
 const NOTHING_LISTED = digestOf([]);
 
-/** How many endpoints have listed the transaction. */
+/** How many endpoints have returned event logs of this transaction from `eth_getLogs`. */
 export const witnessesOf = ({ listings }: Lead): number =>
   Object.values(listings).filter((digest) => digest !== NOTHING_LISTED).length;
 
@@ -47,8 +47,9 @@ export interface Findings {
 }
 
 /**
- * Merges the endpoints' findings into one candidate per transaction, in block order.
- * @param found the findings by endpoint name
+ * Merges the event logs that the endpoints returned into one candidate per transaction, in block
+ * order.
+ * @param found each endpoint's logs, by endpoint name
  */
 export function leadsOf(found: ReadonlyMap<string, Findings>): readonly Lead[] {
   const leads = new Map<string, Lead>();

@@ -58,7 +58,7 @@ export class RouteScope {
     this.notePassedEnd();
   }
 
-  /** The last block whose logs belong to the route. */
+  /** The last block whose events belong to the route. */
   get endBlock(): number | undefined {
     return this.#row()?.endBlock ?? undefined;
   }

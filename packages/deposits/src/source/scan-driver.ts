@@ -106,7 +106,8 @@ export class ScanDriver {
   #intervalMs(): number {
     const { source, state } = this.#deps;
     const { endpoints, quorum } = source.panel;
-    // An endpoint is asked only about blocks that it has shown, so a retry needs new heads.
+    // An endpoint is asked only about blocks that it has reported, so retrying a candidate
+    // transaction needs frequent polls of the heads.
     if (state.oldestLeadMs() !== null) return this.#pollMs;
     if (mayHaveMissed(source, state.cursor().block + 1)) return this.#pollMs;
     const blockTimesMs = endpoints.map(({ head }) => head.blockMs);

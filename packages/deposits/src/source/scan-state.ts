@@ -48,7 +48,7 @@ export interface Cursor {
   readonly timeMs: number | null;
   /** The last block that was read a second time. */
   readonly rechecked: number;
-  /** True if the source chain has replaced the cursor's block, although it was considered final. */
+  /** True if the cursor's block was reorged, although it was considered final. */
   readonly isReorged: boolean;
 }
 
@@ -66,7 +66,10 @@ export interface OpenLead extends Lead {
 interface Span {
   readonly first: number;
   readonly last: number;
-  /** Why no endpoint could audit these blocks. Null if no audit has been tried yet. */
+  /**
+   * Why no endpoint could audit these blocks for omitted event logs. Null if no audit has been
+   * tried yet.
+   */
   readonly problem: string | null;
 }
 
@@ -234,7 +237,10 @@ export class ScanState {
     return this.#figure("SELECT min(seen_ms) FROM lead");
   }
 
-  /** The newest block that is due for an audit. Blocks whose audit has failed before come last. */
+  /**
+   * The newest block that is due for the audit for omitted event logs. Blocks whose audit has
+   * failed before come last.
+   */
   nextUnaudited(nowMs: number): number | null {
     return this.#figure(
       "SELECT last FROM unaudited WHERE due_ms <= ? ORDER BY problem IS NOT NULL, due_ms, last DESC LIMIT 1",
@@ -269,7 +275,7 @@ export class ScanState {
     return { blocks: this.#figure("SELECT sum(last - first + 1) FROM unaudited") ?? 0, failed };
   }
 
-  /** How many blocks of a range await their first audit. */
+  /** How many blocks of a range have not yet been audited for omitted event logs. */
   untriedBlocks(from = 0, last = Number.MAX_SAFE_INTEGER): number {
     const select = `SELECT sum(min(last, ?2) - max(first, ?1) + 1) FROM unaudited
       WHERE problem IS NULL AND min(last, ?2) >= max(first, ?1)`;

@@ -32,7 +32,7 @@ export interface VerifiedTransaction {
   readonly block: number;
   readonly transactionHash: Hex;
   /**
-   * All the transaction's logs of the event, by ordinal. Empty if the candidate turned out to be
+   * All the transaction's logs of the event, in order. Empty if the candidate turned out to be
    * false.
    */
   readonly logs: readonly SourceLog[];
@@ -170,7 +170,9 @@ export class Scanner {
     return false;
   }
 
-  /** Allows the audit one more RPC call per endpoint. Each `scan` does this. */
+  /**
+   * Allows the audit for omitted event logs one more RPC call per endpoint. Each `scan` does this.
+   */
   grantAuditCalls(): void {
     this.#auditor.grant(this.#deps.source.panel.endpoints.length);
   }
@@ -204,8 +206,8 @@ export class Scanner {
   }
 
   /**
-   * Audits blocks with the RPC calls that `scan` has granted. It may run concurrently with the
-   * other methods.
+   * Audits blocks for event logs that endpoints omitted, with the RPC calls that `scan` has
+   * granted. It may run concurrently with the other methods.
    * @param recentFrom the blocks from this one on are audited first, however many calls that takes
    */
   async audit(signal: AbortSignal, recentFrom?: number): Promise<void> {

@@ -27,7 +27,7 @@ export interface OwnAdapter {
 }
 
 /**
- * Maximum length of a rule's description, so that a finding stays readable whatever the
+ * Maximum length of a rule's description, so that a check's message stays readable whatever the
  * application's owner has configured.
  */
 const RULE_CHARS_MAX = 600;

@@ -161,8 +161,8 @@ export class HyperlaneReceiver implements Receiver {
         ? { kind: "adapter", address, recorder }
         : closed(`${address} is an adapter for another path`);
     }
-    // These views identify a native bridge's module, or a module that trusts any message that one
-    // relayer key delivers.
+    // These view functions identify a native bridge's module, or a module that trusts any message
+    // that one relayer key delivers.
     if ((await has("VERIFIED_MASK_INDEX()")) || (await has("trustedRelayer()")))
       return { kind: "other", address };
     const verdict = await reader.values<[boolean]>(

@@ -21,8 +21,8 @@ const PAGES_MAX = 30;
 const OVERLAP_BLOCKS = 256;
 
 /**
- * LayerZero's and OpenZeppelin's applications have no view that lists their links, so their events are
- * searched. After the first search only new blocks are read.
+ * LayerZero's and OpenZeppelin's applications have no view function that lists their links, so
+ * their events are searched. After the first search only new blocks are read.
  */
 export class LinkHistory {
   readonly #chain: AgreedChain;

@@ -25,8 +25,8 @@ export type RouteEnds = Readonly<
 const CALLS_MAX = 3_000;
 
 /**
- * Reads contract views for one check of an installation. Answers are cached, because origins share
- * most of their modules.
+ * Calls contracts' view functions for one check of an installation. Answers are cached, because
+ * origins share most of their modules.
  */
 export class ViewReader {
   readonly #read: ReadContract;
@@ -71,7 +71,7 @@ export class ViewReader {
     return answer;
   }
 
-  /** The first word of the answer. Null if the contract lacks the view, or reverts. */
+  /** The first word of the answer. Null if the contract lacks the view function, or reverts. */
   async word(address: Hex, signature: string, ...args: readonly Word[]): Promise<bigint | null> {
     const [word = null] = await callView(this.at(address), signature, args);
     return word;
