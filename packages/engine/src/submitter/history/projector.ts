@@ -331,7 +331,7 @@ export class Projector {
         "the ledger in PostgreSQL is not as this process left it: PostgreSQL has lost commits in a failover, or another projector wrote to it. Restart this submitter",
       );
     return new Error(
-      `another submitter's projector moved the history position to ${String(position)}`,
+      `another projector moved the position of the copied history to ${String(position)}`,
     );
   }
 
