@@ -29,8 +29,8 @@ import { certificate, submissionDetail } from "./submitter-answers.ts";
 import * as tracked from "./observers/tracked-deposits.ts";
 
 /**
- * This schema only documents a vote. The node validates it, so that a malformed vote gets a receipt
- * and does not fail the rest of its batch.
+ * This schema only documents a vote. The node validates it, so that a malformed vote gets a refusal
+ * receipt and does not fail the rest of its batch.
  */
 const vote = z.unknown().meta({
   type: "object",
@@ -288,8 +288,8 @@ export const NODE_API = {
       summary: "What all nodes have refused in the last hour",
       costly: true,
       query: z.object({
-        // The page size is limited because the node verifies each receipt's signature. 500 take
-        // about 20 ms.
+        // The page size is limited because the node verifies each refusal receipt's signature. 500
+        // take about 20 ms.
         limit: limit(100, 500),
         tx: txId.optional(),
         reason: z

@@ -191,7 +191,7 @@ export interface Context {
   plainPayload?(): string;
   /** Whether a proposed block is valid on top of the executed blocks. */
   isValid(block: Block): boolean;
-  /** If true, this trustee follows the log but signs nothing. */
+  /** If true, this trustee follows the consensus log but signs nothing. */
   readonly isHalted?: boolean;
   /**
    * If a restart has ended this log, its last block, which is final without COMMITs. A new log

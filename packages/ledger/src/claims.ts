@@ -123,7 +123,7 @@ function votesOfBan(evidence: Evidence): Vote[] {
   return first === null ? [] : [first];
 }
 
-/** SHA-256 over each receipt's signed bytes and its signature's text, in base64. */
+/** SHA-256 over each refusal receipt's signed bytes and its signature's text, in base64. */
 export function receiptsDigest(receipts: readonly Receipt[]): string {
   const parts = receipts.flatMap((one) => [receiptSigningBytes(one), utf8(one.signature)]);
   return toBase64(sha256(concatBytes(...parts)));

@@ -137,8 +137,8 @@ function unopposedCharter(value: Value | null, { facts, charters, bans }: Known)
 /**
  * Verifies a decision. A result needs t votes under one charter. It is marked `disputed` if
  * `decide` would not have accepted it, which happens when a trustee's dissent arrives between the
- * submitter's last read and its claim. An abort must be one that `decide` reaches too. The writer
- * is trusted only on whether the deadline has passed.
+ * submitter's last read and its commit of the result. An abort must be one that `decide` reaches
+ * too. The writer is trusted only on whether the deadline has passed.
  */
 export function judgeDecision({ txId, value, reason }: Decision, known: Known): Judged {
   const entry = ({ epoch }: { epoch: Epoch }, why: AbortReason | null, disputed = false) =>

@@ -18,7 +18,7 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   const { directory, turnMs } = settings.consensus;
   const { chain, gossip } = parts;
   const place = { directory, first: readFirstCharter(settings), peers: peersOf(settings) };
-  // The log and the courier verify the same signatures, so they share one cache.
+  // The consensus log and the courier verify the same signatures, so they share one cache.
   const recover = recoverOnce(recoverSigner);
   const keys = { self: gossip.localPeerId, recover, signerOf: createVoteSigner };
   const delivery = { domain: chain.domain, turnMs };

@@ -130,8 +130,8 @@ export class LogFiles implements CharterStore, CharterProposals {
   readPresence: Port["readPresence"] = async () => this.blocks.notes<Presence[]>("online").flat();
 
   /**
-   * The stored charter proposals that could still follow the log's charter. The contract may be
-   * several charters ahead of the log.
+   * The stored charter proposals that could still follow the consensus log's charter. The contract
+   * may be several charters ahead of the log.
    */
   offered(source = "%"): Offered[] {
     const current = this.head().charters.at(-1)?.charter;

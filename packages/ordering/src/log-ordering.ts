@@ -242,8 +242,8 @@ export class LogOrdering implements Ordering {
   }
 
   /**
-   * Runs the log until the signal aborts. Rejects if the disk fails, because a node that cannot
-   * write its journal must exit.
+   * Runs the consensus log until the signal aborts. Rejects if the disk fails, because a node that
+   * cannot write its journal must exit.
    */
   async run(options: Options): Promise<void> {
     const { store, gossip } = this.#deps;
@@ -304,7 +304,7 @@ export class LogOrdering implements Ordering {
     return [log, this.#parts.wired?.reporter.withAnchors(ledger) ?? ledger];
   }
 
-  /** The log's status. Null before `load`. */
+  /** The consensus log's status. Null before `load`. */
   status(): LogStatus | null {
     const replica = this.#parts.loaded?.driver.replica;
     if (replica === undefined) return null;
@@ -327,7 +327,7 @@ export class LogOrdering implements Ordering {
 
   /**
    * Handles ids that this node has seen in the contract. A result is confirmed only if the contract
-   * holds the value that the log decided.
+   * holds the value that the consensus log decided.
    */
   #onRecorded(txIds: ReadonlySet<TxId>): void {
     const matching: TxId[] = [];
@@ -346,7 +346,9 @@ export class LogOrdering implements Ordering {
     this.deliverer.release(txIds);
   }
 
-  /** The id's status according to the contract and signed aborts only, ignoring the log. */
+  /**
+   * The id's status according to the contract and signed aborts only, ignoring the consensus log.
+   */
   #standingOf(txId: TxId): ReturnType<OrderingHost["standingOf"]> {
     return this.#wired.node.standingOf({ txId, status: null, claim: null });
   }

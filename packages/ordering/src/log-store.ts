@@ -21,9 +21,9 @@ export interface LogStoreDependencies extends TallyDependencies, RosterDependenc
 const RECEIPTS_MAX = 10_000;
 
 /**
- * The log's tally, as the running node reads it. Revisions are local to this process: one for each
- * block, and one for each update from outside the log, such as a peer coming online. The newest
- * receipts are kept in memory.
+ * The consensus log's tally, as the running node reads it. Revisions are local to this process: one
+ * for each block, and one for each update from outside the log, such as a peer coming online. The
+ * newest refusal receipts are kept in memory.
  */
 export class LogStore extends LogFiles implements LocalLog, OrderedTally {
   readonly tally: ReplicatedTally;

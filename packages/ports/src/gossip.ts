@@ -10,8 +10,8 @@ export type GossipVerdict = "ACCEPT" | "IGNORE" | "REJECT";
 
 /**
  * A gossip message's signed fields and outer signature, as received. If a vote inside is invalid,
- * they prove who published it (R2). Verify the signature before using it as evidence, because it is
- * not checked when the author delivers the message directly.
+ * they prove who published it. Verify the signature before using it as evidence, because it is not
+ * checked when the author delivers the message directly.
  */
 export interface GossipEnvelope {
   /** The author's peer id, as multihash bytes. */

@@ -17,7 +17,7 @@ export interface PurgedResult {
 }
 
 /**
- * A transaction that still collects votes is overdue if the history stored its record more than
+ * An id that still collects votes is overdue if the history stored its record more than
  * `waitingForMs` ago, or if its epoch is below `beforeEpoch`.
  */
 export interface Overdue {
@@ -31,17 +31,17 @@ export interface Overdue {
  * failures reject with StoreError.
  *
  * Ages are in ms and use only the store's clock, so a wrong clock elsewhere can't expire data
- * early. Violations, bans and their ends, receipts, transactions and tombstones are kept
+ * early. Violations, bans and their ends, refusal receipts, each id's row and tombstones are kept
  * permanently.
  */
 export interface RetentionStore {
   /**
-   * Lists settled transactions that can be purged at this level and were not yet passed to
-   * `notePurged`, oldest first. A transaction qualifies if it is ABORTED_BYZANTINE with no
-   * submission in progress. It also qualifies if it is CONFIRMED, its submission is FINALIZED, its
-   * confirmation is stored, and a tombstone prevents its resubmission.
-   * @param query `settledForMs` is the minimum time since the history first saw the transaction
-   * settled. `after` is the previous page's `next`
+   * Lists settled ids that can be purged at this level and were not yet passed to `notePurged`,
+   * oldest first. An id qualifies if it is ABORTED_BYZANTINE with no submission in progress. It
+   * also qualifies if it is CONFIRMED, its submission is FINALIZED, its confirmation is stored, and
+   * a tombstone prevents its resubmission.
+   * @param query `settledForMs` is the minimum time since the history first saw the id settled.
+   * `after` is the previous page's `next`
    */
   purgeable(
     query: {
@@ -65,8 +65,7 @@ export interface RetentionStore {
    */
   newestResultBlock?(options?: AbortOptions): Promise<bigint>;
   /**
-   * Lists overdue transactions, ordered by id, except those passed to `noteDropped` since they last
-   * opened.
+   * Lists overdue ids in sorted order, except those passed to `noteDropped` since they last opened.
    */
   overdue(
     query: Overdue & { readonly after: TxId | null; readonly limit: number },

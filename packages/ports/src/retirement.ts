@@ -28,8 +28,9 @@ export interface TallyRetirement extends RetirementMark {
     options?: AbortOptions,
   ): Promise<boolean>;
   /**
-   * Deletes each id's votes, status, record, claim, decision and missed deadlines, atomically per
-   * id. Other violations are kept. The caller must have verified that the contract holds these ids.
+   * Deletes each id's votes, outcome keys (status, record, claim and decision) and missed
+   * deadlines, atomically per id. Other violations are kept. The caller must have verified that the
+   * contract holds these ids.
    */
   retire(txIds: readonly TxId[], options?: AbortOptions): Promise<void>;
   /**

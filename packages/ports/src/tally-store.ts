@@ -26,18 +26,17 @@ import type { StoreError } from "./errors.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 import type { OpenIndex, TransactionLists } from "./transaction-lists.ts";
 
-/** A transaction's snapshot, with the version that guards a commit based on it. */
+/** An id's snapshot, with the version that guards a commit based on it. */
 export interface VersionedSnapshot {
   readonly snapshot: TxSnapshot;
-  /** Modification revision of the transaction's status key; 0 while it does not exist. */
+  /** Modification revision of the id's status key; 0 while it does not exist. */
   readonly version: bigint;
   /** The store's revision at which the snapshot was read. */
   readonly revision: bigint;
 }
 
 /**
- * The writes to commit for one transaction, with the version of the snapshot from which they were
- * computed.
+ * The writes to commit for one id, with the version of the snapshot from which they were computed.
  */
 export interface TxCommit {
   readonly version: bigint;
@@ -53,8 +52,8 @@ export interface TxCommit {
    */
   readonly votesSeen?: bigint;
   /**
-   * If true, the commit deletes the stored claim and decision, because no votes support them. Only
-   * the submitter's etcd user has permission.
+   * If true, the commit deletes the id's stored outcome (its claim and decision keys), because no
+   * votes support them. Only the submitter's etcd user has permission.
    */
   readonly removes?: boolean;
 }
@@ -76,8 +75,8 @@ export type CommitOutcome =
     };
 
 /**
- * A violation that is recorded outside a transaction's commit: a trustee published a vote with an
- * invalid signature in a validly signed gossip message.
+ * A violation that is recorded outside an id's commit: a trustee published a vote with an invalid
+ * signature in a validly signed gossip message.
  */
 export interface StandaloneViolation {
   readonly violation: Omit<Violation, "nodeId"> & { readonly nodeId: NodeId | null };
@@ -122,8 +121,7 @@ export type Change =
       readonly txId: TxId;
       readonly status: TxStatus | null;
       /**
-       * True if this revision created the status key (its version is 1), and thus opened the
-       * transaction.
+       * True if this revision created the status key (its version is 1), and thus opened the id.
        */
       readonly created: boolean;
     }
@@ -138,8 +136,8 @@ export type Change =
   /** `decision` is null if the decision was removed. */
   | { readonly kind: "decision"; readonly txId: TxId; readonly decision: FinalDecision | null }
   /**
-   * A decided transaction's votes were purged, and it accepts no more votes. This change may appear
-   * several times in one set.
+   * A decided id's votes were purged, and it accepts no more votes. This change may appear several
+   * times in one set.
    */
   | { readonly kind: "archived"; readonly txId: TxId }
   | { readonly kind: "violation"; readonly violation: StandaloneViolation["violation"] }
@@ -151,8 +149,8 @@ export type Change =
     }
   | { readonly kind: "receipts"; readonly receipts: readonly Receipt[] }
   /**
-   * The submitter has claimed the transaction for this value, so it can no longer be aborted.
-   * `value` is null if the claim was removed.
+   * The submitter has locked in (claimed) this value as the id's result, so the id can no longer be
+   * aborted. `value` is null if the claim was removed.
    */
   | { readonly kind: "claim"; readonly txId: TxId; readonly value: Value | null }
   /**
@@ -198,7 +196,7 @@ export interface ClusterConfig {
    * which other processes may already be using.
    */
   readonly isBehind?: boolean;
-  /** The charter in force: transactions open under it. */
+  /** The charter in force: ids open under it. */
   readonly set: Charter;
   /**
    * The modification revision of etcd's epoch key, or 0 if there is none. Every commit of votes
@@ -207,7 +205,7 @@ export interface ClusterConfig {
   readonly epochVersion: bigint;
   /**
    * The newest `LIMITS.epochsKept` charters, up to the one in force. Older charters are needed
-   * because a transaction keeps the charter that it opened under.
+   * because an id keeps the charter that it opened under.
    */
   readonly sets: Charters;
   /** Every charter up to the one in force, from the first on, with its signatures. */
@@ -338,12 +336,9 @@ interface TallyReads {
    * CORRUPT if no charter is readable.
    */
   readConfig(options?: ReadConfigOptions): Promise<ClusterConfig>;
-  /** Linearizable read of one transaction, at one revision. */
+  /** Linearizable read of one id, at one revision. */
   read(txId: TxId, options?: AbortOptions): Promise<VersionedSnapshot>;
-  /**
-   * The votes stored under one trustee's name for these transactions. The store does not verify
-   * them.
-   */
+  /** The votes stored under one trustee's name for these ids. The store does not verify them. */
   readVotesOf(
     nodeId: NodeId,
     txIds: readonly TxId[],
@@ -370,16 +365,16 @@ interface TallyReads {
     options?: AbortOptions,
   ): Promise<ViolationsPage>;
   /**
-   * Lists the transactions that have a status, in the order in which they opened. Continue with
-   * `after` until a page is empty. Use this only for small stores, because etcd sorts all statuses
-   * for each page. `listOpen` and `listStored` suit any size.
+   * Lists the ids that have a status, in the order in which they opened. Continue with `after`
+   * until a page is empty. Use this only for small stores, because etcd sorts all statuses for each
+   * page. `listOpen` and `listStored` suit any size.
    */
   listTransactions(
     page: { readonly after: TxId | null; readonly limit: number },
     options?: AbortOptions,
   ): Promise<readonly OpenTransaction[]>;
   readPresence(options?: AbortOptions): Promise<readonly Presence[]>;
-  /** Recorded violations of one transaction. */
+  /** Recorded violations of one id. */
   readViolations(
     txId: TxId,
     options?: AbortOptions,
@@ -417,9 +412,9 @@ export interface NodeReports {
   /** Records a violation and its ban once. @returns false when that violation is recorded already. */
   recordViolation(entry: StandaloneViolation, options?: AbortOptions): Promise<boolean>;
   /**
-   * Stores receipts for `LIMITS.receiptsTtlSeconds`. Pass at most `LIMITS.receiptsPerWriteMax`, all
-   * from one run of one node. Idempotent: a later write that starts at the same receipt number
-   * replaces this one.
+   * Stores refusal receipts for `LIMITS.receiptsTtlSeconds`. Pass at most
+   * `LIMITS.receiptsPerWriteMax`, all from one run of one node. Idempotent: a later write that
+   * starts at the same receipt number replaces this one.
    */
   recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
   /**
@@ -430,9 +425,8 @@ export interface NodeReports {
 }
 
 /**
- * Writes the shared tally. Decisions on one transaction are totally ordered by its
- * status key (R3); vote, counter, status, record, violations and bans of a commit
- * are written together or not at all.
+ * Writes the shared tally. Decisions on one id are totally ordered by its status key; vote,
+ * counter, status, record, violations and bans of a commit are written together or not at all.
  *
  * An unknown result (lost reply) rejects with a retryable StoreError: commit the
  * same again, or read and decide again; the guards make a repetition harmless.
@@ -464,8 +458,8 @@ export interface TallyRecorder extends NodeReports {
     options?: AbortOptions,
   ): Promise<"changed" | "conflict">;
   /**
-   * Commits distinct transactions in as few round trips as the store allows. Each has its own
-   * guards, and the outcomes are returned in the same order.
+   * Commits distinct ids in as few round trips as the store allows. Each has its own guards, and
+   * the outcomes are returned in the same order.
    * @param epochVersion from `readConfig`. If the epoch has changed, every commit is a conflict
    * @param options.ask a batch for the trustees to sign, requested in the same revision if all
    * commits succeed. A store may skip the request, for example if it needs several Txns. The change
@@ -491,7 +485,7 @@ export interface TallyRecorder extends NodeReports {
 export interface TallyStore extends TallyFeed, TallyRecorder, Partial<OpenIndex>, Lifecycle {}
 
 /**
- * How much of a transaction to purge: "votes" removes its votes and counters, and "all" also its
+ * How much of an id's data to purge: "votes" removes its votes and counters, and "all" also its
  * status and record. Decisions, violations and bans are never purged.
  */
 export type PurgeLevel = "votes" | "all";
@@ -500,8 +494,8 @@ export interface PurgeRequest {
   readonly txId: TxId;
   readonly level: PurgeLevel;
   /**
-   * The revision up to which etcd's changes have been copied to the history. A transaction that
-   * changed later is kept, so that a purge loses nothing.
+   * The revision up to which etcd's changes have been copied to the history. An id that changed
+   * later is kept, so that a purge loses nothing.
    */
   readonly throughRevision: bigint;
 }
@@ -511,7 +505,7 @@ export type PurgeOutcome =
   /** There was nothing left to purge. */
   | "gone"
   /**
-   * The transaction was not purged: it is not CONFIRMED or ABORTED_BYZANTINE, or it changed after
+   * The id was not purged: it is not CONFIRMED or ABORTED_BYZANTINE, or it changed after
    * `throughRevision` or during the purge.
    */
   | "kept"
@@ -547,21 +541,21 @@ export interface TallyStorage {
  */
 export interface TallyMaintenance extends Partial<OpenIndex> {
   /**
-   * Purges settled transactions, each in one guarded step. If a concurrent commit comes first, the
-   * transaction is kept. If it comes later, the commit's guard fails. Writes the decision if it is
-   * missing. Idempotent. Returns one outcome per request, in order.
+   * Purges settled ids, each in one guarded step. If a concurrent commit comes first, the id is
+   * kept. If it comes later, the commit's guard fails. Writes the decision if it is missing.
+   * Idempotent. Returns one outcome per request, in order.
    */
   purge(
     requests: readonly PurgeRequest[],
     options?: AbortOptions,
   ): Promise<readonly PurgeOutcome[]>;
   /**
-   * Atomically deletes an undecided transaction and its votes. No decision is stored, so the id may
-   * open again. Its violations are kept.
-   * @returns false if the transaction has changed since `version`, or is decided or claimed
+   * Atomically deletes an undecided id and its votes. No decision is stored, so the id may open
+   * again. Its violations are kept.
+   * @returns false if the id has changed since `version`, or already has an outcome
    */
   drop(txId: TxId, version: bigint, options?: AbortOptions): Promise<boolean>;
-  /** Counts the transactions that have a status. The cost is linear in their number. */
+  /** Counts the ids that have a status. The cost is linear in their number. */
   countTransactions(options?: AbortOptions): Promise<number>;
   /** Storage figures from the members that answer. Rejects if none answers. */
   storage(options?: AbortOptions): Promise<TallyStorage>;

@@ -6,11 +6,11 @@ export interface ListedTransaction {
   readonly status: TxStatus;
   readonly record: TxRecord;
   /**
-   * The revision at which the transaction was opened. A store that does not track this gives its
-   * current revision.
+   * The revision at which the id was opened. A store that does not track this gives its current
+   * revision.
    */
   readonly created: bigint;
-  /** The modification revision of the transaction's status key, as in `VersionedSnapshot`. */
+  /** The modification revision of the id's status key, as in `VersionedSnapshot`. */
   readonly version: bigint;
 }
 
@@ -22,8 +22,8 @@ export interface PageRequest {
 }
 
 /**
- * One page of a list of transactions. A page may be short or empty, and the list ends only when
- * `next` is null.
+ * One page of a list of ids. A page may be short or empty, and the list ends only when `next` is
+ * null.
  */
 export interface TransactionsPage {
   readonly transactions: readonly ListedTransaction[];
@@ -33,19 +33,18 @@ export interface TransactionsPage {
 }
 
 /**
- * Lists transactions in pages whose cost does not grow with the store's size. Each store chooses
- * the order. Concurrent writes never hide a transaction that belongs in the list throughout the
- * scan.
+ * Lists ids in pages whose cost does not grow with the store's size. Each store chooses the order.
+ * Concurrent writes never hide an id that belongs in the list throughout the scan.
  */
 export interface TransactionLists {
   /**
-   * Lists the ids in the index of open transactions, which commits update according to
-   * `indexChangeOf`. The index is only a hint: it may list finished ids and lack open ones. Never
-   * vote on an id or delete it just because the index lacks it.
+   * Lists the ids in the index of open ids, which commits update according to `indexChangeOf`. The
+   * index is only a hint: it may list finished ids and lack open ones. Never vote on an id or
+   * delete it just because the index lacks it.
    */
   listOpen(page: PageRequest, options?: AbortOptions): Promise<TransactionsPage>;
   /**
-   * Lists every transaction that has a status. The list can be very long, so read all of it only in
+   * Lists every id that has a status. The list can be very long, so read all of it only in
    * background work.
    */
   listStored(page: PageRequest, options?: AbortOptions): Promise<TransactionsPage>;
@@ -53,18 +52,12 @@ export interface TransactionLists {
 
 export interface IndexRepair {
   readonly txId: TxId;
-  /**
-   * The transaction's version when it was listed. The repair is skipped if the transaction has
-   * changed since.
-   */
+  /** The id's version when it was listed. The repair is skipped if the id has changed since. */
   readonly version: bigint;
   readonly change: "add" | "remove";
 }
 
-/**
- * Repairs the index of open transactions. Only a store that is shared with other writers needs
- * this.
- */
+/** Repairs the index of open ids. Only a store that is shared with other writers needs this. */
 export interface OpenIndex {
   /**
    * Adds or removes index entries. Idempotent, and writes nothing for an entry that is already

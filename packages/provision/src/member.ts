@@ -23,7 +23,7 @@ export interface Member {
 }
 
 /**
- * Generates a trustee's keys, tokens and card, in memory.
+ * Generates a trustee's keys, tokens and card (its public-key file), in memory.
  * @param address where others reach its node, for its card
  * @param seed an existing node key to keep. Default: a new one
  */

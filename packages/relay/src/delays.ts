@@ -9,18 +9,18 @@ export const DELAY_CHECKS = ["approvals", "costly payments", "parked"] as const;
 export type DelayProblems = Readonly<Record<(typeof DELAY_CHECKS)[number], string | null>>;
 
 /**
- * Remembers the causes of delay that a log's stage does not show. They are not stored, because a
- * new process examines every open log again.
+ * Remembers the causes of delay that a deposit's stage does not show. They are not stored, because
+ * a new process examines every pending deposit again.
  */
 export class Delays {
   /**
    * The source transaction of each held payment whose delay has passed but which lacks approvals,
-   * by the log's key.
+   * by the deposit's key.
    */
   readonly #unapproved = new Map<Hex, Hex>();
   /**
    * The gas needed by each payment that is postponed for exceeding `sender.usualGasMax`, by the
-   * log's key.
+   * deposit's key.
    */
   readonly #costly = new Map<Hex, number>();
 
@@ -42,7 +42,7 @@ export class Delays {
 
   /**
    * Describes the current delays for `/ready`.
-   * @param parked the number of logs in the stage `parked`, which wait out a backoff
+   * @param parked the number of deposits in the stage `parked`, which wait out a backoff
    */
   problems(parked: number): DelayProblems {
     const failed = parked - this.#costly.size;

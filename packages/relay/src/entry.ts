@@ -2,7 +2,8 @@ import type { ObservedLog } from "@quorate/chain-evm";
 import type { Hex } from "@quorate/ports";
 
 /**
- * The stages of an open log. Each check of the destination chain may move the log to any stage.
+ * The stages of a pending deposit. Each check of the destination chain may move the deposit to any
+ * stage.
  *
  *     new ─► unrecorded ─► recorded ─► sent ─► paid ─► closed, once that is final
  *                           ▲   │        │
@@ -13,7 +14,8 @@ import type { Hex } from "@quorate/ports";
  * - `refused`: its simulation reverts, or needs too much gas. It is sent once the simulation passes.
  * - `parked`: its transaction has failed on the chain, or it is costly and costly payments have used their
  *   share of the daily gas budget. It is retried after a long backoff.
- * - `displaced`: the consumer has spent its KEY on another log. A guard pays it if a move makes the KEY unspent.
+ * - `displaced`: the consumer has paid a different deposit under its key. A guard pays it if its
+ *   owner's `move` call frees that key.
  */
 export const STAGES = [
   "new",
@@ -30,7 +32,10 @@ export const STAGES = [
 
 export type Stage = (typeof STAGES)[number];
 
-/** A final source log whose payment is not final yet. Its timestamps are wall-clock times. */
+/**
+ * A deposit (an event log in a final source block) whose payment is not final yet. Its timestamps
+ * are wall-clock times.
+ */
 export interface Entry {
   readonly key: Hex;
   readonly log: ObservedLog;
@@ -40,26 +45,26 @@ export interface Entry {
   readonly stageSinceMs: number;
   readonly dueMs: number;
   readonly looks: number;
-  /** The voting attempt under which the log was last found in the recorder contract. */
+  /** The voting attempt under which the deposit was last found in the recorder contract. */
   readonly attempt: number | null;
-  /** How many of this relay's transactions for the log have failed on the chain. */
+  /** How many of this relay's transactions for the deposit have failed on the chain. */
   readonly failures: number;
   /**
-   * How many times a transaction's nonce was consumed without a receipt, while the log stayed
+   * How many times a transaction's nonce was consumed without a receipt, while the deposit stayed
    * unpaid.
    */
   readonly losses: number;
   readonly parkedUntilMs: number;
-  /** The destination block at which the log was first seen as paid. */
+  /** The destination block at which the deposit was first seen as paid. */
   readonly paidAtBlock: number | null;
   readonly paidAtHash: Hex | null;
 }
 
-/** The result of checking one log on the destination chain. */
+/** The result of checking one deposit on the destination chain. */
 export interface Finding {
   /**
-   * Besides the stages, `closed` means that the payment is final, and `excluded` that the log is
-   * older than the guard's `firstSourceBlock`.
+   * Besides the stages, `closed` means that the payment is final, and `excluded` that the deposit
+   * is older than the guard's `firstSourceBlock`.
    */
   readonly stage: Stage | "closed" | "excluded";
   readonly changes?: Partial<Entry>;
@@ -77,11 +82,11 @@ export interface Finding {
    * `sender.usualGasMax`.
    */
   readonly costlyGas?: bigint | undefined;
-  /** This relay's transaction that moved the log to this stage. */
+  /** This relay's transaction that moved the deposit to this stage. */
   readonly presentedIn?: Hex;
   /**
-   * The call to send. Set for a recorded log, unless another pending transaction is about to pay
-   * it.
+   * The call to send. Set for a recorded deposit, unless another pending transaction is about to
+   * pay it.
    */
   readonly payment?: Payment;
 }

@@ -1,18 +1,18 @@
 /** The relay's bounds, each with the reason for its number. */
 export const RELAY_LIMITS = {
   /**
-   * Maximum logs of one stage that a round checks. Each stage has its own quota, so a backlog in
-   * one stage delays no other.
+   * Maximum deposits of one stage that a round checks. Each stage has its own quota, so a backlog
+   * in one stage delays no other.
    */
   pageEntriesMax: 16,
   /**
-   * Interval for checking recorded logs while nothing can be sent, in ms. Another relay may pay
+   * Interval for checking recorded deposits while nothing can be sent, in ms. Another relay may pay
    * them meanwhile.
    */
   blockedLookMs: 60_000,
   /**
-   * Interval for reading the payer's balance, and for polling the destination while no log is open,
-   * in ms.
+   * Interval for reading the payer's balance, and for polling the destination chain while no
+   * deposit is pending, in ms.
    */
   idleMs: 30_000,
   /**
@@ -36,7 +36,8 @@ export const RELAY_LIMITS = {
    */
   approvalPollMsPerHold: 1_000,
   /**
-   * Maximum delayed logs per cause that are tracked for `/ready`. That many take a few megabytes.
+   * Maximum delayed deposits per cause that are tracked for `/ready`. That many take a few
+   * megabytes.
    */
   delaysMax: 10_000,
   /**
@@ -59,8 +60,8 @@ export const RELAY_LIMITS = {
    */
   channelGraceMs: 300_000,
   /**
-   * How many voting attempts are looked up in the recorder to detect that a forged log was paid in
-   * place of a real one. That many fit in one call.
+   * How many voting attempts are looked up in the recorder to detect that a forged deposit was paid
+   * in place of a real one. That many fit in one call.
    */
   displacementAttempts: 32,
   /** Maximum backoff after failed rounds, in ms. */

@@ -22,14 +22,14 @@ import type { RelayState } from "./state.ts";
 
 export interface PresenterDependencies extends Connections {
   readonly state: RelayState;
-  /** Called after a change of a log's stage has been stored. */
+  /** Called after a change of a deposit's stage has been stored. */
   readonly onStep: (entry: Entry, finding: Finding) => void;
   /**
-   * The voting attempts under which to look for a log in the recorder in one check. By default,
-   * more are searched the longer the log has waited.
+   * The voting attempts under which to look for a deposit in the recorder in one check. By default,
+   * more are searched the longer the deposit has waited.
    */
   readonly attemptsOf?: (entry: Entry) => readonly number[];
-  /** Whether to submit a log again although the consumer has already processed it. */
+  /** Whether to submit a deposit again although the consumer has already processed it. */
   readonly repeats?: boolean | undefined;
 }
 
@@ -42,7 +42,7 @@ interface Sent {
 interface Look {
   readonly entry: Entry;
   readonly finding: Finding;
-  /** Why the destination chain could not be read. The log then keeps its previous stage. */
+  /** Why the destination chain could not be read. The deposit then keeps its previous stage. */
   readonly failure: string | null;
 }
 
@@ -53,8 +53,8 @@ interface Look {
 const UNHURRIED: readonly Stage[] = ["recorded", "refused", "parked", "displaced"];
 
 /**
- * Checks the open logs that are due, and submits a log to the consumer contract if the consumer
- * would pay it or start its timelock.
+ * Checks the pending deposits that are due, and submits a deposit to the consumer contract if the
+ * consumer would pay it or start its timelock.
  */
 export class Presenter {
   readonly delays = new Delays();
@@ -63,7 +63,7 @@ export class Presenter {
   readonly #budget: GasBudget;
   readonly #sent = new Map<Call, Sent>();
   /**
-   * Logs whose transaction's nonce has been used. They stay in the stage `sent` until they have
+   * Deposits whose transaction's nonce has been used. They stay in the stage `sent` until they have
    * been examined.
    */
   readonly #ended = new Map<Entry, Outcome>();
@@ -99,14 +99,14 @@ export class Presenter {
     return this.#adapter !== null;
   }
 
-  /** Why recorded logs can't be sent now, or null if they can. */
+  /** Why recorded deposits can't be sent now, or null if they can. */
   get problem(): string | null {
     if (!this.#isOutOfGas()) return this.#deps.sender.problem;
     return `the last day's payments have used up sender.dailyGasMax, ${this.#settings.sender.dailyGasMax} gas: wait, or raise it`;
   }
 
   /**
-   * @returns whether more logs are due
+   * @returns whether more deposits are due
    * @throws ChainError and SignerError in an outage; ConsumerError and RelayError for wrong settings
    */
   async round(options: AbortOptions): Promise<boolean> {
@@ -121,7 +121,8 @@ export class Presenter {
     const at = { facts: this.#facts, adapter: this.#adapter, head };
     const examiner = new Examiner(this.#settings, at, { ...this.#deps, attemptsOf }, options);
     const terms = JSON.stringify(await examiner.consumer.terms());
-    // A pause, a resumption or a move to another recorder affects every log, so recheck them all.
+    // A pause, a resumption or a move to another recorder affects every deposit, so recheck them
+    // all.
     if (terms !== this.#terms) state.makeAllDue();
     this.#terms = terms;
 
@@ -155,8 +156,8 @@ export class Presenter {
   }
 
   /**
-   * Handles a backward jump of the clock: logs that were scheduled while it was ahead become due,
-   * and `#store` then corrects their times.
+   * Handles a backward jump of the clock: deposits that were scheduled while it was ahead become
+   * due, and `#store` then corrects their times.
    */
   #followClock(): void {
     const nowMs = this.#budget.followClock();
@@ -174,8 +175,8 @@ export class Presenter {
       return { entry, finding: { ...finding, ...own }, failure: null };
     } catch (error) {
       if (!(error instanceof ChainError)) throw error;
-      // The error may affect only this log. Reschedule it, so that it does not block the others in
-      // its stage.
+      // The error may affect only this deposit. Reschedule it, so that it does not block the others
+      // in its stage.
       return { entry, finding: { stage: entry.stage }, failure: error.message };
     }
   }
@@ -189,8 +190,8 @@ export class Presenter {
   }
 
   /**
-   * The logs to check in this round, one page per stage. Recorded logs come first, because they
-   * have been waiting for room in the sender's window.
+   * The deposits to check in this round, one page per stage. Recorded deposits come first, because
+   * they have been waiting for room in the sender's window.
    */
   #duePages(): readonly (readonly Entry[])[] {
     const { state, clock } = this.#deps;
@@ -203,8 +204,8 @@ export class Presenter {
         : state.due("recorded", nowMs - blockedLookMs, pageEntriesMax);
     const others = STAGES.filter((stage) => stage !== "recorded" && stage !== "sent");
     const pages = others.map((stage) => state.due(stage, nowMs, pageEntriesMax));
-    // Also take the newest logs. After the state file is lost, all old deposits are `new` again,
-    // and must not delay today's.
+    // Also take the newest deposits. After the state file is lost, all old deposits are `new`
+    // again, and must not delay today's.
     return [recorded, ...pages, state.newest(nowMs, pageEntriesMax)];
   }
 
@@ -219,7 +220,7 @@ export class Presenter {
   }
 
   /**
-   * Stores a finding, and schedules the log's next check.
+   * Stores the result of checking a deposit, and schedules its next check.
    * @returns the updated entry, or null if it was removed
    */
   #store(entry: Entry, finding: Finding): Entry | null {
@@ -300,8 +301,8 @@ export class Presenter {
     const outcome = kind === "mined" ? receipt.status : kind;
     counters.transactions.inc({ outcome });
     const fields = { logKey: entry.key, hash: receipt?.hash, outcome };
-    // A successful transaction has either paid the log or started its timelock. The log's next
-    // stage says which.
+    // A successful transaction has either paid the deposit or started its timelock. The deposit's
+    // next stage says which.
     if (outcome === "success") logger.debug("a payment transaction was mined", fields);
     else logger.info("a payment transaction has failed or was replaced", fields);
   }

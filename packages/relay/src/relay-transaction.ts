@@ -9,22 +9,22 @@ import { RelayError } from "./errors.ts";
 import { Presenter } from "./presenter.ts";
 import { RelayState } from "./state.ts";
 
-/** The status of one log of the source transaction. */
+/** The status of one deposit of the source transaction. */
 export interface LogReport {
   readonly key: Hex;
   readonly ordinal: number;
   readonly stage: Exclude<Finding["stage"], "closed">;
   readonly detail: string | null;
-  /** The transaction that this command sent for the log, once it is mined. */
+  /** The transaction that this command sent for the deposit, once it is mined. */
   readonly presentedIn: Hex | null;
 }
 
 export interface TransactionRequest {
   /** The source transaction's hash, in lower case. */
   readonly transactionHash: Hex;
-  /** How many voting attempts of each log are searched in the recorder. */
+  /** How many voting attempts of each deposit are searched in the recorder. */
   readonly attemptsMax: number;
-  /** Whether to submit a log that the consumer has already processed. */
+  /** Whether to submit a deposit that the consumer has already processed. */
   readonly repeats?: boolean | undefined;
   readonly onProgress: (report: LogReport) => void;
   readonly signal: AbortSignal;
@@ -38,7 +38,7 @@ const UNDER_WAY: readonly Finding["stage"][] = ["new", "recorded", "sent"];
 const BAD_ROUNDS_MAX = 5;
 
 /**
- * Submits the logs of one source transaction to the consumer, and waits until these calls are
+ * Submits the deposits of one source transaction to the consumer, and waits until these calls are
  * mined. It uses no state file.
  * @throws RelayError if the transaction has no final log of the event, or a payment can't be sent
  */

@@ -20,7 +20,10 @@ export interface RelayOptions {
   readonly signal: AbortSignal;
 }
 
-/** Pays every recorded log, and serves `/health`, `/ready` and `/metrics`, until the signal aborts. */
+/**
+ * Pays every recorded deposit, and serves `/health`, `/ready` and `/metrics`, until the signal
+ * aborts.
+ */
 export async function runRelay(settings: RelaySettings, options: RelayOptions): Promise<void> {
   const { logger } = options;
   const metrics = createMetrics();

@@ -1,4 +1,5 @@
-// Computes when an open log is examined next, and the latest valid values of its stored timestamps.
+// Computes when a pending deposit is examined next, and the latest valid values of its stored
+// timestamps.
 
 import { lookPauseMs } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
@@ -13,7 +14,8 @@ interface Moment {
 }
 
 /**
- * When a log should next be examined. The longer it has been in its stage, the longer the interval.
+ * When a deposit should next be examined. The longer it has been in its stage, the longer the
+ * interval.
  */
 export function dueMsOf(
   { payment, untilMs, awaitsApprovals }: Finding,
@@ -30,7 +32,7 @@ export function dueMsOf(
   return nowMs + Math.max(Math.min(...pauses), destination.pollMs);
 }
 
-/** The maximum delay that `dueMsOf` gives a log in this stage. */
+/** The maximum delay that `dueMsOf` gives a deposit in this stage. */
 export function longestPauseMs(stage: Stage, { sender }: RelaySettings): number {
   const standbyMs = stage === "recorded" ? sender.standbyMs : 0;
   return Math.max(lookPauseMs(Number.POSITIVE_INFINITY), standbyMs);

@@ -71,8 +71,8 @@ export function explainStateError(path: string, error: unknown): unknown {
 }
 
 /**
- * Stores the scan cursor, the open logs and the last day's gas use in one SQLite file. A lost or
- * older file only repeats work, because the consumer pays each deposit once.
+ * Stores the scan cursor, the pending deposits and the last day's gas use in one SQLite file. A
+ * lost or older file only repeats work, because the consumer pays each deposit once.
  */
 export class RelayState {
   readonly scan: ScanState;
@@ -83,14 +83,14 @@ export class RelayState {
 
   /**
    * @param subject the name of the route. If the file was written for another route or start block,
-   * its cursor and logs are reset
+   * its cursor and deposits are reset
    */
   constructor(path: string, startBlock: number, subject: string) {
     this.#database = openSqlite(path, FORMAT, "exclusive");
     this.#startBlock = startBlock;
     this.scan = new ScanState(this.#database, startBlock);
     this.scope = new RouteScope(this.#database, this.scan);
-    // Transactions sent by an earlier process are not tracked, so their logs must be examined
+    // Transactions sent by an earlier process are not tracked, so their deposits must be examined
     // again.
     this.#sql("UPDATE entry SET stage = 'new', due_ms = 0 WHERE stage = 'sent'").run();
     const binding = `${subject} ${startBlock}`;
@@ -102,7 +102,7 @@ export class RelayState {
     });
   }
 
-  /** Forgets the cursor and the logs. */
+  /** Forgets the cursor and the deposits. */
   beginAgain(): void {
     atomically(this.#database, () => {
       this.#sql("DELETE FROM entry").run();
@@ -112,7 +112,7 @@ export class RelayState {
     });
   }
 
-  /** Whether a log of this transaction is open. */
+  /** Whether this source transaction has a deposit whose payment is not final. */
   has(transactionHash: Hex): boolean {
     const select = this.#sql("SELECT 1 FROM entry WHERE transaction_hash = ? LIMIT 1");
     return select.get(transactionHash) !== undefined;
@@ -122,7 +122,7 @@ export class RelayState {
     return this.#sql("SELECT 1 FROM entry LIMIT 1").get() === undefined;
   }
 
-  /** Stores new logs. A log that is already stored is left unchanged. */
+  /** Stores new deposits. A deposit that is already stored is left unchanged. */
   add(logs: readonly (ObservedLog & { readonly key: Hex })[], block: number, nowMs: number): void {
     const insert = this.#sql(
       `INSERT OR IGNORE INTO entry (key, transaction_hash, ordinal, topics, data, block, seen_ms, stage_since_ms)
@@ -135,14 +135,15 @@ export class RelayState {
   }
 
   /**
-   * The due logs of a stage, longest overdue first, then in the order in which they were stored.
+   * The due deposits of a stage, longest overdue first, then in the order in which they were
+   * stored.
    */
   due(stage: Stage, nowMs: number, limit: number): readonly Entry[] {
     const rest = "WHERE stage = ? AND due_ms <= ? ORDER BY due_ms, rowid LIMIT ?";
     return this.#entries(rest, stage, nowMs, limit);
   }
 
-  /** The due logs in the stage `new`, highest block first. */
+  /** The due deposits in the stage `new`, highest block first. */
   newest(nowMs: number, limit: number): readonly Entry[] {
     const rest =
       "INDEXED BY new_entry WHERE stage = 'new' AND due_ms <= ? ORDER BY block DESC LIMIT ?";
@@ -168,7 +169,7 @@ export class RelayState {
     this.#sql("UPDATE entry SET due_ms = 0 WHERE due_ms > 0").run();
   }
 
-  /** Makes the logs of a stage due now if they are scheduled after `latestMs`. */
+  /** Makes the deposits of a stage due now if they are scheduled after `latestMs`. */
   makeDueIfAfter(stage: Stage, latestMs: number): void {
     this.#sql("UPDATE entry SET due_ms = 0 WHERE stage = ? AND due_ms > ?").run(stage, latestMs);
   }
@@ -178,7 +179,7 @@ export class RelayState {
     this.#sql("UPDATE entry SET parked_until_ms = 0 WHERE stage = 'parked' AND failures = 0").run();
   }
 
-  /** How many logs are in a stage, and when the oldest of them entered it. */
+  /** How many deposits are in a stage, and when the oldest of them entered it. */
   census(stage: Stage): { readonly count: number; readonly sinceMs: number | null } {
     const row: unknown = this.#sql(
       "SELECT count(*) AS count, min(stage_since_ms) AS sinceMs FROM entry WHERE stage = ?",

@@ -45,7 +45,7 @@ const PRUNE_RECEIPTS = `
   )
   SELECT count(*) AS count FROM gone`;
 
-/** Deletes old deliveries and receipts, in the schema that the pool was opened with. */
+/** Deletes old deliveries and refusal receipts, in the schema that the pool was opened with. */
 export function createHistoryPruning(pool: Pool): HistoryPruning {
   const db = new Database(pool);
   const prune = (doing: string, text: string, query: PruneQuery, options?: AbortOptions) =>

@@ -114,8 +114,8 @@ interface OwnSubmitterPorts extends SubmitterPorts {
 /** How often etcd's size and alarms are polled, in ms. */
 const STORAGE_WATCH_INTERVAL_MS = 15_000;
 /**
- * Batching of claims: decided results are collected for `windowMs`, and `batchMax` of them fill the
- * four etcd Txns that are sent concurrently.
+ * Batching of the etcd writes that lock in (claim) results: decided results are collected for
+ * `windowMs`, and `batchMax` of them fill the four etcd Txns that are sent concurrently.
  */
 const CLAIMS = { windowMs: 10, batchMax: 400 };
 

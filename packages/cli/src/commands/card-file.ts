@@ -4,7 +4,10 @@ import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { loadCard } from "@quorate/files";
 import { must } from "../failure.ts";
 
-/** Reads a trustee's card and checks both signatures. @throws CliError */
+/**
+ * Reads a trustee's card (the file with its public keys) and checks both signatures. @throws
+ * CliError
+ */
 export async function readCard(file: string): Promise<Card> {
   return must(loadCard(file, { verify, recover: recoverSigner }));
 }

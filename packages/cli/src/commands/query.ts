@@ -39,7 +39,7 @@ const tx = command({
       const hint = depositHint(txId);
       throw new CliError(hint === null ? why : `${why}. ${hint}`);
     }
-    // A final transaction no longer depends on the submitter, so skip the submitter's health.
+    // A final id no longer depends on the submitter, so skip the submitter's health.
     const health = found.final || out.json ? null : await submitterOf(client);
     out.answer(found, renderTransaction(found, out.dataStyle, health));
     if (found.status === "COLLECTING" && !out.json) await sayMissing(client, txId, out);
@@ -72,7 +72,7 @@ const status = command({
   },
 });
 
-/** A flag parser for `--limit`. A node returns at most 500 receipts. */
+/** A flag parser for `--limit`. A node returns at most 500 refusal receipts. */
 const receiptCount = wholeNumber(1, 500);
 
 const receipts = command({

@@ -14,8 +14,8 @@ import type { Output } from "../terminal.ts";
 import { hashOf } from "./payments/words.ts";
 
 /**
- * The default number of a log's voting attempts to search. After repeated aborts, observers retry
- * up to an hour apart, so this covers an outage of weeks.
+ * The default number of an event log's voting attempts to search. After repeated aborts, observers
+ * retry up to an hour apart, so this covers an outage of weeks.
  */
 const ATTEMPTS_DEFAULT = 1_000;
 

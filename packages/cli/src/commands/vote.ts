@@ -26,7 +26,7 @@ const LONG_POLL_MS = 10_000;
 const WAITS_FOR_CHAIN =
   "it is decided, and waits for its delivery and a final block. If the chain never has reorgs and mines only for transactions, like Hardhat and Ganache, set chain.finality to 0. `quorate status` names other causes";
 
-/** The statuses in which a transaction has ended. */
+/** The statuses in which an id has ended. */
 const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
 
 const INPUTS = {
@@ -238,17 +238,14 @@ function checkVote(tx: string, valueText: string) {
   throw usageErrors([txId, value].flatMap((result) => (result.ok ? [] : [result.error.message])));
 }
 
-/**
- * Reports each change of a transaction's status, and returns the transaction once the status is
- * final.
- */
+/** Reports each change of an id's status, and returns the id once the status is final. */
 export async function follow(
   client: NodeClient,
   txId: string,
   options: {
     readonly timeoutMs: number;
     readonly onStatus: (tx: TransactionView) => void;
-    /** Called once if the transaction is still SUBMITTED after a long poll. */
+    /** Called once if the id is still SUBMITTED after a long poll. */
     readonly onSlow?: (why: string) => void;
     readonly signal?: AbortSignal | undefined;
   },

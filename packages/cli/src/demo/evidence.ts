@@ -13,7 +13,7 @@ import { createPool, schemaOf } from "@quorate/store-postgres";
 import type { Expectation } from "./scenarios.ts";
 
 /**
- * What the chain, the tally and PostgreSQL hold about one transaction. etcd and PostgreSQL are read
+ * What the chain, the tally and PostgreSQL hold about one id. etcd and PostgreSQL are read
  * directly, bypassing Quorate's store adapters.
  */
 export type Evidence = Awaited<ReturnType<typeof collectEvidence>>;
@@ -37,8 +37,8 @@ export interface Place {
 }
 
 /**
- * Reads a transaction's state from the chain and the stores. After an abort it first waits a few
- * blocks, to show that no result reaches the contract late.
+ * Reads an id's state from the chain and the stores. After an abort it first waits a few blocks, to
+ * show that no result reaches the contract late.
  */
 export async function collectEvidence(place: Place, { status }: Pick<Expectation, "status">) {
   const chain = await readChain(place, status === "ABORTED_BYZANTINE" ? EMPTY_BLOCKS : 0n);
@@ -60,7 +60,7 @@ export async function collectEvidence(place: Place, { status }: Pick<Expectation
   return { chain, tally: etcd, others: [], etcd, postgres: await readPostgres(place, etcd) };
 }
 
-/** Reads the transaction's tally from etcd, or in BFT mode from the first node. */
+/** Reads the id's tally from etcd, or in BFT mode from the first node. */
 export function readTally(place: Place): Promise<Awaited<ReturnType<typeof askNode>>> {
   const [node] = place.cluster.nodes;
   return place.servers.order === "trustees" && node ? askNode(place, node) : readEtcd(place);
@@ -114,8 +114,8 @@ async function readChain(at: Place, blocks: bigint) {
     return {
       value: record?.value.toString() ?? null,
       txHash: own[0]?.txHash ?? null,
-      // `events` counts the contract's events for this transaction. `eventsOfAll` counts all its
-      // events, minus one for each result of an earlier scenario.
+      // `events` counts the contract's events for this id. `eventsOfAll` counts all its events,
+      // minus one for each result of an earlier scenario.
       events: own.length,
       eventsOfAll: events.length - at.paidBefore,
     };
@@ -170,8 +170,8 @@ function fieldOf(json: string, name: string): string | null {
 }
 
 /**
- * Reads the transaction's rows from PostgreSQL. The projector copies them from etcd with a lag, so
- * this polls until they have caught up, or until a timeout.
+ * Reads the id's rows from PostgreSQL. The projector copies them from etcd with a lag, so this
+ * polls until they have caught up, or until a timeout.
  */
 async function readPostgres(place: Place, etcd: Awaited<ReturnType<typeof readEtcd>>) {
   const { servers, cluster, txId } = place;

@@ -23,7 +23,7 @@ export interface Stage {
    * with an earlier one. `tampered` corrupts the vote's signature.
    */
   publish(nodeId: string, value: string, options?: { readonly tampered: boolean }): Promise<void>;
-  /** Waits until the transaction has this status. */
+  /** Waits until the id has this status. */
   reached(status: TxStatus): Promise<void>;
   /** Waits until the trustee's vote is recorded. */
   recorded(nodeId: string): Promise<void>;

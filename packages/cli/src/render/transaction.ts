@@ -4,7 +4,7 @@ import { healthLine, type SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
 import { fields, table } from "./table.ts";
 
-/** Colours a transaction's status. */
+/** Colours an id's status. */
 export function paintStatus(status: TxStatus | null, style: Style): string {
   if (status === null) return style.dim("unknown");
   if (status === "CONFIRMED") return style.good(status);
@@ -20,11 +20,11 @@ export function paintHealth(health: SubmitterHealth, style: Style): string {
 export const paintGrade = (grade: string, style: Style): string =>
   grade === "PROOF" ? style.bad(grade) : style.warn(grade);
 
-/** Whether too few trustees have voted to start the transaction's deadline. */
+/** Whether too few trustees have voted to start the id's deadline. */
 export const isLone = (tx: TransactionView): boolean =>
   tx.status === "COLLECTING" && tx.deadlineAt === null;
 
-/** Explains how many votes an undecided transaction still needs, and what happens without them. */
+/** Explains how many votes an undecided id still needs, and what happens without them. */
 export function missingVotes(tx: TransactionView, { epoch, threshold, rules }: NodeStatus): string {
   const alike = Map.groupBy(tx.votes, ({ value }) => value).values();
   const missing = threshold - Math.max(0, ...alike.map((votes) => votes.length));

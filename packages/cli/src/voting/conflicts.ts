@@ -84,8 +84,8 @@ function describeDissent(tx: TransactionView, value: string, status: NodeStatus)
   const [rival, { length: count }] = strongest;
   const { nodeId, threshold, totalNodes } = status;
   const fact = `${count} of the trustees voted ${formatValue(rival)} on ${tx.txId}. Voting ${formatValue(value)}`;
-  // A dissenter is banned only if the threshold is a majority (R6). For an id of an earlier
-  // charter, the threshold is unknown here.
+  // A dissenter is banned only if the threshold is a majority. For an id of an earlier charter, the
+  // threshold is unknown here.
   if (tx.epoch !== status.epoch) return `${fact} may get ${nodeId} banned`;
   if (2 * threshold <= totalNodes) return `${fact} may abort the id`;
   if (count >= threshold) return `${fact} gets ${nodeId} banned`;

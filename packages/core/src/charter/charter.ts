@@ -242,9 +242,7 @@ export function quorumOf({ threshold, trustees }: Pick<Charter, "threshold" | "t
   return Math.max(threshold, Math.floor(trustees.length / 2) + 1);
 }
 
-/**
- * Lists why N trustees and threshold t are not a valid combination (R8). Empty if they are valid.
- */
+/** Lists why N trustees and threshold t are not a valid combination. Empty if they are valid. */
 export function thresholdProblems(trusteeCount: number, threshold: number): readonly string[] {
   const problems: string[] = [];
   if (!Number.isInteger(trusteeCount) || trusteeCount < 1 || trusteeCount > LIMITS.trusteesMax)
@@ -258,7 +256,7 @@ export function thresholdProblems(trusteeCount: number, threshold: number): read
   return problems;
 }
 
-/** The faults that a cluster with N trustees and threshold t tolerates (R8). */
+/** The faults that a cluster with N trustees and threshold t tolerates. */
 export interface FaultBounds {
   /**
    * A cautious bound on the number of Byzantine trustees: ⌊(N−t)/2⌋, for N trustees and threshold

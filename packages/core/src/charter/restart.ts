@@ -20,8 +20,8 @@ export const restartJson: Reader<LogRestart> = objectOf({
 });
 
 /**
- * Omits `restart` from charters that do not restart the log, so that their fingerprints stay the
- * same.
+ * Omits `restart` from charters that do not restart the consensus log, so that their fingerprints
+ * stay the same.
  */
 export function restartField(restart: LogRestart | undefined): { readonly restart?: LogRestart } {
   if (restart === undefined) return {};

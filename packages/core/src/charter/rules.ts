@@ -1,5 +1,5 @@
 /**
- * What happens to an id if a trustee provably dissents before the id is submitted (R6).
+ * What happens to an id if a trustee provably dissents before the id is submitted.
  *
  * Under `strict-abort` the id is aborted. Each Byzantine trustee can thus abort every open id once,
  * and is then banned.
@@ -24,7 +24,7 @@ export interface Rules {
   readonly policy: DissentPolicy;
   /**
    * How long an id that has reached the threshold waits for dissent, in ms. A unanimous id does not
-   * wait (R5).
+   * wait.
    */
   readonly settleMs: number;
   /** How long an id waits for votes once its deadline has started (`hasClock`), in ms. */

@@ -104,8 +104,8 @@ export interface EvidenceFileInput {
   /** All known charters. Only those that the evidence needs go into the file. */
   readonly sets: Charters;
   /**
-   * A snapshot of the transaction's voting state. It is included in the file only for a minority
-   * vote or a missed deadline.
+   * A snapshot of the id's voting state. It is included in the file only for a minority vote or a
+   * missed deadline.
    */
   readonly tally: { readonly snapshot: TxSnapshot; readonly revision: bigint };
   /**
@@ -164,7 +164,7 @@ export function makeEvidenceFile(
 }
 
 /**
- * The findings of a valid evidence file. They hold only under the file's own charters, which the
+ * What a valid evidence file establishes. That holds only under the file's own charters, which the
  * file does not authenticate, so the caller must check their fingerprints.
  */
 export interface EvidenceVerdict

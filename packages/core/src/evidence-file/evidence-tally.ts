@@ -10,8 +10,8 @@ import { isoTime, voteFromJson, voteToJson } from "../vote/vote-json.ts";
 import { recordJson, recordToJson } from "../tally/record-json.ts";
 
 /**
- * Converts a transaction's tally to its form in an evidence file. Stored votes without a valid
- * signature are left out.
+ * Converts an id's tally to its form in an evidence file. Stored votes without a valid signature
+ * are left out.
  */
 export function tallyOf(
   { snapshot, revision }: { readonly snapshot: TxSnapshot; readonly revision: bigint },
@@ -79,9 +79,9 @@ export function checkTally(
 }
 
 /**
- * Builds the finding for a missed deadline, after checking that the decision record matches the
- * accusation. An absence cannot be proven: only the exporting node attests that the tally held no
- * other votes, and the finding says so.
+ * Builds the evidence file's conclusion for a missed deadline, after checking that the decision
+ * record matches the accusation. An absence cannot be proven: only the exporting node attests that
+ * the tally held no other votes, and the conclusion says so.
  */
 export function silenceFinding(
   evidence: Extract<Evidence, { readonly type: "SILENT_FAILURE" }>,

@@ -83,7 +83,7 @@ const FIELDS = {
   nodeId: parsedBy(parseNodeId),
   peerId: parsedBy(parsePeerId),
   /**
-   * Increases by one with each receipt since the node started. Together with `nodeId` and
+   * Increases by one with each refusal receipt since the node started. Together with `nodeId` and
    * `runStartedAtMs` it identifies the receipt.
    */
   sequence: wholeNumber,
@@ -118,8 +118,8 @@ const FIELDS = {
 const readFields = fieldsOf(FIELDS);
 
 /**
- * A node's signed statement that it refused a message, and why (I9). During a flood, one receipt
- * counts many messages from one peer that were refused for the same reason. All fields are strings,
+ * A node's signed statement that it refused a message, and why. During a flood, one receipt counts
+ * many messages from one peer that were refused for the same reason. All fields are strings,
  * numbers or null, so etcd, PostgreSQL and the API use the object unchanged.
  */
 export type Receipt = ReadBy<typeof readFields>;
@@ -174,9 +174,9 @@ export function signReceipt(
 }
 
 /**
- * Verifies that a receipt was signed by the trustee it names. The key comes from the charters,
- * never from the receipt. A receipt has no epoch, so the node's key from any known epoch is
- * accepted.
+ * Verifies that a refusal receipt was signed by the trustee it names. The key comes from the
+ * charters, never from the receipt. A receipt has no epoch, so the node's key from any known epoch
+ * is accepted.
  * @param receipt as returned by `receiptFromJson` or `signReceipt`
  */
 export function verifyReceipt(
@@ -199,7 +199,10 @@ export function verifyReceipt(
   return ok(receipt);
 }
 
-/** Reads a stored receipt: these fields and no others, each within its bounds. The signature is not checked. */
+/**
+ * Reads a stored refusal receipt: these fields and no others, each within its bounds. The signature
+ * is not checked.
+ */
 export function receiptFromJson(json: unknown): Result<Receipt, string> {
   const read = readFields(json, "receipt");
   if (!read.ok) return read;

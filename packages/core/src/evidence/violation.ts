@@ -9,9 +9,9 @@ export const VIOLATION_TYPES = [
 ] as const;
 
 /**
- * How conclusive a violation's evidence is (R7). PROOF evidence consists of signatures that only
- * the offender could have made, and leads to a permanent ban. OPINION evidence can also arise
- * against an honest node, so any resulting ban ends when the charter is replaced.
+ * How conclusive a violation's evidence is. PROOF evidence consists of signatures that only the
+ * offender could have made, and leads to a permanent ban. OPINION evidence can also arise against
+ * an honest node, so any resulting ban ends when the charter is replaced.
  */
 export type EvidenceGrade = "PROOF" | "OPINION";
 

@@ -33,7 +33,10 @@ export interface Card {
   readonly address: string | null;
 }
 
-/** The parts of a trustee's node key and EVM key that are needed to make a card. */
+/**
+ * The parts of a trustee's node key and EVM key that are needed to sign its card, the file that
+ * gives its public keys to the other trustees.
+ */
 export interface CardKeys {
   readonly node: {
     readonly publicKey: Uint8Array;

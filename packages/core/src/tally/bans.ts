@@ -7,7 +7,7 @@ import type { Ban, Violation } from "./tally.ts";
 
 /**
  * Makes `nodeId` nullable, because an offender is identified by its key, and may have no node id in
- * the transaction's charter.
+ * the id's charter.
  */
 type MaybeNamed<T> = Omit<T, "nodeId"> & { readonly nodeId: NodeId | null };
 

@@ -18,7 +18,7 @@ export type Backing =
    */
   | { readonly kind: "dissent" };
 
-/** The transaction's stored votes that verify under this charter. */
+/** The id's stored votes that verify under this charter. */
 export function validVotes(
   { txId, votes }: Pick<TxSnapshot, "txId" | "votes">,
   charter: Charter,
@@ -39,7 +39,7 @@ export function validVotes(
  * Finds a valid charter under which at least the threshold of trustees voted for this value, or
  * null. Votes under different charters are never added up, or else a cluster's sole founder could
  * decide forever. Dissenting votes are ignored, so that no trustee can block a result that is
- * already claimed for submission.
+ * already locked in (claimed) for submission.
  * @param counting the valid charters, with the current one first
  */
 export function votedUnder(
@@ -54,9 +54,9 @@ export function votedUnder(
 }
 
 /**
- * Checks whether the validly signed votes support the transaction's value. Until the value is
- * claimed for submission, it must have t votes, match the recorded value, and under `strict-abort`
- * have no dissent. Afterwards only the t votes are required.
+ * Checks whether the validly signed votes support the id's value. Until the value is locked in
+ * (claimed) for submission, it must have t votes, match the recorded value, and under
+ * `strict-abort` have no dissent. Afterwards only the t votes are required.
  */
 export function backing(snapshot: TxSnapshot, set: Charter, verify: Verify): Backing {
   const { record, claim } = snapshot;
@@ -90,14 +90,14 @@ export function backing(snapshot: TxSnapshot, set: Charter, verify: Verify): Bac
 
 export type ClaimDecision =
   | { readonly kind: "claim"; readonly value: Value; readonly writes: TxWrites }
-  /** The status is not THRESHOLD_REACHED, so there is nothing to claim. */
+  /** The status is not THRESHOLD_REACHED, so there is no result to lock in. */
   | { readonly kind: "not-ready" }
   | Exclude<Backing, { readonly kind: "backed" }>;
 
 /**
- * Decides whether this transaction may be claimed for submission. It verifies every stored vote, so
- * a forged status or counter has no effect. A claim writes the status SUBMITTED and the write-once
- * decision SUBMIT.
+ * Decides whether this id's result may be claimed: locked in for submission, so that dissent can no
+ * longer abort it. It verifies every stored vote, so a forged status or counter has no effect. A
+ * claim writes the status SUBMITTED and the write-once decision SUBMIT.
  * @param snapshot read at a single revision, after the settle window
  */
 export function decideClaim(snapshot: TxSnapshot, set: Charter, verify: Verify): ClaimDecision {

@@ -30,23 +30,20 @@ import { isSettled, transition, type TxStatus, type VoteEvent } from "./vote-fsm
 import type { Draft } from "./draft.ts";
 
 export interface DecideInput {
-  /** Verified votes for this transaction, in any order, repetitions allowed. */
+  /** Verified votes for this id, in any order, repetitions allowed. */
   readonly votes: readonly VerifiedVote[];
   readonly nowMs: number;
   /**
-   * True if the transaction's deadline has passed, so that `decide` should record which trustees
-   * failed to vote.
+   * True if the id's deadline has passed, so that `decide` should record which trustees failed to
+   * vote.
    */
   readonly deadlinePassed: boolean;
-  /**
-   * True if, as far as this node knows, the tally was unwritable for part of the transaction's
-   * lifetime.
-   */
+  /** True if, as far as this node knows, the tally was unwritable for part of the id's lifetime. */
   readonly storeTrouble?: boolean;
 }
 
 export interface DecideContext {
-  /** The charter of the transaction's epoch. */
+  /** The charter of the id's epoch. */
   readonly set: Charter;
   /**
    * The banned peers, with the grade of each ban. Include only bans whose evidence the caller has
@@ -73,7 +70,7 @@ export type DecideStep = "count" | "threshold" | "byzantine" | "aggregate";
  * EQUIVOCATION: a different value from the same trustee is recorded, and the two votes are the
  * proof.
  *
- * ARCHIVED: the transaction was decided long ago, and can no longer change.
+ * ARCHIVED: the id was decided long ago, and can no longer change.
  */
 export type RefusedByRules =
   | "EQUIVOCATION"
@@ -107,10 +104,10 @@ export interface Decision {
 }
 
 /**
- * Applies the voting rules to one transaction, and returns the writes of a single commit. It judges
- * all stored and new votes together, so their order of arrival does not matter. It is pure, so the
- * same input gives the same decision on every node. It is idempotent: votes that are already
- * recorded change nothing.
+ * Applies the voting rules to one id, and returns the writes of a single commit. It judges all
+ * stored and new votes together, so their order of arrival does not matter. It is pure, so the same
+ * input gives the same decision on every node. It is idempotent: votes that are already recorded
+ * change nothing.
  */
 export function decide(stored: TxSnapshot, input: DecideInput, context: DecideContext): Decision {
   const snapshot = withClaim(stored);
@@ -165,7 +162,8 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
   const changed =
     draft.newVotes.length > 0 ||
     draft.violations.length > 0 ||
-    // Compare with the stored status, so that a status that contradicts the claim is corrected.
+    // Compare with the stored status, so that it is corrected if it contradicts a result that is
+    // already locked in (claimed).
     status !== stored.status ||
     recordChanged;
   if (!changed) return { outcomes, writes: null, outage, more: false };
@@ -321,7 +319,7 @@ interface Verdict {
   readonly abort: AbortReason | null;
 }
 
-/** @returns null when the transaction has not opened */
+/** @returns null when the id has not opened */
 function nextStatus(
   draft: Draft,
   record: TxRecord,

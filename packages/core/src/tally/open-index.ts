@@ -12,7 +12,7 @@ export function awaitsVotes({ unanimous, absent }: TxRecord): boolean {
  * How a commit changes the index of open ids. An id is in the index from its first vote until it is
  * confirmed and awaits no more votes. A commit never removes an aborted id: the submitter does that
  * after storing the abort.
- * @param opens whether the commit creates the transaction, or reopens it in a repair
+ * @param opens whether the commit creates the id, or reopens it in a repair
  */
 export function indexChangeOf(writes: TxWrites, opens: boolean): "add" | "remove" | null {
   const { status, record, decision } = writes;

@@ -5,19 +5,14 @@ const DAY_MS = 24 * HOUR_MS;
 
 /**
  * Retention periods, and how full etcd may become. The history keeps violations, bans, decisions
- * and receipts forever.
+ * and refusal receipts forever.
  */
 export interface RetentionOptions {
   /** Interval between garbage collection runs, in ms. */
   readonly intervalMs: number;
-  /**
-   * How long the tally keeps votes and counters after a transaction is confirmed or aborted, in ms.
-   */
+  /** How long the tally keeps votes and counters after an id is confirmed or aborted, in ms. */
   readonly votesMs: number;
-  /**
-   * How long the tally keeps the status and record after a transaction is confirmed or aborted, in
-   * ms.
-   */
+  /** How long the tally keeps the status and record after an id is confirmed or aborted, in ms. */
   readonly recordsMs: number;
   /** How long a confirmed submission stays among the active ones before it is archived, in ms. */
   readonly submissionsMs: number;
@@ -29,8 +24,8 @@ export interface RetentionOptions {
    */
   readonly voteHistory: "delete" | "archive";
   /**
-   * When the tally is nearly full, a transaction may be purged early, but only this many ms after
-   * it was confirmed or aborted.
+   * When the tally is nearly full, an id may be purged early, but only this many ms after it was
+   * confirmed or aborted.
    */
   readonly earlyAfterMs: number;
   /**
@@ -62,19 +57,19 @@ export const DEFAULT_RETENTION: RetentionOptions = {
 };
 
 /**
- * Whether a transaction's votes have been purged, leaving only its decision. No transaction is
- * decided without a vote, so a decision without votes implies a purge. An abort's decision is kept
- * forever. If a confirmed result was deleted from etcd, a node rebuilds the decision from its local
- * copy of the contract's records.
+ * Whether an id's votes have been purged, leaving only its decision. No id is decided without a
+ * vote, so a decision without votes implies a purge. An abort's decision is kept forever. If a
+ * confirmed result was deleted from etcd, a node rebuilds the decision from its local copy of the
+ * contract's records.
  */
 export function isArchived(snapshot: Pick<TxSnapshot, "decision" | "votes">): boolean {
   return snapshot.decision !== null && snapshot.votes.size === 0;
 }
 
 /**
- * The write-once decision that must be stored before a confirmed or aborted transaction's data is
- * purged. A value that was claimed for submission takes precedence over the record. Null for any
- * other status, or if the record lacks the value or the abort's reason.
+ * The write-once decision that must be stored before a confirmed or aborted id's data is purged. A
+ * value that was locked in (claimed) for submission takes precedence over the id's record. Null for
+ * any other status, or if the record lacks the value or the abort's reason.
  */
 export function decisionOf({
   status,

@@ -13,10 +13,9 @@ export interface SilenceJudgement {
 }
 
 /**
- * Records which trustees missed the deadline, once per transaction. This never causes a ban. If
- * more than N−t trustees are absent or banned, or the tally store was unwritable, it counts as an
- * outage and no trustee is blamed. Nor is anyone blamed if the transaction was aborted before its
- * deadline.
+ * Records which trustees missed the deadline, once per id. This never causes a ban. If more than
+ * N−t trustees are absent or banned, or the tally store was unwritable, it counts as an outage and
+ * no trustee is blamed. Nor is anyone blamed if the id was aborted before its deadline.
  */
 export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): SilenceJudgement {
   const none = { violations: [], outage: false };

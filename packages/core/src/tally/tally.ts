@@ -5,7 +5,7 @@ import type { VerifiedVote } from "../vote/verify.ts";
 import type { SignedVote } from "../vote/vote.ts";
 import type { TxStatus } from "./vote-fsm.ts";
 
-/** Why a transaction ended without a submission. */
+/** Why an id ended without a submission. */
 export type AbortReason = (typeof ABORT_REASONS)[number];
 
 export const ABORT_REASONS = [
@@ -23,8 +23,8 @@ export const ABORT_REASONS = [
 export interface TxRecord {
   readonly epoch: Epoch;
   /**
-   * The trustees that were banned when the transaction opened. Their votes are not awaited as long
-   * as a verified ban still applies.
+   * The trustees that were banned when the id opened. Their votes are not awaited as long as a
+   * verified ban still applies.
    */
   readonly excluded: readonly NodeId[];
   readonly openedAtMs: number;
@@ -50,7 +50,7 @@ export interface TxRecord {
   readonly chain: { readonly txHash: string; readonly blockNumber: string } | null;
 }
 
-/** Everything recorded about one transaction at one revision. */
+/** Everything recorded about one id at one revision. */
 export interface TxSnapshot {
   readonly txId: TxId;
   readonly status: TxStatus | null;
@@ -60,10 +60,11 @@ export interface TxSnapshot {
    * is never overwritten.
    */
   readonly votes: ReadonlyMap<NodeId, SignedVote>;
-  /** Violations recorded in this transaction. */
+  /** Violations recorded on this id. */
   readonly violations: ReadonlyMap<NodeId, ReadonlySet<ViolationType>>;
   /**
-   * The value that was claimed for submission, regardless of the status. Null if there is no claim.
+   * The value that was locked in (claimed) for submission, regardless of the status. Null if there
+   * is none yet.
    */
   readonly claim: Value | null;
   /**
@@ -74,8 +75,8 @@ export interface TxSnapshot {
 }
 
 /**
- * Corrects a snapshot's status. Once a value is claimed for submission, the status is SUBMITTED or
- * CONFIRMED, even if the stored status was overwritten.
+ * Corrects a snapshot's status. Once a value is locked in (claimed) for submission, the status is
+ * SUBMITTED or CONFIRMED, even if the stored status was overwritten.
  */
 export function withClaim<S extends Pick<TxSnapshot, "claim" | "status">>(snapshot: S): S {
   const { claim, status } = snapshot;
@@ -110,7 +111,7 @@ export function applyWrites(before: TxSnapshot, writes: TxWrites): TxSnapshot {
 }
 
 /**
- * Whether these writes must be rejected if the transaction's value is already claimed for
+ * Whether these writes must be rejected if the id's value is already locked in (claimed) for
  * submission. That applies to a second claim and to any abort.
  */
 export function needsNoClaim(writes: Pick<TxWrites, "decision" | "status">): boolean {
@@ -118,8 +119,8 @@ export function needsNoClaim(writes: Pick<TxWrites, "decision" | "status">): boo
 }
 
 /**
- * A commit that changes only a transaction's status, record and decision. It records no votes,
- * violations or bans.
+ * A commit that changes only an id's status, record and decision. It records no votes, violations
+ * or bans.
  */
 export function statusWrites(
   txId: TxId,
@@ -151,8 +152,8 @@ export function emptySnapshot(txId: TxId): TxSnapshot {
 }
 
 /**
- * Adds to a trustee's violations in one transaction. There can be several, such as a double vote
- * and a forged signature.
+ * Adds to a trustee's violations on one id. There can be several, such as a double vote and a
+ * forged signature.
  */
 export function addViolation(
   violations: Map<NodeId, Set<ViolationType>>,
@@ -181,9 +182,7 @@ export interface Ban {
   readonly evidence: Evidence;
 }
 
-/**
- * The write-once decision on a transaction. The first one written, SUBMIT or ABORT, is permanent.
- */
+/** The write-once decision on an id. The first one written, SUBMIT or ABORT, is permanent. */
 export type FinalDecision =
   | { readonly kind: "SUBMIT"; readonly value: Value }
   | { readonly kind: "ABORT"; readonly reason: AbortReason };
@@ -215,7 +214,7 @@ export function guardedPeers(writes: Pick<TxWrites, "newVotes" | "bans">): reado
   return [...new Set([...writes.newVotes, ...opinions].map(({ peerId }) => peerId))];
 }
 
-/** Number of distinct recorded votes per value (I7). */
+/** Number of distinct recorded votes per value. */
 export function countVotes(votes: Iterable<Pick<SignedVote, "vote">>): Map<Value, number> {
   const counts = new Map<Value, number>();
   for (const { vote } of votes) counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);

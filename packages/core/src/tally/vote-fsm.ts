@@ -1,8 +1,8 @@
 import { assert } from "../result.ts";
 
 /**
- * The states of one transaction's vote, as etcd holds them under `/transaction_status/{tx}`.
- * Null, the absent key, means that no vote is recorded yet.
+ * The states of one id's vote, as etcd holds them under `/transaction_status/{tx}`. Null, the
+ * absent key, means that no vote is recorded yet.
  */
 export type TxStatus = (typeof TX_STATUSES)[number];
 
@@ -15,8 +15,8 @@ export const TX_STATUSES = [
 ] as const;
 
 /**
- * The events that change a transaction's status. They include an abort without an offender, and the
- * loss of a threshold when a double voter's vote is discounted.
+ * The events that change an id's status. They include an abort without an offender, and the loss of
+ * a threshold when a double voter's vote is discounted.
  */
 export type VoteEvent =
   | "VoteReceived"
@@ -57,7 +57,7 @@ const MOVES: Readonly<Record<TxStatus, Moves>> = {
     VoteReceived: "THRESHOLD_REACHED",
     ThresholdLost: "COLLECTING",
     // A dissenting vote still aborts the id during the wait between reaching the threshold and
-    // submission (R5).
+    // submission.
     ByzantineDetected: "ABORTED_BYZANTINE",
     QuorumImpossible: "ABORTED_BYZANTINE",
     DeadlinePassed: "THRESHOLD_REACHED",

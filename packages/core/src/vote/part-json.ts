@@ -13,7 +13,8 @@ import {
 import { err, ok } from "../result.ts";
 import type { FramePart } from "./frame-part.ts";
 
-// The JSON form of a `FramePart`, as stored in the ledger, the log's blocks, etcd and PostgreSQL.
+// The JSON form of a `FramePart`, as stored in the ledger, the consensus log's blocks, etcd and
+// PostgreSQL.
 
 const text = textLike(/^/, "text");
 const columnOf = <T>(item: Reader<T>) => listOf(item, LIMITS.votesPerFrameMax);

@@ -19,7 +19,8 @@ export function helloOf({ node, clusterId, nodeId, version }: EventContext): obj
 }
 
 /**
- * Publishes each revision to the feed as soon as it is committed and applied to the view.
+ * Publishes each revision to the feed as soon as it is committed and applied to the node's
+ * in-memory tally cache.
  * @returns a function that unsubscribes
  */
 export function feedEvents({ node }: EventContext, feed: EventFeed): () => void {
@@ -41,8 +42,8 @@ export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: Event
   const votes = Map.groupBy(set.changes, (change) => (change.kind === "vote" ? change.txId : null));
   for (const txId of touched) {
     const snapshot = knownIn(view, txId);
-    // Without a snapshot, the event carries only part of the transaction. A listener can request
-    // the rest.
+    // Without a snapshot, the event carries only part of the id's state. A listener can request the
+    // rest.
     const standing = node.standingOf(snapshot ?? { txId, status: view.status(txId), claim: null });
     const transaction =
       snapshot === null
@@ -67,7 +68,7 @@ export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: Event
 }
 
 /**
- * A partial transaction. An unknown value is omitted and not sent as null, because the listener may
+ * Part of an id's state. An unknown value is omitted and not sent as null, because the listener may
  * already know it.
  */
 function partOf(txId: TxId, { status, final, value }: Standing) {

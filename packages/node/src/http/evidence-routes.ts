@@ -109,7 +109,8 @@ async function listBans(
   withLifts: boolean,
 ) {
   const bans = [...node.view.banRecords.values()].map(banJson).concat(oldBans(oldIds?.()));
-  // In BFT mode `lifts` is omitted: the log forgets lifted bans, so an empty list could be wrong.
+  // In BFT mode `lifts` is omitted: the consensus log forgets lifted bans, so an empty list could
+  // be wrong.
   if (!withLifts || logStatus !== undefined) return { bans };
   const stored = await store.readBans(inTime());
   return { bans, lifts: liftsOf(stored.bans, node.config, verify) };
@@ -192,8 +193,8 @@ async function listedWithRetired(
 }
 
 /**
- * Lists one transaction's violations, or a page of all violations. A page may be short or empty,
- * and a filtered page may exceed `limit`. Only `next: null` marks the end.
+ * Lists one id's violations, or a page of all violations. A page may be short or empty, and a
+ * filtered page may exceed `limit`. Only `next: null` marks the end.
  */
 async function listed(
   { store }: EvidenceContext,

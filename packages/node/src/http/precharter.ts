@@ -21,7 +21,7 @@ function charterOf(node: NodeWithCharters, epoch: number | null): Charter | unde
   return node.config.signed.findLast(({ charter }) => charter.epoch === epoch)?.charter;
 }
 
-/** Adds the policy under which a transaction is judged. */
+/** Adds the policy under which an id is judged. */
 export function withPolicy(node: NodeWithCharters, view: TransactionView): TransactionView {
   return { ...view, policy: charterOf(node, view.epoch)?.rules.policy ?? null, profile: null };
 }

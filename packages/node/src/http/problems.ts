@@ -30,13 +30,14 @@ import { neededOnline } from "./views.ts";
  */
 const CLOCK_OFFSET_MS = 2_000;
 /**
- * How long a decided result may wait, after its settle window, for a submitter to claim it for
- * delivery. The leader claims it immediately, and a standby needs about this long to take over.
+ * How long a decided result may wait, after the time for dissent, for a submitter to lock it in
+ * (claim it) for delivery. The leader does so immediately, and a standby needs about this long to
+ * take over.
  */
 const UNCLAIMED_MS = 20_000;
 /**
- * How long a claimed result may stay unconfirmed. Finality takes 15 minutes on Ethereum, and longer
- * on its rollups.
+ * How long a result that is locked in for delivery may stay unconfirmed. Finality takes 15 minutes
+ * on Ethereum, and longer on its rollups.
  */
 const UNCONFIRMED_MS = 3_600_000;
 
@@ -48,7 +49,7 @@ const ETCD_WORDS = {
 };
 /**
  * The wording of problems in BFT mode. There, a result is released for delivery only after blocks
- * from f + 1 unbanned proposers, so results that stay unclaimed indicate a lost quorum.
+ * from f + 1 unbanned proposers, so results that are never released indicate a lost quorum.
  */
 const LOG_WORDS = {
   tally: "the log",

@@ -5,7 +5,7 @@ import { type OpsServer, serve } from "@quorate/http";
 import type { ClusterConfig, TallyStore } from "@quorate/ports";
 import { inTime, nullWhenAway } from "./store-reads.ts";
 
-/** Maximum receipts scanned for a filtered query, which is about 3 MB. */
+/** Maximum refusal receipts scanned for a filtered query, which is about 3 MB. */
 const SCANNED_MAX = 5_000;
 
 export interface ReceiptContext {
@@ -13,7 +13,7 @@ export interface ReceiptContext {
     readonly receipts: Pick<ReceiptBook, "recent">;
     /**
      * The node's verified charters. The store's are not used, because anyone with write access to
-     * it could make genuine receipts look forged.
+     * it could make genuine refusal receipts look forged.
      */
     readonly config: Pick<ClusterConfig, "sets">;
   };
@@ -22,9 +22,9 @@ export interface ReceiptContext {
 }
 
 /**
- * `GET /v1/receipts?limit&tx&reason&node`: all nodes' receipts of the last hour, newest first.
- * `complete` is false if there may be more, because etcd did not answer or the scan reached its
- * limit.
+ * `GET /v1/receipts?limit&tx&reason&node`: all nodes' refusal receipts of the last hour, newest
+ * first. `complete` is false if there may be more, because etcd did not answer or the scan reached
+ * its limit.
  */
 export function addReceiptRoutes(app: OpsServer["app"], context: ReceiptContext): void {
   serve(app, NODE_API.routes.receipts, ({ query }) => answer(context, query));
@@ -35,7 +35,7 @@ type Query = Checked<typeof NODE_API.routes.receipts>["query"];
 async function answer(context: ReceiptContext, query: Query): Promise<ReceiptList> {
   const { node, store, verify } = context;
   const filtered = (query.tx ?? query.reason ?? query.node) !== undefined;
-  // While etcd is offline, the node still returns its own receipts.
+  // While etcd is offline, the node still returns its own refusal receipts.
   const stored = await store
     .readReceipts(filtered ? SCANNED_MAX : query.limit, inTime())
     .catch(nullWhenAway);

@@ -16,7 +16,10 @@ import { quorumSizeOf } from "@quorate/ordering";
 import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
 import type { LogStatus } from "@quorate/ports";
 
-/** How many of the newest decided transactions in the view are used to compute participation. */
+/**
+ * How many of the newest decided ids in the in-memory tally cache are used to compute
+ * participation.
+ */
 export const PARTICIPATION_WINDOW = 100;
 
 /** The parts of a node that the status response needs. */
@@ -44,7 +47,7 @@ export interface StatusContext {
 }
 
 /**
- * Converts a transaction to its API form. The tally's value is used only until the node has read
+ * Converts an id's state to its API form. The tally's value is used only until the node has read
  * the value from the contract.
  * @param standing the status and value as the node has verified them
  */
@@ -60,7 +63,7 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
     status,
     settled: isSettled(status),
     final,
-    // An archived transaction's votes are only in the history.
+    // An archived id's votes are only in the history.
     archived: isArchived(snapshot),
     value: value?.toString() ?? null,
     reason: isAborted ? (record?.reason ?? null) : null,
@@ -86,8 +89,8 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
 }
 
 /**
- * A page of the transactions in the view, sorted by opening time. That time never changes, so
- * paging neither repeats nor skips a transaction.
+ * A page of the ids in the in-memory tally cache, sorted by opening time. That time never changes,
+ * so paging neither repeats nor skips an id.
  */
 export function transactionPage(
   node: Pick<TrusteeNode, "view" | "standingOf">,
@@ -95,7 +98,7 @@ export function transactionPage(
 ) {
   const { view } = node;
   const [ms, id] = after === undefined ? [Infinity, ""] : [+after.slice(0, 16), after.slice(17)];
-  // All ids in the view are sorted, but snapshots are built only for this page.
+  // All cached ids are sorted, but snapshots are built only for this page.
   const older = view
     .recent()
     .map((txId) => ({ txId, atMs: view.record(txId)?.openedAtMs ?? 0 }))
@@ -111,18 +114,15 @@ export function transactionPage(
 }
 
 /**
- * The view's snapshot of an id. Null if the id was purged, or if the view has seen only its later
- * changes.
+ * An id's snapshot from the in-memory tally cache. Null if the id was purged, or if the cache has
+ * seen only its later changes.
  */
 export function knownIn(view: TallyView, txId: TxId): TxSnapshot | null {
   const snapshot = view.snapshot(txId)?.snapshot;
   return snapshot === undefined || snapshot.status === null ? null : snapshot;
 }
 
-/**
- * For each trustee, how many of the newest decided transactions it voted on, and when it last
- * voted.
- */
+/** For each trustee, how many of the newest decided ids it voted on, and when it last voted. */
 function participationOf(view: TallyView) {
   const voted = new Map<NodeId, { votes: number; lastVoteMs: number }>();
   const decided = view

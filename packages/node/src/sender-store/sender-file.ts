@@ -10,8 +10,8 @@ export const refused = (message: string): StoreError =>
   new StoreError("REFUSED", message, { retryable: false });
 
 /**
- * A `synced` write survives a power cut. Use `unsynced` for data that can be recovered from the log
- * or the chain.
+ * A `synced` write survives a power cut. Use `unsynced` for data that can be recovered from the
+ * consensus log or the chain.
  */
 export type Durability = "synced" | "unsynced";
 

@@ -92,8 +92,8 @@ export class Turns implements OpenOutcomes {
   }
 
   markHandled(txIds: readonly TxId[]): void {
-    // A result stays listed until the log confirms it. The log never confirms an abort, so remove
-    // it now.
+    // A result stays listed until the consensus log confirms it. The log never confirms an abort,
+    // so remove it now.
     for (const txId of txIds) this.#open.aborts.delete(txId);
     this.#holdUntil(txIds, Number.POSITIVE_INFINITY);
   }

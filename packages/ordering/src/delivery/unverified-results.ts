@@ -3,7 +3,7 @@ import type { BlockLog } from "../storage/log-storage.ts";
 
 /**
  * Maximum results in the list, equal to the number that a node can watch in the contract. Without a
- * limit, replaying the log would keep every id.
+ * limit, replaying the consensus log would keep every id.
  */
 const KEPT_MAX = LIMITS.viewTransactionsMax;
 /**
@@ -13,9 +13,9 @@ const KEPT_MAX = LIMITS.viewTransactionsMax;
 const STORED_MAX = 1_000;
 
 /**
- * Results that the log marks CONFIRMED, but that this node has not seen in the contract. The log
- * needs only f + 1 reports, which could come from f Byzantine trustees and one node with a faulty
- * endpoint.
+ * Results that the consensus log marks CONFIRMED, but that this node has not seen in the contract.
+ * The log needs only f + 1 reports, which could come from f Byzantine trustees and one node with a
+ * faulty endpoint.
  */
 export class UnverifiedResults {
   readonly #blocks: BlockLog;

@@ -34,9 +34,9 @@ interface Served {
 }
 
 /**
- * Sends charters to peers that lack them. The contract holds only their hashes, and the log cannot
- * deliver them all, because the blocks after a restart can be verified only with the restart's
- * charter.
+ * Sends charters to peers that lack them. The contract holds only their hashes, and the consensus
+ * log cannot deliver them all, because the blocks after a restart can be verified only with the
+ * restart's charter.
  */
 export class CharterRelay {
   readonly #deps: CharterRelayDependencies;

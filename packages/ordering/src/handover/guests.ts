@@ -12,9 +12,9 @@ export interface GuestSources {
 }
 
 /**
- * The peers outside the committee that may follow the log. Future trustees catch up before their
- * charter takes effect. Former trustees keep signing their epoch's results for as long as the
- * contract accepts their signatures.
+ * The peers outside the committee that may follow the consensus log. Future trustees catch up
+ * before their charter takes effect. Former trustees keep signing their epoch's results for as long
+ * as the contract accepts their signatures.
  */
 export function guestsOf(sources: GuestSources): PeerId[] {
   const { tally } = sources.store;

@@ -27,9 +27,9 @@ export interface HandoverDependencies extends TallyDependencies {
 }
 
 /**
- * Moves the log from one charter to the next. The contract decides which charter is next, and this
- * class decides when to switch: the old trustees keep signing blocks until enough of the new ones
- * are ready.
+ * Moves the consensus log from one charter to the next. The contract decides which charter is next,
+ * and this class decides when to switch: the old trustees keep signing blocks until enough of the
+ * new ones are ready.
  */
 export class Handover {
   readonly segments: SegmentKeeper;
@@ -106,8 +106,8 @@ export class Handover {
   }
 
   /**
-   * Tells the operator why the log has not adopted the contract's charter. Null if it has, or is
-   * about to.
+   * Tells the operator why the consensus log has not adopted the contract's charter. Null if it
+   * has, or is about to.
    */
   get problem(): string | null {
     const { store, charters, replica } = this.#deps;
@@ -146,7 +146,8 @@ export class Handover {
   }
 
   /**
-   * The contract's charters that the log could adopt through proposers' reports, without a restart.
+   * The contract's charters that the consensus log could adopt through proposers' reports, without
+   * a restart.
    */
   #candidates(): readonly SignedCharter[] {
     const { charter: adopted } = this.#deps.store.tally;

@@ -20,7 +20,7 @@ export interface RestartPlan {
 }
 
 /**
- * Chooses the block after which a restart continues the log.
+ * Chooses the block after which a restart continues the consensus log.
  *
  * A quorum of c trustees has locked each final block. If fewer than c journals are unaccounted for,
  * one of those locks is at a halted node. So the last final block is either final at this node, or

@@ -36,7 +36,7 @@ export class SegmentKeeper {
     return segmentAfter(this.#deps.store.tally.head, this.#deps.verified());
   }
 
-  /** The charter that the next block must adopt to restart the log. */
+  /** The charter that the next block must adopt to restart the consensus log. */
   get opening(): Charter | undefined {
     const { charter, isOpening } = this.segment;
     return isOpening ? charter : undefined;
@@ -65,8 +65,8 @@ export class SegmentKeeper {
   }
 
   /**
-   * Returns a new replica if the next block belongs to another segment of the log, or else the
-   * given replica.
+   * Returns a new replica if the next block belongs to another segment of the consensus log, or
+   * else the given replica.
    */
   align(replica: Replica): Replica {
     const { head, charter: adopted } = this.#deps.store.tally;

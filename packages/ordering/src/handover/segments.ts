@@ -2,8 +2,8 @@ import type { Charter, LogRestart, SignedCharter } from "@quorate/core";
 import type { Head } from "../replicated/state.ts";
 
 /**
- * The blocks between two restarts of the log. Each segment has its own signing domain, so a trustee
- * that has forgotten its statements can contradict none of them in the next segment.
+ * The blocks between two restarts of the consensus log. Each segment has its own signing domain, so
+ * a trustee that has forgotten its statements can contradict none of them in the next segment.
  */
 export interface Segment {
   /**
@@ -12,8 +12,8 @@ export interface Segment {
    */
   readonly charter: Charter;
   /**
-   * True if the log has not yet adopted the segment's charter. The next block must adopt it, and is
-   * signed by that charter's trustees.
+   * True if the consensus log has not yet adopted the segment's charter. The next block must adopt
+   * it, and is signed by that charter's trustees.
    */
   readonly isOpening: boolean;
   /** The segment's last block, once a restart charter in the contract has named it. */
@@ -45,7 +45,7 @@ export function segmentAfter(
   return { charter, isOpening, end, isDropped };
 }
 
-/** The newest charter that restarts the log, or else the first one. */
+/** The newest charter that restarts the consensus log, or else the first one. */
 export function lastRestartIn(charters: readonly SignedCharter[]): Charter {
   return charters.reduce((last, one) => (one.charter.restart ? one : last)).charter;
 }

@@ -15,8 +15,8 @@ export interface NodeStatus {
 }
 
 /**
- * The state of the log as one node sees it. The node stores this every few seconds for CLI commands
- * to read.
+ * The state of the consensus log as one node sees it. The node stores this every few seconds for
+ * CLI commands to read.
  */
 export interface Survey {
   readonly self: PeerId;
@@ -67,7 +67,10 @@ export function unableToSign({ nodes, committee }: Survey): PeerId[] {
   });
 }
 
-/** Tells the operator the next step of a log restart. Null if the log can continue without one. */
+/**
+ * Tells the operator the next step of a log restart. Null if the consensus log can continue without
+ * one.
+ */
 export function restartAdvice(survey: Survey, nameOf: (peer: PeerId) => string): string | null {
   const { nodes, committee, final } = survey;
   const needed = quorumSizeOf(committee.length);
@@ -81,7 +84,10 @@ export function restartAdvice(survey: Survey, nameOf: (peer: PeerId) => string):
   return `${names(unableToSign(survey))} have lost their journals, so waiting does not help: each trustee runs "quorate log halt". See docs/operate/recovery.md#restart-the-log`;
 }
 
-/** Why the log would stop if this charter's trustees had to sign the next block. Null if it would not. */
+/**
+ * Why the consensus log would stop if this charter's trustees had to sign the next block. Null if
+ * it would not.
+ */
 export function whyUnready(next: Charter, { nodes, committee }: Survey): string | null {
   const { trustees, byPeerId, epoch } = next;
   const isSameCommittee =

@@ -175,7 +175,7 @@ export class LogApplication implements Application {
     const { store, node, mempool, poll, gate } = this.#parts;
     const { head, committee } = store.tally;
     // The blocks that the snapshot skipped may hold votes that this node cast and has forgotten. It
-    // must not contradict them (invariant I6).
+    // must not contradict them, or it would be banned.
     node.noteGaps();
     mempool.onSnapshot();
     poll.wake();

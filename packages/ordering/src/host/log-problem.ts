@@ -15,7 +15,7 @@ export interface LogState {
   readonly nowMs: number;
 }
 
-/** Why a node can't take part in the log, for its operator. Null if it can. */
+/** Why a node can't take part in the consensus log, for its operator. Null if it can. */
 export function logProblem(state: LogState): string | null {
   const { replica, tally, network, mayVote, unable, nowMs } = state;
   const { self, height, standing } = replica;

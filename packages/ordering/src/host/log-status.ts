@@ -23,7 +23,7 @@ export function isInStep(
 }
 
 /**
- * The log's status for the API.
+ * The consensus log's status for the API.
  * @param nowMs the current time on the monotonic clock
  */
 export function logStatus(

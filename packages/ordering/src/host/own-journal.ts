@@ -5,8 +5,9 @@ import type { PeerNetwork } from "../peers/peer-network.ts";
 import type { BlockLog } from "../storage/log-storage.ts";
 
 /**
- * Marks the log's folder as belonging to this key, and loads its journal. A copy of another
- * trustee's folder has valid blocks, but its journal does not show what this key has signed.
+ * Marks the consensus log's folder as belonging to this key, and loads its journal. A copy of
+ * another trustee's folder has valid blocks, but its journal does not show what this key has
+ * signed.
  * @returns null if the journal is lost, or belongs to another key
  */
 export function claimJournal(blocks: BlockLog, self: PeerId, logger: Logger): Journal | null {
@@ -25,8 +26,8 @@ export function claimJournal(blocks: BlockLog, self: PeerId, logger: Logger): Jo
 /**
  * Whether the node's files may have been restored from an older backup. Its tally could then show a
  * result as deliverable that has since expired, and its outcome journal could lack the abort that
- * it signed (invariant I3). This becomes false once all connected trustees have replied without
- * knowing a later consensus vote of this node, or the node has caught up and rejoined.
+ * it signed. This becomes false once all connected trustees have replied without knowing a later
+ * consensus vote of this node, or the node has caught up and rejoined.
  */
 export function mayBeRestored(
   { self, standing, committee, peers }: Replica,

@@ -10,8 +10,8 @@ import type { LocalLog } from "../peers/local-log.ts";
 const WAIT_MS = { quiet: 3_000, longest: 8_000 } as const;
 
 /**
- * Maximum ids that `mayDecide` reads. With more ids, the log is busy enough that deferring their
- * report would save no blocks.
+ * Maximum ids that `mayDecide` reads. With more ids, the consensus log is busy enough that
+ * deferring their report would save no blocks.
  */
 const READ_MAX = 100;
 
@@ -34,9 +34,9 @@ export function mayDecide(
 }
 
 /**
- * Defers this node's non-urgent reports to the log, such as confirmations, to avoid creating blocks
- * just for them. A report needs blocks from f + 1 proposers, which votes often cause anyway. Any
- * block that this node proposes includes all its reports, even those not yet due.
+ * Defers this node's non-urgent reports to the consensus log, such as confirmations, to avoid
+ * creating blocks just for them. A report needs blocks from f + 1 proposers, which votes often
+ * cause anyway. Any block that this node proposes includes all its reports, even those not yet due.
  */
 export class DeferredReports {
   readonly #clock: Clock;

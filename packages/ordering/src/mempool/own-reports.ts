@@ -20,13 +20,13 @@ export interface OwnReportsDependencies {
 }
 
 /**
- * Maximum receipts that wait for a block. Further ones stay in the node's receipt book, which
- * aggregates them.
+ * Maximum refusal receipts that wait for a block. Further ones stay in the node's receipt book,
+ * which aggregates them.
  */
 const WAITING_RECEIPTS_MAX = 200;
 /**
- * Minimum interval between blocks that are requested only for a few receipts, in ms. Third parties
- * can cause receipts, and must not keep an idle log busy.
+ * Minimum interval between blocks that are requested only for a few refusal receipts, in ms. Third
+ * parties can cause receipts, and must not keep an idle log busy.
  */
 const RECEIPTS_PAUSE_MS = 10_000;
 
@@ -38,8 +38,8 @@ export class OwnReports {
   readonly #deps: OwnReportsDependencies;
   readonly #places = new Map<TxId, RecordPlace>();
   /**
-   * The receipts that wait for a block, oldest first. They are stored on disk, so a stopping node
-   * need not wait for its turn to propose.
+   * The refusal receipts that wait for a block, oldest first. They are stored on disk, so a
+   * stopping node need not wait for its turn to propose.
    */
   #receipts: readonly Receipt[];
   #receiptsDueMs = 0;
@@ -85,7 +85,8 @@ export class OwnReports {
           retryable: true,
         },
       );
-    // Drop receipts with a wrong `nodeId`, which would make all of this trustee's blocks invalid.
+    // Drop refusal receipts with a wrong `nodeId`, which would make all of this trustee's blocks
+    // invalid.
     const valid = receipts.filter(({ nodeId }) => nodeId === store.tally.nameOf(self));
     this.#keepReceipts([...this.#receipts, ...valid]);
     onWork();

@@ -16,7 +16,7 @@ export interface PeerNetworkDependencies {
  */
 const PATIENCE_BEATS = 3;
 
-/** The peers with which a node exchanges the log's packets. */
+/** The peers with which a node exchanges the consensus log's packets. */
 export class PeerNetwork {
   readonly #deps: PeerNetworkDependencies;
   #linked: readonly PeerId[] = [];
@@ -36,7 +36,7 @@ export class PeerNetwork {
     return this.#deps.gossip.link.isConnected(peer);
   }
 
-  /** Sets the guests: peers that are connected to follow the log, but sign no blocks. */
+  /** Sets the guests: peers that are connected to follow the consensus log, but sign no blocks. */
   setGuests(guests: readonly PeerId[], store: LocalLog): void {
     if (guests.join() === this.#guests.join()) return;
     this.#guests = guests;
@@ -86,7 +86,7 @@ export class PeerNetwork {
 
   /**
    * Recomputes which peers to connect to. A trustee that is banned with proof is disconnected,
-   * unless the log needs it for a quorum.
+   * unless the consensus log needs it for a quorum.
    */
   refresh(store: LocalLog): void {
     const { self, gossip, peers } = this.#deps;

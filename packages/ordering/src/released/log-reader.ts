@@ -7,8 +7,8 @@ export const RELEASED_READER: Pick<TallyStore, "restoreCharters" | "advanceChart
 };
 
 /**
- * The log's files, plus two no-op methods of etcd's store that are kept for compatibility with
- * release 0.1.0.
+ * The consensus log's files, plus two no-op methods of etcd's store that are kept for compatibility
+ * with release 0.1.0.
  */
 export class LogReader extends LogFiles {
   restoreCharters = RELEASED_READER.restoreCharters;

@@ -24,8 +24,9 @@ interface PresenceMethods {
 }
 
 /**
- * Gives the log's store the interface of etcd's store, as in releases 0.1.0 and 0.2.0. Batches to
- * sign then arrive through its `watch`, and signatures are returned through its `answer`.
+ * Gives the consensus log's store the interface of etcd's store, as in releases 0.1.0 and 0.2.0.
+ * Batches to sign then arrive through its `watch`, and signatures are returned through its
+ * `answer`.
  */
 export function withReleasedMethods(store: LogStore, exchange: Exchange): LogStore & ReleasedStore {
   exchange.listen({

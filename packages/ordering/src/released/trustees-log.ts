@@ -12,7 +12,10 @@ export interface LogDependencies extends LogOrderingDependencies {
   readonly send: CallbackCourierDependencies["send"];
 }
 
-/** The log as releases 0.1.0 and 0.2.0 offered it to other programs. A node runs `LogOrdering`. */
+/**
+ * The consensus log as releases 0.1.0 and 0.2.0 offered it to other programs. A node runs
+ * `LogOrdering`.
+ */
 export class TrusteesLog extends LogOrdering {
   declare readonly store: LogStore & ReleasedStore;
   declare readonly deliverer: Deliverer & ReleasedDeliverer;

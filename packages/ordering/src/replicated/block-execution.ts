@@ -313,7 +313,7 @@ export class BlockExecution {
   /**
    * Acts on the timers that f + 1 proposers have reported as ended. At least one of them is honest,
    * and its block held every vote that it had received when the timer ended. So dissent that
-   * reached the honest trustees in time is applied before the claim.
+   * reached the honest trustees in time is applied before the result is locked in (claimed).
    */
   #endClocks(clock: Clock): void {
     for (const txId of this.#store.running(
@@ -349,8 +349,9 @@ export class BlockExecution {
   }
 
   /**
-   * Removes a lone id. Its trustees must still not vote another value, so from rules version 2 on
-   * their values are kept, for a node that loses its journal.
+   * Removes an id that never got enough votes to start a deadline. Its trustees must still not vote
+   * another value, so from rules version 2 on their values are kept, for a node that loses its
+   * journal.
    */
   #expireLone(snapshot: TxSnapshot): void {
     const { txId, votes, violations } = snapshot;

@@ -9,7 +9,7 @@ import {
 } from "@quorate/core";
 import { type Payload, PAYLOAD_MAX } from "./payload.ts";
 
-// The rules by which the log adopts a new charter.
+// The rules by which the consensus log adopts a new charter.
 
 /** The JSON length of one signature: 65 bytes in hex, with quotes and a comma. */
 const SIGNATURE_CHARS = 135;
@@ -20,8 +20,8 @@ const SIGNATURE_CHARS = 135;
 const OTHER_FIELDS_CHARS = 16_000;
 
 /**
- * Whether the log may adopt several charters in one block. The trustees of the skipped charters
- * never sign a block, so a charter whose new trustees never come online can be corrected.
+ * Whether the consensus log may adopt several charters in one block. The trustees of the skipped
+ * charters never sign a block, so a charter whose new trustees never come online can be corrected.
  */
 export function maySkipCharters(current: Charter): boolean {
   return current.rules.version >= 2;
@@ -40,9 +40,9 @@ export function fittingOneBlock(pending: readonly SignedCharter[]): readonly Sig
 }
 
 /**
- * How many more charters of the size of `next` would fit in a block that restarts the log. That
- * block must include every charter that the log has not adopted, so any more would halt the log
- * permanently.
+ * How many more charters of the size of `next` would fit in a block that restarts the consensus
+ * log. That block must include every charter that the log has not adopted, so any more would halt
+ * the log permanently.
  */
 export function roomInRestartBlock(pending: readonly SignedCharter[], next: Charter): number {
   const signaturesChars = next.trustees.length * SIGNATURE_CHARS;
@@ -55,8 +55,8 @@ export function roomInRestartBlock(pending: readonly SignedCharter[], next: Char
 const charsOf = (signed: SignedCharter): number => JSON.stringify(charterToJson(signed)).length;
 
 /**
- * Whether a block's charters are validly signed successors of the log's charter. Whether the
- * contract holds them is established separately, by proposers' reports.
+ * Whether a block's charters are validly signed successors of the consensus log's charter. Whether
+ * the contract holds them is established separately, by proposers' reports.
  */
 export function areChartersValid(
   current: Charter,
@@ -78,8 +78,8 @@ export function areChartersValid(
 }
 
 /**
- * How many proposers must report the next charter in the contract before the log adopts it.
- * Adoption is irreversible, and f + 1 reports could come from f Byzantine trustees and one node
+ * How many proposers must report the next charter in the contract before the consensus log adopts
+ * it. Adoption is irreversible, and f + 1 reports could come from f Byzantine trustees and one node
  * with a faulty endpoint. So rules version 2 requires a full quorum.
  */
 export function attestationsNeeded(current: Charter, next: Charter): number {

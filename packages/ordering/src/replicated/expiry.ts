@@ -2,8 +2,8 @@ import { quorumSizeOf } from "@quorate/consensus";
 import type { Charter, PeerId } from "@quorate/core";
 import type { Tx } from "./state.ts";
 
-// The rules by which the log aborts a decided result that the trustees can no longer sign for
-// delivery.
+// The rules by which the consensus log aborts a decided result that the trustees can no longer sign
+// for delivery.
 
 /**
  * Whether a proposer may report that the id's result can no longer be delivered, and has not done

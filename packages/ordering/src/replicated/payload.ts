@@ -82,15 +82,18 @@ const ADDED_IN_2 = {
   anchor: optional(readAnchor),
 };
 
-/** The intermediate charters between the log's current charter and the payload's `charter`. */
+/**
+ * The intermediate charters between the consensus log's current charter and the payload's
+ * `charter`.
+ */
 const via = optional(listOf(readCharter, PAYLOAD_MAX.via));
 
 const READERS = {
   1: fieldsOf(VERSION_1),
   2: fieldsOf({ ...VERSION_1, via, ...ADDED_IN_2 }),
   /**
-   * The reader for a block that restarts the log, which is the only version 1 block that may list
-   * intermediate charters (`via`). Release 0.1.0 ignores that field in any other block.
+   * The reader for a block that restarts the consensus log, which is the only version 1 block that
+   * may list intermediate charters (`via`). Release 0.1.0 ignores that field in any other block.
    */
   restart: fieldsOf({ ...VERSION_1, via }),
 };

@@ -68,8 +68,8 @@ export function areReportsValid(
 }
 
 /**
- * The longest prefix of receipts that are consecutive within one run of a node. One ledger entry
- * covers such a range.
+ * The longest prefix of refusal receipts that are consecutive within one run of a node. One ledger
+ * entry covers such a range.
  */
 export function leadingRun(receipts: readonly Receipt[]): readonly Receipt[] {
   const [first] = receipts;

@@ -10,8 +10,8 @@ import type {
 import type { Anchor, BanEntry, StandaloneViolation } from "@quorate/ports";
 import type { Clock, Marks } from "./payload.ts";
 
-// The state that the log replicates. Its field names are part of the stored format, so do not
-// rename them.
+// The state that the consensus log replicates. Its field names are part of the stored format, so do
+// not rename them.
 
 export type Violation = StandaloneViolation["violation"];
 
@@ -22,8 +22,8 @@ export const violationIdOf = ({
 }: Pick<Violation, "txId" | "peerId" | "type">): string => `${txId}/${peerId}/${type}`;
 
 /**
- * A vote's position in the log: the block's height, the index of the part in that block, and the
- * index of the vote in that part.
+ * A vote's position in the consensus log: the block's height, the index of the part in that block,
+ * and the index of the vote in that part.
  */
 export type VotePlace = readonly [height: number, part: number, vote: number];
 

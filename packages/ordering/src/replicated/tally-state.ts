@@ -33,8 +33,8 @@ export interface TallyDependencies {
 }
 
 /**
- * How the log would treat a vote. NEW: a block may include it. EARLY: the log has not adopted the
- * vote's charter yet.
+ * How the consensus log would treat a vote. NEW: a block may include it. EARLY: the log has not
+ * adopted the vote's charter yet.
  */
 export type VoteStanding = "NEW" | "EARLY" | "RECORDED" | "QUOTA" | RefusedByRules;
 
@@ -122,7 +122,7 @@ export class TallyState {
     const recorded = snapshot.votes.get(vote.nodeId);
     if (vote.epoch > this.head.charters.length) {
       // An open id keeps its charter, so refuse the vote now. If it waited for its own charter, the
-      // id could be claimed without it.
+      // id's result could be locked in without it.
       const isMisplaced = snapshot.record !== null && recorded === undefined;
       return isMisplaced ? "WRONG_EPOCH" : "EARLY";
     }
@@ -184,7 +184,7 @@ export class TallyState {
     return this.head.said.get(proposer)?.marks ?? NO_MARKS;
   }
 
-  /** All charters that the log has adopted, by epoch. */
+  /** All charters that the consensus log has adopted, by epoch. */
   charters(): ReadonlyMap<Epoch, Charter> {
     return new Map(this.head.charters.map(({ charter }) => [charter.epoch, charter]));
   }

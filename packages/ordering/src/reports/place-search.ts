@@ -6,7 +6,7 @@ export interface PlaceSearchDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly findRecords: FindRecords;
-  /** Whether the log still needs this trustee's confirmation of the id. */
+  /** Whether the consensus log still needs this trustee's confirmation of the id. */
   readonly isAwaited: (txId: TxId) => boolean;
   /** Called once for each awaited id, whether or not its transaction was found. */
   readonly onSearched: (txIds: readonly TxId[], found: ReadonlyMap<TxId, RecordPlace>) => void;
@@ -16,7 +16,10 @@ export interface PlaceSearchDependencies {
 const SEARCH_MS = 5_000;
 const RETRY_MS = 1_000;
 
-/** Looks up the chain transactions of final results, before this trustee confirms them to the log. */
+/**
+ * Looks up the chain transactions of final results, before this trustee confirms them to the
+ * consensus log.
+ */
 export class PlaceSearch {
   readonly #deps: PlaceSearchDependencies;
   /** The ids to look up, oldest first, each with its timeout on the monotonic clock. */

@@ -50,8 +50,8 @@ export class Download {
   }
 
   /**
-   * The head of the snapshot's state. It shows which branch of the log the snapshot is on, which
-   * the signatures do not.
+   * The head of the snapshot's state. It shows which branch of the consensus log the snapshot is
+   * on, which the signatures do not.
    */
   get head(): Head {
     const store = this.#store;

@@ -40,7 +40,7 @@ export interface StoredState extends ReplicatedState {
   readonly state: StateStore;
 }
 
-/** All that a node keeps of the log. */
+/** All that a node keeps of the consensus log. */
 export interface LogStorage {
   readonly blocks: BlockLog;
   readonly state: StateStore;

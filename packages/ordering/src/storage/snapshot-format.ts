@@ -10,7 +10,7 @@ import type { LedgerHead } from "@quorate/ports";
 //     layer → layer → … → first layer       each → ids, their votes, and the ledger's finished tiles
 //
 // A layer holds only what has changed since the one before it, and later snapshots share it. So the
-// cost of a snapshot does not depend on the log's age.
+// cost of a snapshot does not depend on the consensus log's age.
 
 /**
  * The first three values must be the same at all trustees, or they would produce different

@@ -1,13 +1,13 @@
 import type { Epoch, ResultItem, TxId, Value } from "@quorate/core";
 import type { AbortOptions } from "../lifecycle.ts";
 
-/** The outcome of a transaction to which this trustee is committed. */
+/** The outcome of an id to which this trustee is committed. */
 export type Outcome =
   /**
    * This trustee has signed the value. `epoch` is that of the newest charter under which it signed.
    */
   | { readonly kind: "result"; readonly value: Value; readonly epoch: Epoch }
-  /** The transaction's abort was signed, by this trustee or by enough other trustees. */
+  /** The id's abort was signed, by this trustee or by enough other trustees. */
   | {
       readonly kind: "abort";
       /**
@@ -28,7 +28,7 @@ export interface OutcomeEntry {
 
 /**
  * Stores the outcomes that this trustee has signed for the contract on its own disk. Without it, a
- * node could sign both a result and an abort for one transaction across a crash.
+ * node could sign both a result and an abort for one id across a crash.
  */
 export interface OutcomeJournal {
   /**

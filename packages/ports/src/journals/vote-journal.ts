@@ -9,16 +9,15 @@ export interface JournalEntry {
 
 /**
  * Stores every vote that this trustee has signed, permanently, on its own disk. A node that forgot
- * a vote could sign a second value for that transaction, and its two signatures would get it
- * banned.
+ * a vote could sign a second value for that id, and its two signatures would get it banned.
  */
 export interface VoteJournal {
   /** Call this before any other method. Creates an empty journal if there is none. Idempotent. */
   open(): Promise<void>;
   get(txId: TxId): JournalEntry | undefined;
   /**
-   * Resolves once the entries are durable, and only then may the votes be signed. A transaction
-   * keeps its first value.
+   * Resolves once the entries are durable, and only then may the votes be signed. An id keeps its
+   * first value.
    */
   append(entries: readonly JournalEntry[]): Promise<void>;
   /**

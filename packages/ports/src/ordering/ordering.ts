@@ -42,11 +42,11 @@ export interface Ordering {
   run(options: { readonly signal: AbortSignal }): Promise<void>;
   /**
    * Whether the node may sign new votes. False while the ordering may hold an earlier vote of this
-   * trustee that the tally does not show yet, since a new vote could contradict it (I6).
+   * trustee that the tally does not show yet, since a new vote could contradict it.
    */
   readonly mayVote: boolean;
   /**
-   * This trustee's vote on an id that expired from the tally with too few votes (I6). Absent if the
+   * This trustee's vote on an id that expired from the tally with too few votes. Absent if the
    * ordering keeps no such votes.
    */
   expiredVoteOn?(txId: TxId): Value | undefined;
@@ -59,7 +59,7 @@ export interface Ordering {
   checks(): readonly Check[];
 }
 
-/** Keeps verified votes until the tally has them or the rules refuse them (I8). */
+/** Keeps verified votes until the tally has them or the rules refuse them. */
 export interface VoteRecorder {
   /** Queues a vote, and resolves once it is recorded or refused. Never rejects. Idempotent. */
   record(vote: VerifiedVote): Promise<CastOutcome>;
@@ -224,8 +224,8 @@ export type CastOutcome =
    */
   | { readonly kind: "UNCHECKED" }
   /**
-   * This trustee has already signed, queued or parked another value for this transaction, so
-   * signing this value would be a double vote.
+   * This trustee has already signed, queued or parked another value for this id, so signing this
+   * value would be a double vote.
    */
   | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 
@@ -267,7 +267,7 @@ export interface LogStatus {
    * tolerated faults.
    */
   readonly behind: number;
-  /** How long work has waited for the next block; 0 while the log is idle. */
+  /** How long work has waited for the next block; 0 while the consensus log is idle. */
   readonly waitMs: number;
   /** The block height of this node's newest snapshot, or 0 if it has none. */
   readonly snapshotHeight: number;

@@ -63,7 +63,7 @@ function checkVote(
 /**
  * Verifies evidence of a missed deadline as far as possible: the votes are genuine, and the record
  * matches the accusation. Only the exporting node attests that the tally had no other vote, and the
- * finding's sentence says so.
+ * evidence file's conclusion says so.
  */
 export function silenceFinding(
   evidence: Extract<Evidence, { readonly type: "SILENT_FAILURE" }>,

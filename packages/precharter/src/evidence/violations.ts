@@ -22,7 +22,7 @@ import type { Trustee, TrusteeSet, TrusteeSets } from "./trustee-set.ts";
 import { verifyVote, voterOf } from "./vote.ts";
 
 // The pre-charter rules for evidence. They are frozen, and must not follow later changes in core.
-// Each finding's sentence is signed, so its wording is part of the format.
+// The sentence that states each offence is signed, so its wording is part of the format.
 
 /** The result of verifying evidence: the offender, and one sentence that describes the offence. */
 export interface Finding {

@@ -56,8 +56,8 @@ export function keysOf(clusterId: ClusterId) {
     statuses: `${root}transaction_status/`,
     record: (txId: TxId) => `${root}transactions/${txId}`,
     /**
-     * The value that the submitter has committed to sending to the chain for a transaction (its
-     * claim). Only the submitter may write this key.
+     * The value that the submitter has committed to sending to the chain for an id (its claim).
+     * Only the submitter may write this key.
      */
     claim: (txId: TxId) => `${root}claims/${txId}`,
     claims: `${root}claims/`,
@@ -112,8 +112,8 @@ export function keysOf(clusterId: ClusterId) {
     presence: (peerId: PeerId) => `${root}nodes/${peerId}`,
     presences: `${root}nodes/`,
     /**
-     * An id's entry in the index of open transactions. It is under `locks/`, because release 0.1.0
-     * ignores keys there and lets nodes write them.
+     * An id's entry in the index of open ids. It is under `locks/`, because release 0.1.0 ignores
+     * keys there and lets nodes write them.
      */
     open: (txId: TxId) => `${root}locks/open/${txId}`,
     openIndex: `${root}locks/open/`,

@@ -72,7 +72,10 @@ export function readCount(text: string): Read<number> {
     : err("the stored value is not a whole number");
 }
 
-/** Parses the value that the submitter has claimed for submission, which is stored in decimal. */
+/**
+ * Parses the value that the submitter has locked in (claimed) for submission, which is stored in
+ * decimal.
+ */
 export function readClaim(text: string): Read<Value> {
   const value = parseWideValue(text);
   return value.ok ? value : err(value.error.message);
@@ -156,10 +159,7 @@ function likeLastRecord(text: string): TxRecord | null {
   return value.ok && record.value !== null ? { ...record, value: value.value } : null;
 }
 
-/**
- * Parses a stored vote, and checks that its signed bytes name the same transaction and node as its
- * key.
- */
+/** Parses a stored vote, and checks that its signed bytes name the same id and node as its key. */
 export function readVote(
   text: string,
   place: { readonly txId: TxId; readonly nodeId: NodeId },

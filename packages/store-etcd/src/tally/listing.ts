@@ -9,13 +9,13 @@ import { readVotes } from "../layout/read-votes.ts";
 import { openIndexIn } from "./open-index.ts";
 
 const PAGE_MAX = 1_000;
-// The maximum number of transactions that Quorate opens in one etcd revision.
+// The maximum number of ids that Quorate opens in one etcd revision.
 const SIBLINGS_MAX = 128;
 const CURSORS_MAX = 1_000;
 
 interface Place {
   readonly txId: TxId;
-  /** The revision in which the transaction was opened. */
+  /** The revision in which the id was opened. */
   readonly created: bigint;
 }
 
@@ -62,8 +62,7 @@ export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> & TransactionLists 
   return {
     ...openIndexIn(etcd),
 
-    // If the cursor's id is neither cached nor in etcd, the listing restarts at the oldest
-    // transaction.
+    // If the cursor's id is neither cached nor in etcd, the listing restarts at the oldest id.
     listTransactions: async ({ after, limit }, options) => {
       assert(limit >= 1 && limit <= PAGE_MAX, `a page is of 1 to ${PAGE_MAX} transactions`);
       let place = after === null ? null : await placeOf(after, options);

@@ -19,7 +19,7 @@ const PAGE_MAX = 1_000;
 /** Maximum index repairs per Txn. Each is a nested Txn, and etcd allows 128 operations per Txn. */
 const REPAIRS_PER_TXN = 100;
 
-/** The keys of one transaction, not parsed yet. */
+/** The keys of one id, not parsed yet. */
 interface Row {
   readonly txId: TxId;
   readonly status: IKeyValue | undefined;
@@ -27,8 +27,8 @@ interface Row {
 }
 
 /**
- * Reads and repairs the index of open transactions. It also lists all stored transactions, against
- * which the index is checked.
+ * Reads and repairs the index of open ids. It also lists all stored ids, against which the index is
+ * checked.
  */
 export function openIndexIn(etcd: Etcd): TransactionLists & OpenIndex {
   const { hosts, keys } = etcd;

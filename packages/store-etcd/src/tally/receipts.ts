@@ -7,11 +7,11 @@ import { type Etcd, readKeys } from "../layout/changes.ts";
 import { readReceiptsValue } from "../layout/values.ts";
 import * as op from "../client/ops.ts";
 
-// How long one lease is reused for new receipts. Its TTL is extended by this much, so that the last
-// receipts still get their full lifetime.
+// How long one lease is reused for new refusal receipts. Its TTL is extended by this much, so that
+// the last receipts still get their full lifetime.
 const LEASE_USED_SECONDS = LIMITS.receiptsTtlSeconds / 4;
-// Maximum receipts that one call may list. The names of this many keys take 1 MB, and values are
-// fetched only as needed.
+// Maximum refusal receipts that one call may list. The names of this many keys take 1 MB, and
+// values are fetched only as needed.
 const LIMIT_MAX = 10_000;
 // Keys per read, since each value can have 60 kB.
 const GETS_PER_TXN = 50;
@@ -39,7 +39,8 @@ export function receiptsIn(etcd: Etcd): Pick<TallyStore, "recordReceipts" | "rea
   };
 
   return {
-    // The key is derived from the first receipt, so a retry after a lost reply is idempotent.
+    // The key is derived from the first refusal receipt, so a retry after a lost reply is
+    // idempotent.
     recordReceipts: async (receipts, options) => {
       const [first] = receipts;
       if (first === undefined) return;
@@ -62,7 +63,7 @@ export function receiptsIn(etcd: Etcd): Pick<TallyStore, "recordReceipts" | "rea
       }
     },
 
-    // Selects the most recently written receipts, and sorts them by their own timestamps.
+    // Selects the most recently written refusal receipts, and sorts them by their own timestamps.
     readReceipts: async (limit, options) => {
       assert(limit >= 1 && limit <= LIMIT_MAX, `1 to ${LIMIT_MAX} receipts are read at once`);
       const how = { keys_only: true, sort_target: "Mod", sort_order: "Descend", limit } as const;

@@ -11,8 +11,8 @@ export const MAY_FOLLOW = `(
   OR n.value IS NOT DISTINCT FROM t.value
     AND (n.status = t.status OR n.status = 'CONFIRMED' AND t.status = 'SUBMITTED'))`;
 
-// Records transactions whose outcome in a restored etcd contradicts the history. One that is
-// undecided there is merely stale, and is not recorded.
+// Records ids whose outcome in a restored etcd contradicts the history. One that is undecided there
+// is merely stale, and is not recorded.
 const NOTE_TRANSACTIONS = `
   INSERT INTO history_contradiction (kind, tx_id, recorded, found, revision)
   SELECT 'transaction', n.tx_id,

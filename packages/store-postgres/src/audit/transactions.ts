@@ -16,9 +16,9 @@ const KNOWN = `
   SELECT tx_id, revision, decided_revision, status = 'ABORTED_BYZANTINE' AND revision <= $2 AS closed
   FROM transaction_history WHERE tx_id = ANY($1::text[])`;
 
-// Keeps one row per transaction, at its newest revision, so a replayed older revision changes
-// nothing. An etcd that was restored from a backup can't undo what the earlier etcd (up to revision
-// $10) had decided.
+// Keeps one row per id, at its newest revision, so a replayed older revision changes nothing. An
+// etcd that was restored from a backup can't undo what the earlier etcd (up to revision $10) had
+// decided.
 const UPSERT_TRANSACTIONS = `
   INSERT INTO transaction_history AS t
     (tx_id, status, reason, value, epoch, opened_at, record, revision, decided_revision)
@@ -38,7 +38,7 @@ const UPSERT_TRANSACTIONS = `
     WHERE excluded.revision > t.revision
       AND (t.revision > $10 OR ${MAY_FOLLOW.replaceAll("n.", "excluded.")})`;
 
-/** A transaction at the revision at which it was first seen decided. */
+/** An id at the revision at which it was first seen decided. */
 export interface Decided {
   readonly txId: TxId;
   readonly value: Value;
@@ -46,9 +46,9 @@ export interface Decided {
 }
 
 /**
- * Inserts or updates each transaction's row in the history.
+ * Inserts or updates each id's row in the history.
  * @param offset revisions up to this one come from an earlier etcd cluster
- * @returns the newly decided transactions
+ * @returns the newly decided ids
  */
 export async function upsertTransactions(
   tx: Queries,

@@ -296,7 +296,10 @@ function readNode(file: string): NodeSettings {
   throw usageError(describeProblems(loaded.error));
 }
 
-/** The trustee's account from the directory's card.json. Empty if there is no card. */
+/**
+ * The trustee's account from card.json, the file with its public keys. Empty if the directory has
+ * no such file.
+ */
 async function trusteeIn(directory: string): Promise<readonly Account[]> {
   const file = join(directory, "card.json");
   if (!existsSync(file)) return [];

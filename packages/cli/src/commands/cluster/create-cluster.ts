@@ -212,7 +212,10 @@ function contractLine(address: string, isFinal: boolean | null): string {
   return `${line}\n  if the chain lacks the usual CREATE2 factory, deploy-contract changes this address`;
 }
 
-/** Takes each node's address from its card. If no card has an address, all nodes use loopback. */
+/**
+ * Takes each node's address from its card (the trustee's public-key file). If no card has an
+ * address, all nodes use loopback.
+ */
 function addressesOf(cards: readonly Card[], size: number, basePort: number): AddressPlan {
   const here = loopbackAddresses(portsFrom(basePort, size));
   const without = cards.filter(({ address }) => address === null);

@@ -86,8 +86,8 @@ export function checkLogSize({ trustees }: Charter, { log, config }: ClusterAcce
 }
 
 /**
- * Refuses a new charter if the log lags too far behind the contract, because a restart must fit all
- * charters that the log lacks into one block.
+ * Refuses a new charter if the consensus log lags too far behind the contract, because a restart
+ * must fit all charters that the log lacks into one block.
  * @throws CliError
  */
 export function checkPendingCharters(next: Charter, { log, config }: ClusterAccess): void {

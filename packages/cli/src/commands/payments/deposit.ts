@@ -144,8 +144,8 @@ async function findAtAnyRoute(
 }
 
 /**
- * Whether a log is paid. A settlement must be final, because after a reorg that removes it, the
- * guard can pay the deposit again.
+ * Whether an event log is paid. A settlement must be final, because after a reorg that removes it,
+ * the guard can pay the deposit again.
  */
 const isDone = ({ stage, settlement }: LogStanding): boolean =>
   stage === "paid" && (settlement === null || settlement.final);
@@ -163,8 +163,8 @@ function describeUndelivered({ logs }: Deposit): string | null {
 }
 
 function describeProgress({ logs, isGuard }: Deposit): string | null {
-  // A log is `displaced` if a forged log was paid in its place. It becomes payable again only when
-  // a guard moves to a new cluster, so without a guard, stop waiting.
+  // An event log is `displaced` if a forged log was paid in its place. It becomes payable again
+  // only when a guard moves to a new cluster, so without a guard, stop waiting.
   const hopeless: readonly Stage[] = isGuard ? ["excluded"] : ["excluded", "displaced"];
   const open = logs.find((log) => !isDone(log) && !hopeless.includes(log.stage));
   if (open === undefined) return null;

@@ -32,8 +32,8 @@ import { assetOf, timeOf } from "./words.ts";
 export interface Finding extends PaymentEvent, AssetUnit {
   readonly verdict: CheckVerdict;
   /**
-   * Whether the finding belongs to an earlier theft, and so is not evidence against the current
-   * cluster.
+   * Whether this payment or hold belongs to an earlier theft, and so is not evidence against the
+   * current cluster.
    */
   readonly isOld: boolean;
   /**
@@ -88,8 +88,8 @@ interface Scope {
 }
 
 /**
- * Looks for forgeries: compares each payment that still marks its deposit as spent, and each
- * payment that is still held, with the final receipt on the source chain.
+ * Looks for forgeries: compares each payment that has not been undone, and each payment that is
+ * still held, with the final receipt on the source chain.
  */
 export async function compareWithSource(
   access: GuardAccess,

@@ -59,7 +59,8 @@ export interface LogStanding {
   readonly key: Hex;
   readonly logHash: Hex;
   /**
-   * The number of the voting attempt whose recorded result is this log's hash, or null if none is.
+   * The number of the voting attempt whose recorded result is this event log's hash, or null if
+   * none is.
    */
   readonly attempt: number | null;
   /** The id of `attempt`, or else of the first attempt. */
@@ -70,21 +71,24 @@ export interface LogStanding {
    */
   readonly heldUntil: string | null;
   /**
-   * Why submitting this log to the consumer for payment would fail now, although it is recorded or
-   * its delay has ended. Null if no failure is known.
+   * Why submitting this event log to the consumer for payment would fail now, although it is
+   * recorded or its delay has ended. Null if no failure is known.
    */
   readonly refusal: string | null;
   /**
-   * The transaction in which the consumer marked this deposit as spent. Null if there is none, or
+   * The transaction in which the consumer marked this deposit as paid. Null if there is none, or
    * the endpoints can't find it.
    */
   readonly payment: (Inclusion & { readonly final: boolean }) | null;
   /**
-   * The payment that the guard has made or holds for the log, in the asset's smallest unit. Null if
-   * there is none yet.
+   * The payment that the guard has made or holds for the event log, in the asset's smallest unit.
+   * Null if there is none yet.
    */
   readonly payout: Payout | null;
-  /** The log's own recipient and amount, if its event has such arguments, with the deposited asset's unit. */
+  /**
+   * The event log's own recipient and amount, if its event has such arguments, with the deposited
+   * asset's unit.
+   */
   readonly logged: Logged | null;
   /** The guardians' approvals of the held payment. Null unless an approval guard holds it. */
   readonly approvals: HoldApprovals | null;
@@ -102,8 +106,8 @@ export interface LogStanding {
 }
 
 /**
- * Marks a log as paid outside the bridge. The guard pays nothing, and the owner pays by hand once
- * the settlement is final.
+ * Marks an event log as paid outside the bridge. The guard pays nothing, and the owner pays by hand
+ * once the settlement is final.
  */
 export interface Settlement {
   readonly final: boolean;
@@ -253,7 +257,7 @@ export class DepositLookUp {
     if (stage.kind === "paid" || stage.kind === "displaced") {
       const settlement = await this.#settlementOf(known, reads);
       // If the owner has settled this deposit, any payment under its key was for a forged log, and
-      // must not be shown as this log's payment.
+      // must not be shown as this event log's payment.
       const paid = settlement === null ? await reads.history.paymentOf(known.key) : null;
       const payment = await this.#withFinality(paid, reads);
       return { ...known, stage: stage.kind, payment, settlement };
@@ -266,7 +270,7 @@ export class DepositLookUp {
   }
 
   /**
-   * The consumer has marked this deposit's key as spent. Works out whether it paid this log or a
+   * The consumer has marked this deposit's key as paid. Works out whether it paid this deposit or a
    * forged one, since a consumer without a guard does not store which content it paid.
    */
   async #spentStandingOf(log: ObservedLog, known: LogStanding, reads: Reads): Promise<LogStanding> {
@@ -298,8 +302,8 @@ export class DepositLookUp {
   }
 
   /**
-   * The stage of a log that does not look final yet. Without a configuration the route's finality
-   * is only assumed, so the trustees may already have recorded the log.
+   * The stage of an event log that does not look final yet. Without a configuration the route's
+   * finality is only assumed, so the trustees may already have recorded the log.
    */
   async #earlyStandingOf(log: ObservedLog, block: number, reads: Reads): Promise<LogStanding> {
     const isAssumed = this.#place.topic !== undefined;
@@ -327,7 +331,7 @@ export class DepositLookUp {
       );
       if (simulation.kind !== "refused") return null;
       // The simulation runs at a newer block than the one that the stage was read from, so a relay
-      // may have submitted the log in between.
+      // may have submitted the event log in between.
       const isOvertaken = /\b(StillHeld|AlreadySpent)\(/.test(simulation.reason);
       if (isOvertaken) return null;
       const token = hasTokenAmount(simulation.reason)
@@ -355,8 +359,8 @@ export class DepositLookUp {
   ): Promise<Settlement | null> {
     const { guard } = history;
     if (rule === null || (await guard.settledHashOf(key, head)) === null) return null;
-    // If this log itself was paid, the owner's settlement must be for another log with the same
-    // key.
+    // If this event log itself was paid, the owner's settlement must be for another log with the
+    // same key.
     if ((await guard.paidHashOf(key, head)) === logHash) return null;
     // Finality is read first, so that no reorg can remove the event between the two reads.
     const final = await this.#chain.finalBlock(this.#place.destination.finality, { signal });
@@ -409,8 +413,8 @@ export class DepositLookUp {
 }
 
 /**
- * Reads a hold's approvals. This includes the stage `paused`, which does not say whether the log is
- * held, because guardians also approve during a pause.
+ * Reads a hold's approvals. This includes the stage `paused`, which does not say whether the event
+ * log is held, because guardians also approve during a pause.
  */
 async function approvalsOf(
   { stage, logHash }: LogStanding,

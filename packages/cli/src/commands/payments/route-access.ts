@@ -89,7 +89,7 @@ export interface Destination {
   readonly quiet?: boolean | undefined;
   readonly leastTipGwei?: number | undefined;
   /**
-   * The consumer's function that pays a log, from a relay's configuration or a bridge file.
+   * The consumer's function that pays an event log, from a relay's configuration or a bridge file.
    * `gasMax` comes only from a relay's configuration.
    */
   readonly function?: string | undefined;
@@ -287,7 +287,7 @@ export function openSourceOf(
 }
 
 /**
- * Decodes a log's recipient and amount. A guard stores only its event's topic, so without a
+ * Decodes an event log's recipient and amount. A guard stores only its event's topic, so without a
  * configuration only the examples' `Deposit` event can be decoded.
  */
 export const transferIn = (
@@ -356,8 +356,8 @@ export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAcce
 }
 
 /**
- * The hash of the log that the owner has settled outside the bridge under this deposit key, or
- * null.
+ * The hash of the event log that the owner has settled outside the bridge under this deposit key,
+ * or null.
  */
 export async function settledHashOf(
   { history, block, isApprovalGuard }: GuardAccess,

@@ -190,7 +190,7 @@ export async function proposalsAction(
     );
 }
 
-/** Waits until no open transaction needs a departed trustee, or a trustee's replaced keys. */
+/** Waits until no open id needs a departed trustee, or a trustee's replaced keys. */
 export async function drainAction(
   nodeId: NodeId,
   out: Output,

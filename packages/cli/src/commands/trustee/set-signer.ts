@@ -66,8 +66,8 @@ keys with \`quorate trustee create --signer\`, and have a trustee propose \`quor
 });
 
 /**
- * Refuses a signer account that differs from the card's. If there is no card, the node's
- * `membership` check compares the account with the charter later.
+ * Refuses a signer account that differs from the one in the trustee's card (its public-key file).
+ * If there is no card, the node's `membership` check compares the account with the charter later.
  */
 async function refuseOtherAccount(cardFile: string, address: EvmAddress): Promise<void> {
   if (!existsSync(cardFile)) return;

@@ -79,8 +79,8 @@ signer's authorization and TLS files are copied into the directory.`,
 });
 
 /**
- * Creates a trustee's keys and card, and its configuration if it joins a cluster. The only server
- * that it contacts is the remote signer, if there is one.
+ * Creates a trustee's keys and card (the file with its public keys), and its configuration if it
+ * joins a cluster. The only server that it contacts is the remote signer, if there is one.
  */
 async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
   const { nodeId, out, listen, address = listen, rpc, apiPort } = given;

@@ -197,7 +197,7 @@ export class GuardedStage {
     return this.until(`the deposit in ${log.transactionHash} to be ${state}`, holds);
   }
 
-  /** Waits until every guardian has approved the hold of this log. */
+  /** Waits until every guardian has approved the hold of this event log. */
   untilApproved(log: ObservedLog): Promise<void> {
     const { guard, route } = this.bridge;
     const isApproved = async (): Promise<boolean> =>
@@ -239,7 +239,7 @@ export class GuardedStage {
 
   /**
    * Moves the guard to another cluster: announces the move, lets the delay pass, and executes it.
-   * @returns the forged payments, whose keys the move marks as unspent
+   * @returns the forged payments, whose keys the move makes payable again
    */
   async move({ recorder, clusterId }: LocalCluster): Promise<readonly ForgedPayment[]> {
     const { bridge } = this;

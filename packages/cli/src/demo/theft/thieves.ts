@@ -55,7 +55,7 @@ export class Thieves {
 
   /**
    * Forges a copy of a real deposit that pays this amount to the thieves. The copy has the
-   * deposit's key, which identifies the log's position on the source chain.
+   * deposit's key, which identifies the event log's position on the source chain.
    */
   swap(deposit: ObservedLog, amountWei: bigint): ObservedLog {
     const { transactionHash, ordinal, topics } = deposit;
@@ -82,7 +82,7 @@ export class Thieves {
   }
 
   /**
-   * Submits a log to the guard for payment.
+   * Submits an event log to the guard for payment.
    * @returns `paid`, `held`, or the name of the guard's error
    */
   async present(log: ObservedLog, attempt: number): Promise<string> {

@@ -254,8 +254,8 @@ export class SubmissionClaims {
     const commits: TxCommit[] = turns.map(({ base, writes }) => ({
       version: base.version,
       writes,
-      // An id's decision is written only by this commit, so a decision that is already stored is
-      // forged. Remove it, or the commit would fail for ever.
+      // This commit is what decides the id, so a decision that etcd already holds is forged. Remove
+      // it, or the commit would fail for ever.
       removes: base.snapshot.decision !== null,
     }));
     const ask = mayAsk

@@ -46,8 +46,8 @@ function compareMember(
 }
 
 /**
- * Calls a view of the contract whose address is `word`. Null if the address is unknown, or the
- * contract lacks the view.
+ * Calls a view function of the contract whose address is `word`. Null if the address is unknown, or
+ * the contract lacks the function.
  */
 async function viewAt(
   chain: AgreedChain,

@@ -25,7 +25,10 @@ interface PaidAsset {
   readonly address: string;
 }
 
-/** The name of the constructor parameter and the view of a consumer that scales amounts. */
+/**
+ * The name of both the constructor parameter and the view function by which a consumer that scales
+ * amounts knows the source's decimals.
+ */
 const SOURCE_DECIMALS = "sourceDecimals";
 /**
  * A payment that is off by this factor can't be explained by a fee or a usual exchange rate. It is

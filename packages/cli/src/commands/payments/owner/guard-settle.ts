@@ -77,7 +77,7 @@ recipient refuses it. A settlement moves no funds, and cannot be undone. Pay by 
 pays from its own.`,
 );
 
-/** Takes the log from a final receipt on which a quorum of the source's endpoints agrees. */
+/** Takes the event log from a final receipt on which a quorum of the source's endpoints agrees. */
 async function findFinalLog(
   access: GuardAccess,
   hash: Hex,
