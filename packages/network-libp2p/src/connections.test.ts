@@ -4,6 +4,8 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { eventually, testNode } from "./testing/test-kit.ts";
 
 const MESSAGES = 200;
+/** Noise's length and tag, yamux's header, and the message's own length. */
+const FRAMING_BYTES = 2 + 16 + 12 + 2;
 
 /** Two linked nodes. `deliver` sends a message from the first to the second, and waits for it. */
 async function linked() {
@@ -27,17 +29,24 @@ async function linked() {
     return arrival.promise;
   };
   await deliver(Uint8Array.of(1));
-  return { deliver, metrics };
+  const ports = [sender, receiver]
+    .flatMap((node) => node.status().listening)
+    .map((address) => Number(/\/tcp\/(\d+)/.exec(address)?.[1]));
+  return { deliver, metrics, ports };
 }
 
 it("a message takes one write to its socket", async () => {
-  const { deliver } = await linked();
+  const { deliver, ports } = await linked();
   const write = vi.spyOn(Socket.prototype, "write");
   onTestFinished(() => write.mockRestore());
   for (let i = 0; i < MESSAGES; i++) await deliver(new Uint8Array(300));
-  // The other writes are those of the new connection's services, such as identify and the DHT.
-  expect(write.mock.calls.length).toBeGreaterThanOrEqual(MESSAGES);
-  expect(write.mock.calls.length).toBeLessThan(1.5 * MESSAGES);
+  // Other test files share this process, so look only at the sockets of these two nodes.
+  const isOwn = (socket) => ports.includes(socket.localPort) || ports.includes(socket.remotePort);
+  const sizes = write.mock.calls
+    .filter((_, i) => isOwn(write.mock.contexts[i]))
+    .map(([chunk]) => chunk.length);
+  // The smaller writes are those of the new connection's services, such as identify and the DHT.
+  expect(sizes.filter((size) => size >= 300)).toEqual(Array(MESSAGES).fill(300 + FRAMING_BYTES));
 });
 
 it("a message that Noise must split arrives whole, and both ends count its bytes once", async () => {
