@@ -240,7 +240,7 @@ export class RouteRunner implements Runner {
       await unlessRefused(readStatus(node, signal));
       health.report(
         "node",
-        `voting waits until the consumer contract has been read once: ${verdict.detail}`,
+        `no log gets a vote until the consumer contract has been read once: ${verdict.detail}`,
       );
       before = verdict;
     }

@@ -66,7 +66,7 @@ export function checkTally(
     const good = read.ok ? verifyVote(read.value, set, verify) : read;
     if (!good.ok) return err(`the tally's vote of ${nodeId}: ${good.error.message}`);
     if (good.value.vote.nodeId !== nodeId || good.value.peerId !== vote.peer_id)
-      return err(`the tally's vote of ${nodeId} is another trustee's`);
+      return err(`the vote that the tally lists for ${nodeId} is another trustee's`);
     if (good.value.vote.txId !== txId)
       return err(`the tally's vote of ${nodeId} is for another transaction`);
   }

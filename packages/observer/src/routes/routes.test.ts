@@ -611,7 +611,7 @@ describe("an adapter's installation", () => {
     expect(await world.get("/metrics")).toMatch(/^observer_adapter_faults\S* 1$/m);
     for (const partial of [answerOf("unknown"), [200, { findings: [], problem: null }]]) {
       world.installation = () => partial;
-      const reason = partial[1].findings[0]?.detail ?? "it has no result";
+      const reason = partial[1].findings[0]?.detail ?? "the check returned no result";
       await expect
         .poll(world.problem, WAIT)
         .toMatch(new RegExp(`gone; not checked: .*repeated: ${reason}`));

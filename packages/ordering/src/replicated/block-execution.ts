@@ -124,8 +124,8 @@ export class BlockExecution {
     for (const offence of opened.offences) this.#convict(offence);
     this.#takeReports(opened, proposer);
     for (const txId of opened.expired ?? []) this.#expireClaim(txId, proposer);
-    // Save before ending timers, so that an id that just lost its threshold has no settle timer in
-    // the store.
+    // Timers are read from the store. Save the changed ids first, or an id whose votes have just
+    // fallen below the threshold would still have its settle timer there.
     this.#save();
     for (const clock of CLOCKS) this.#endClocks(clock);
     if (charter !== null) this.#adopt(charter, opened.via ?? []);

@@ -54,7 +54,7 @@ function checkVote(
   const good = verifyVote(vote, new Map([[set.epoch, set]]), verify);
   if (!good.ok) return err(`the tally's vote of ${nodeId}: ${good.error}`);
   if (good.value.vote.nodeId !== nodeId)
-    return err(`the tally's vote of ${nodeId} is another trustee's`);
+    return err(`the vote that the tally lists for ${nodeId} is another trustee's`);
   if (good.value.vote.txId !== txId)
     return err(`the tally's vote of ${nodeId} is for another transaction`);
   return ok(null);

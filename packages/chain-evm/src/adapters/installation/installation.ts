@@ -38,7 +38,7 @@ export const isAdapterTopic = (topic: Hex): boolean => ADAPTER_TOPICS.includes(t
 interface End {
   readonly topic: Hex;
   readonly application: Hex;
-  /** The bridge's own numbers for this chain and for the other one. */
+  /** The ids of this chain and of the other one: Hyperlane's domains or LayerZero's endpoint ids. */
   readonly local: number;
   readonly remote: number;
   /** One of LayerZero's libraries on this chain. */
