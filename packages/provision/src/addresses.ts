@@ -24,10 +24,7 @@ const API_PORT_OFFSET = 100;
 const CONTAINER_NETWORK_PORT = 4_001;
 const CONTAINER_API_PORT = 7_701;
 
-/**
- * Assigns the given ports on 127.0.0.1: first the submitter's API port, then each node's network
- * port and API port.
- */
+/** The addresses of a cluster that runs on 127.0.0.1, with the given ports. */
 export function loopbackAddresses(ports: {
   readonly submitterApi: number;
   readonly nodes: readonly { readonly network: number; readonly api: number }[];

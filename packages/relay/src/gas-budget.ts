@@ -84,8 +84,9 @@ export class GasBudget {
   grant(payment: Payment, { isRetry }: { readonly isRetry: boolean }): Grant {
     const atMs = this.followClock();
     const half = this.#daily / 2n;
-    // Retries and costly payments are limited to half of the daily budget, except for the day's
-    // first payment. Otherwise a payment above half of a small budget would wait for ever.
+    // The day's first payment is exempt from the half-budget limit on retries, and its first costly
+    // payment from the limit on costly ones. Otherwise a payment above half of a small budget would
+    // wait for ever.
     const isFirstOfDay = this.#state.gasOfDay(atMs) === 0n;
     if (isRetry && !isFirstOfDay && !this.hasRoomFor(payment.gasLimit + half))
       return {

@@ -1,8 +1,8 @@
 /** The relay's bounds, each with the reason for its number. */
 export const RELAY_LIMITS = {
   /**
-   * Maximum deposits of one stage that a round checks. Each stage has its own quota, so a backlog
-   * in one stage delays no other.
+   * The page size for reading the due deposits of one stage. Each stage gets its own page in a
+   * round, so a backlog in one stage delays no other.
    */
   pageEntriesMax: 16,
   /**

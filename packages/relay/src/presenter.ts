@@ -301,8 +301,8 @@ export class Presenter {
     const outcome = kind === "mined" ? receipt.status : kind;
     counters.transactions.inc({ outcome });
     const fields = { logKey: entry.key, hash: receipt?.hash, outcome };
-    // A successful transaction has either paid the deposit or started its timelock. The deposit's
-    // next stage says which.
+    // A successful transaction may have paid the deposit, started its timelock, or done neither.
+    // The deposit's next check shows the result.
     if (outcome === "success") logger.debug("a payment transaction was mined", fields);
     else logger.info("a payment transaction has failed or was replaced", fields);
   }

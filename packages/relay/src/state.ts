@@ -198,7 +198,7 @@ export class RelayState {
     ).run(hour, gas);
   }
 
-  /** The gas used in the current hour and the 24 hours before it. */
+  /** The gas used or reserved in the current hour and the 24 hours before it. */
   gasOfDay(nowMs: number, account: GasAccount = "gas"): bigint {
     const select = this.#sql(`SELECT total(used) AS used FROM ${account} WHERE hour >= ?`);
     return BigInt(Number(select.get(Math.floor(nowMs / HOUR_MS) - DAY_HOURS)?.["used"]));

@@ -610,8 +610,8 @@ export function evmKeySourceOf({
 }
 
 /**
- * The location of the key that pays gas for a node's chain transactions. Null if the trustee's own
- * EVM key pays.
+ * The location of the key that pays gas when a node delivers results to the contract. Null if the
+ * trustee's own EVM key pays.
  */
 export function payerKeySourceOf({
   payerSigner = { kind: "keyFile" },

@@ -48,7 +48,7 @@ const DEFAULT_REMEDIES = {
   other: "check its disk and its permissions",
 };
 
-/** How long a process waits for another process's transaction on the same file. */
+/** How long an `owner` or a `guest` waits for another process's transaction on the same file. */
 const BUSY_TIMEOUT_MS = 5_000;
 
 /** A file that can't be opened. The message names the file and the remedy. */

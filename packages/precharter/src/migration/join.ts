@@ -48,9 +48,9 @@ export interface JoinRequest {
 
 export interface JoinReport extends Review {
   /**
-   * What the join did. "refused": verification found an error. "unaccepted": the new cluster
-   * differs from the old one, and `acceptChanges` was not set. "restored": a second run replaced a
-   * missing or damaged list of old ids.
+   * What the join did. "refused": verification found an error. "unaccepted": `changes` is not
+   * empty, and `acceptChanges` was not set. "restored": a second run replaced a missing or damaged
+   * list of old ids.
    */
   readonly outcome: "written" | "restored" | "unchanged" | "dry-run" | "refused" | "unaccepted";
   readonly charter: Charter;
@@ -184,8 +184,8 @@ async function reviewAll(
     ...warnings,
     ...ids.changes,
   ];
-  // Warn if no record was found. An endpoint that has pruned its logs looks like an empty contract,
-  // and any list of old ids would then pass.
+  // Warn if no record was found, because an endpoint that has pruned its logs looks like an empty
+  // contract.
   if (history.count("contract_record") === 0)
     changes.push(
       `your endpoints show no record in ${header.contractAddress}: check that it is the old contract, and that they keep all logs`,

@@ -57,7 +57,7 @@ export interface NodeFiles {
   /** The operator chose `finality` and `feeCapGwei`. The old node's configuration had neither. */
   readonly finality: Finality;
   readonly feeCapGwei: number | null;
-  /** The differences between the node's old and new settings, which the trustee must accept. */
+  /** Warnings about the new settings, which the trustee must accept. */
   readonly changes: readonly string[];
 }
 
@@ -143,8 +143,8 @@ export async function writeNodeFiles(
   },
 ): Promise<void> {
   await copyList(parts.listFile, out);
-  // Create the journals only if there is no outcome journal yet. If it exists, a node may have run
-  // here, and resetting that node's state could make it sign twice.
+  // Once the outcome journal exists, a node may have run here. Do not give it fresh journals or the
+  // marker "blocks/new", because it could then sign twice.
   if (!existsSync(join(out, OUTCOMES_FILE))) {
     await putFiles(out, parts.copies);
     await importVotes(join(out, "votes.journal"), parts.charter, parts.journals);

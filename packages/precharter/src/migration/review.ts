@@ -13,7 +13,7 @@ import { cardPathOf } from "./plan.ts";
 export interface Review {
   /** Errors that prevent the trustee from joining. They can't be overridden. */
   readonly faults: readonly string[];
-  /** Differences from the old cluster, which the trustee may accept and still join. */
+  /** Differences from the old cluster, and warnings. The trustee may accept them and still join. */
   readonly changes: readonly string[];
   /** The ids that the operator's list marks as used, but that the trustee's own sources lack. */
   readonly unknownIds: readonly string[];

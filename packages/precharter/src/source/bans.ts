@@ -29,8 +29,8 @@ export interface Proofs {
   /** The bans whose proof was verified, sorted by peer id. */
   readonly proven: readonly OldBan[];
   /**
-   * For each stored proof of a double vote or an invalid signature that failed verification, the
-   * reason.
+   * Why stored evidence of a double vote or an invalid signature failed verification: up to
+   * `FAILURES_MAX` distinct reasons.
    */
   readonly failures: readonly string[];
 }

@@ -129,7 +129,7 @@ export function readSettings(file: string): FlatSettings {
 }
 
 /**
- * Validates old settings against a schema.
+ * Validates settings against a schema.
  * @throws MigrationError with this heading and every problem
  */
 export function checked<T>(schema: z.ZodType<T>, settings: FlatSettings, heading: string): T {

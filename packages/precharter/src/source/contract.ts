@@ -10,8 +10,8 @@ import type { CollectedIds } from "./ids.ts";
 import { BATCH_ROWS, type Progress } from "./servers.ts";
 
 /**
- * Making this address the old contract's submitter blocks all further writes, since no key is known
- * for it. The contract would reject the zero address.
+ * Making this address the old contract's submitter stops it from recording further results, since
+ * no key is known for the address. The contract would reject the zero address.
  */
 const NO_SUBMITTER = "0x000000000000000000000000000000000000dead";
 /**

@@ -8,9 +8,7 @@ import type { Problem } from "../problem.ts";
 import { meaningOf, settingsOf } from "../settings-of.ts";
 import { type ObserverSettings, observerSchema } from "./schema.ts";
 
-/**
- * The settings of one route, which relays one event of a source contract to one consumer contract.
- */
+/** The settings of one route: one event of a source contract, for one consumer contract. */
 export interface RouteSettings {
   /** The route's name. Null if the configuration has a single route instead of a `routes` list. */
   readonly name: string | null;

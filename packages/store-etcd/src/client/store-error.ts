@@ -219,6 +219,6 @@ export const needsOtherCredentials = ({ diagnosis }: StoreError): boolean =>
 export const isSilence = ({ code, diagnosis }: StoreError): boolean =>
   code === "TIMEOUT" || diagnosis === "etcd-unreachable";
 
-/** Whether the error is specific to one host, so that the call may succeed on another. */
+/** Whether the host was unavailable or timed out, so that the call may succeed on another. */
 export const isHostFailure = ({ code }: StoreError): boolean =>
   code === "UNAVAILABLE" || code === "TIMEOUT";
