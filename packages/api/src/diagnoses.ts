@@ -1,7 +1,7 @@
 /**
  * Advice for an operator, by the code of a failure's cause (its diagnosis). It replaces an alert's
- * default advice when the cause is known. Processes exchange only the code, so a submitter can't
- * make a node show arbitrary text.
+ * default advice when the cause is known. Processes exchange the code and not the advice, so a
+ * submitter can't make a node show arbitrary advice.
  */
 export const DIAGNOSED_REMEDIES = {
   "endpoint-unusable":

@@ -167,8 +167,8 @@ export const nodeStatus = z.object({
 export type NodeStatus = Json<typeof nodeStatus>;
 
 /**
- * The submitter's state as a node reports it. A field is null or empty if the submitter did not
- * answer.
+ * The submitter's state as a node reports it. Each of `status`, `sender`, `reputations` and
+ * `submissions` is null or empty if the submitter did not answer that request.
  */
 export const submitterOverview = z.object({
   configured: flag,

@@ -224,7 +224,9 @@ export function createNodeClient(access: ApiAccess) {
      */
     reportWatch: (report: Json<typeof watchReport>, options?: CallOptions) =>
       ask(routes.reportWatch, { ...options, body: report }),
-    /** Sends the node a guard contract's balances, as read by this trustee's observer. */
+    /**
+     * Sends the node a guard's balances, holds and payments, as read by this trustee's observer.
+     */
     reportFunds: (report: Json<typeof fundsReport>, options?: CallOptions) =>
       ask(routes.reportFunds, { ...options, body: report }),
     /**

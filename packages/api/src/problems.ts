@@ -93,8 +93,8 @@ const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
 
 /**
- * The default cause of each failing health check that reports none. Without it, the alert's default
- * advice would be to start a process that is already running.
+ * The diagnosis to use if one of these health checks fails without a known one. Otherwise the
+ * alert's default advice would be to start a process that is already running.
  */
 const DIAGNOSIS_OF_CHECK = new Map<string, keyof typeof DIAGNOSED_REMEDIES>([
   ["jobs", "job-fails"],
@@ -127,8 +127,8 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
 ]);
 
 /**
- * The alerts for health checks that only a node runs. They are listed separately, so that a
- * submitter can't raise them at a node.
+ * The alerts for a node's checks of the contract's records. They are kept out of `ALERT_OF_CHECK`,
+ * so that a submitter can't raise them at a node.
  */
 const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["records", "UnexplainedRecord"],

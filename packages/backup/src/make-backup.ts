@@ -37,7 +37,7 @@ interface Lineage {
 /** The etcd hosts from which a snapshot may be taken. */
 interface Source {
   readonly lineage: Lineage;
-  /** The configured hosts that belong to the right etcd cluster. */
+  /** The configured hosts that have answered, and belong to the right etcd cluster. */
   readonly hosts: readonly string[];
 }
 

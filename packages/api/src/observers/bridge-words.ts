@@ -43,7 +43,9 @@ export function ageInWords(ms: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
-/** Summarises a bridge's unpaid deposits. Null if every deposit is paid. */
+/**
+ * The number of these bridges' unpaid deposits, and the oldest one's age. Null if none is listed.
+ */
 export function unpaidOf(
   bridges: readonly Pick<TrackedBridge, "unpaid">[],
   nowMs: number,
@@ -97,8 +99,8 @@ export function guardianName(address: string, guard: ObservedGuard | undefined):
 }
 
 /**
- * One row of the table of bridges. It is either a route that this trustee observes, or a guard
- * contract that only other trustees report.
+ * One row of the table of bridges. It is either a route that this trustee's observer tracks, or a
+ * reported guard contract that belongs to none of those routes.
  */
 export interface BridgeRow {
   readonly name: string;

@@ -23,8 +23,8 @@ export interface Verdict {
 }
 
 /**
- * The headline for each alert. If several problems have the same severity, the one listed first
- * here is shown.
+ * Headlines by alert. An alert that is not listed gets a generic headline. Among problems of the
+ * same severity, the one listed first here is shown.
  */
 const HEADLINES: Readonly<Record<string, string>> = {
   PaymentRefuted: "Theft suspected: a payment has no matching deposit",

@@ -30,8 +30,8 @@ export interface ConsumerFacts {
 export type Spending =
   | { readonly kind: "open" | "paid" }
   /**
-   * The guard has already paid a different deposit with the same key. The owner's `move` call can
-   * make the key payable again.
+   * A different deposit with the same key was paid by the guard, or settled by its owner. After a
+   * payment, the owner's `move` call can make the key payable again.
    */
   | { readonly kind: "displaced" }
   | { readonly kind: "held"; readonly untilMs: number; readonly isMatured: boolean };

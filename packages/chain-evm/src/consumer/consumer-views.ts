@@ -58,8 +58,8 @@ const STATES = ["open", "held", "matured", "paid", "displaced"] as const;
 
 export interface LogState {
   /**
-   * `open`: neither held nor paid. `displaced`: the guard has paid a different deposit with the
-   * same key.
+   * `open`: neither held nor paid. `displaced`: a different deposit with the same key was paid or
+   * settled.
    */
   readonly state: (typeof STATES)[number];
   /**

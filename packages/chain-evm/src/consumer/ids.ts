@@ -63,7 +63,8 @@ export function keyOf(clusterId: string, id: string): Hex {
 }
 
 /**
- * Gives each event log its `ordinal`: its position among the transaction's logs of that event.
+ * Gives each event log its `ordinal`: its position among the transaction's logs with the same
+ * address and first topic.
  * @param logs in the chain's order, and filtered by nothing but address and first topic
  * @example
  * ```ts

@@ -19,7 +19,7 @@ export interface ConsumerViews {
 export interface ConsumerLook {
   readonly found: "views" | "no views" | "no contract" | "unknown";
   readonly views: ConsumerViews | null;
-  /** What a `QuorateGuard` was deployed with, in addition to those values. */
+  /** What a `QuorateGuard` was deployed with, in addition to `views`. */
   readonly guard?: { readonly firstSourceBlock: string; readonly sourceEvent: string };
   /**
    * Only for a bridge adapter: the number of confirmations that it tells the bridge the observers
@@ -50,7 +50,7 @@ export function passesChecksum(address: string): boolean {
 
 /**
  * Reads a consumer's view functions at the newest block. It never rejects. A majority of the
- * configured endpoints must agree, so that no single endpoint can mislead an observer.
+ * configured endpoints must agree.
  */
 export async function readConsumer(
   { rpcUrls, chainId }: ConsumerChain,

@@ -120,9 +120,9 @@ export class ConsumerHistory {
   }
 
   /**
-   * The transaction in which a `QuorateLogConsumer` paid a deposit, or null if it can't be found.
-   * That contract emits no event of its own, so this needs the state of old blocks, or an event
-   * with the key as its first indexed argument.
+   * The transaction in which a `QuorateLogConsumer` marked a deposit's key as paid, or null if it
+   * can't be found. That contract emits no event of its own, so this needs the state of old blocks,
+   * or an event with the key as its first indexed argument.
    */
   async spendingOf(key: Hex, log: ObservedLog): Promise<Inclusion | null> {
     const exact = await this.#lastChangeOf("isSpent", key)

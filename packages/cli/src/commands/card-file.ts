@@ -5,8 +5,8 @@ import { loadCard } from "@quorate/files";
 import { must } from "../failure.ts";
 
 /**
- * Reads a trustee's card (the file with its public keys) and checks both signatures. @throws
- * CliError
+ * Reads a trustee's card (the file with its public keys) and checks both signatures.
+ * @throws CliError
  */
 export async function readCard(file: string): Promise<Card> {
   return must(loadCard(file, { verify, recover: recoverSigner }));

@@ -238,7 +238,7 @@ function checkVote(tx: string, valueText: string) {
   throw usageErrors([txId, value].flatMap((result) => (result.ok ? [] : [result.error.message])));
 }
 
-/** Reports each change of an id's status, and returns the id once the status is final. */
+/** Reports each change of an id's status, and returns its view once the status is final. */
 export async function follow(
   client: NodeClient,
   txId: string,

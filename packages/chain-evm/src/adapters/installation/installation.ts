@@ -38,7 +38,10 @@ export const isAdapterTopic = (topic: Hex): boolean => ADAPTER_TOPICS.includes(t
 interface End {
   readonly topic: Hex;
   readonly application: Hex;
-  /** The ids of this chain and of the other one: Hyperlane's domains or LayerZero's endpoint ids. */
+  /**
+   * The ids of this chain and of the other one: Hyperlane's domains, LayerZero's endpoint ids, or a
+   * gateway's EVM chain ids.
+   */
   readonly local: number;
   readonly remote: number;
   /** One of LayerZero's libraries on this chain. */

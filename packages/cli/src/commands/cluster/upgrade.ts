@@ -39,7 +39,8 @@ export const upgradeCluster = command({
 });
 
 /**
- * Raises the version of the cluster's data in etcd, if all processes support it.
+ * Raises the version of the cluster's data in etcd, unless an offline or outdated process blocks
+ * the upgrade.
  * @returns the exit code
  */
 export async function upgradeAction(

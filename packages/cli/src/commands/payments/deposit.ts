@@ -163,8 +163,8 @@ function describeUndelivered({ logs }: Deposit): string | null {
 }
 
 function describeProgress({ logs, isGuard }: Deposit): string | null {
-  // An event log is `displaced` if a forged log was paid in its place. It becomes payable again
-  // only when a guard moves to a new cluster, so without a guard, stop waiting.
+  // An event log is `displaced` if another log has used its key. Only a guard's `move` call can
+  // make it payable again, so without a guard, stop waiting.
   const hopeless: readonly Stage[] = isGuard ? ["excluded"] : ["excluded", "displaced"];
   const open = logs.find((log) => !isDone(log) && !hopeless.includes(log.stage));
   if (open === undefined) return null;

@@ -37,8 +37,8 @@ export interface Finding extends PaymentEvent, AssetUnit {
    */
   readonly isOld: boolean;
   /**
-   * Whether the owner has settled the real deposit outside the guard, so that this payment no
-   * longer blocks it.
+   * Whether the owner has settled a deposit with this key outside the guard, so that this payment
+   * no longer blocks a real deposit.
    */
   readonly isSettled: boolean;
   /** The time of the event's block on the guard's chain. Null if the endpoints do not serve it. */
@@ -141,9 +141,9 @@ function whyStartIsLate(
 }
 
 /**
- * The recorder that the guard used before its first move to another cluster among these events. No
- * event names that recorder, so it is read from the state before the move. Null without a move, or
- * if that state is unavailable.
+ * The recorder that the guard used before the first `moved` event among these events. No event
+ * names that recorder, so it is read from the state before the move. Null without a move, or if
+ * that state is unavailable.
  */
 async function firstRecorderOf(
   events: readonly GuardEvent[],

@@ -30,8 +30,8 @@ import {
 import { address } from "./words.ts";
 
 /**
- * Maximum number of forged payments that one `move` call lists when it switches the guard to a new
- * cluster. Such a call takes about 5 million gas, and fits a transaction pool's limit of 128 KiB.
+ * Maximum number of forged payments that one call of the guard's `move` lists. Such a call takes
+ * about 5 million gas, and fits a transaction pool's limit of 128 KiB.
  */
 const PAIRS_PER_MOVE = 500;
 

@@ -76,13 +76,14 @@ export interface LogStanding {
    */
   readonly refusal: string | null;
   /**
-   * The transaction in which the consumer marked this deposit as paid. Null if there is none, or
-   * the endpoints can't find it.
+   * The transaction in which the consumer marked this deposit's key as paid. In the stage
+   * `displaced`, it paid a different log. Null if there is none, if `settlement` is set, or if the
+   * endpoints can't find it.
    */
   readonly payment: (Inclusion & { readonly final: boolean }) | null;
   /**
    * The payment that the guard has made or holds for the event log, in the asset's smallest unit.
-   * Null if there is none yet.
+   * Null unless the stage is `paid`, `held` or `matured`, and the guard's event is found.
    */
   readonly payout: Payout | null;
   /**
@@ -93,9 +94,8 @@ export interface LogStanding {
   /** The guardians' approvals of the held payment. Null unless an approval guard holds it. */
   readonly approvals: HoldApprovals | null;
   /**
-   * The owner's declaration that this deposit is paid outside the guard, or null if there is none.
-   * With a settlement the stage is `paid`, or `displaced` if the settlement was for a different
-   * log.
+   * The owner's declaration that a deposit with this key is paid outside the guard, or null. With a
+   * settlement the stage is `paid`, or `displaced` if the settlement was for a different log.
    */
   readonly settlement: Settlement | null;
   /**
