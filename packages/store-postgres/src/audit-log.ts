@@ -20,9 +20,9 @@ import { refused } from "./store-error.ts";
 const READ = `SELECT revision, revision_offset, restarts, lineage_id FROM projector_position`;
 const MOVE = `UPDATE projector_position SET revision = $1, updated_at = now()`;
 const ADOPT = `UPDATE projector_position SET lineage_id = $1`;
-// Starts the history of a replaced or restored etcd, which reuses revision numbers. The last stored
-// revision becomes an offset that is added to all new revisions, so that they sort after the
-// existing history.
+// Restarts the history, for example after etcd was replaced or restored and so reuses revision
+// numbers. The last stored revision becomes an offset that is added to all new revisions, so that
+// they sort after the existing history.
 const RESTART = `
   UPDATE projector_position SET
     lineage_id = $1, restarts = restarts + 1, revision_offset = COALESCE(revision, 0),
@@ -34,8 +34,8 @@ const NOTE_RESTART = `
 /** How far etcd's changes have been copied into PostgreSQL. */
 interface Position {
   /**
-   * The last copied revision, as etcd numbers it (without `offset`). Null before the first batch
-   * from this etcd cluster.
+   * The last copied revision, as etcd numbers it (without `offset`). Null before the first batch,
+   * and again after each restart of the history.
    */
   readonly revision: bigint | null;
   /**
@@ -57,8 +57,7 @@ async function readPosition(queries: Queries, lock: "" | "FOR UPDATE" = ""): Pro
   const offset = bigintOf(row, "revision_offset");
   const restarts = numberOf(row, "restarts");
   const id = textOrNull(row, "lineage_id");
-  // Right after etcd was replaced or restored, the stored revision still belongs to the previous
-  // etcd cluster.
+  // Right after a restart of the history, the stored revision is still the one from before it.
   const fresh = stored === null || (restarts > 0 && stored === offset);
   return { revision: fresh ? null : stored - offset, offset, lineage: { id, restarts } };
 }

@@ -67,8 +67,8 @@ const STATES = new WeakMap<Pool, PoolState>();
  *
  * Each new connection is checked and configured before its first use, overriding the settings of
  * the server, database, role and URL. That needs dedicated sessions, so a pooler must be in session
- * mode. The exception is `default_transaction_read_only`: a server with that setting is skipped,
- * like a standby.
+ * mode. Unless `overrideReadOnly` is set, `default_transaction_read_only` is not overridden: a
+ * server with that setting is skipped, like a standby.
  * @throws StoreError SCHEMA if the schema's name is invalid, REFUSED if the URL is
  */
 export function createPool(options: PoolOptions): Pool {

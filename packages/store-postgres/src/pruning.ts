@@ -3,10 +3,10 @@ import type { Pool } from "pg";
 import { numberOf } from "./row.ts";
 import { Database } from "./session.ts";
 
-// Deletes the signed transactions and certificates of old, final nonces. A certificate whose
-// transaction failed is sent again with a new nonce, so it is deleted only if no open nonce carries
-// it and all its results were confirmed before the cutoff. Subqueries force a key lookup for each
-// result.
+// Deletes the signed transactions, state history and certificate bodies of old, final nonces. A
+// certificate whose transaction failed is sent again with a new nonce, so a nonce is pruned only if
+// no open nonce carries its certificate and all its results were confirmed before the cutoff.
+// Subqueries force a key lookup for each result.
 const PRUNE_DELIVERIES = `
   WITH old AS (
     SELECT chain_id, sender, nonce, certificate FROM slot l

@@ -18,7 +18,7 @@ export type Row = Readonly<Record<string, unknown>>;
 
 /**
  * Reads and validates one column of a row.
- * @throws StoreError CORRUPT if the value has the wrong type
+ * @throws StoreError CORRUPT if the value is invalid
  */
 type Reader<T> = (row: Row, column: string) => T;
 

@@ -28,10 +28,7 @@ const ONLY_LOCKS = /^\s*SELECT\b[^;]*\bFOR UPDATE$/;
 export class Transaction implements Queries {
   readonly #session: Queries;
   readonly #begun: Promise<unknown>;
-  /**
-   * Settles once all statements sent so far are answered, and rejects with the first failure among
-   * them.
-   */
+  /** Resolves once all statements so far have succeeded, or rejects with the first failure. */
   #answered: Promise<unknown>;
   #isOpen = true;
 

@@ -31,8 +31,8 @@ const TEXT_LENGTH_MAX = 65_536;
 
 const NAME = /^(?:(?![\p{White_Space}\p{Cs}+])[!-\u{10ffff}])+$/u;
 /**
- * Characters that a note must not contain: ASCII control characters other than newline, and lone
- * surrogates, which UTF-8 can't encode.
+ * Characters that a note must not contain: control characters below U+0020 other than newline, and
+ * lone surrogates, which UTF-8 can't encode.
  */
 const FORBIDDEN = /[^\n -\u{d7ff}\u{e000}-\u{10ffff}]/u;
 
@@ -111,7 +111,8 @@ const cosigned = (text: string, timeSeconds: bigint): Uint8Array =>
 /**
  * Cosigns a checkpoint, which attests that it extends every checkpoint of the same log that this
  * key has cosigned. The caller must first verify that, and store the checkpoint.
- * @param timeSeconds Unix time @see c2sp.org/tlog-cosignature
+ * @param timeSeconds Unix time
+ * @see c2sp.org/tlog-cosignature
  */
 export function cosignNote(
   text: string,

@@ -2,8 +2,8 @@ import { assert, bytesToHex, err, ok, type Result } from "@quorate/core";
 import { formatKey, type NoteKey, parseKey } from "./note.ts";
 
 /**
- * A trust policy, which defines the signatures that a valid checkpoint needs. @see
- * c2sp.org/tlog-policy
+ * A trust policy, which defines the signatures that a valid checkpoint needs.
+ * @see c2sp.org/tlog-policy
  */
 export interface Policy {
   /**
@@ -52,7 +52,7 @@ export function formatPolicy({ logs, witnesses, groups, quorum }: Policy): strin
   return written.map((words) => `${words.join(" ")}\n`).join("");
 }
 
-/** Parses a policy file. An error message includes the line number. */
+/** Parses a policy file. The error for an invalid line includes its line number. */
 export function parsePolicy(text: string): Result<Policy, string> {
   const parser = new PolicyParser();
   for (const [i, line] of text.split("\n").entries()) {

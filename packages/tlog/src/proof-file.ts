@@ -11,7 +11,7 @@ import type { Policy } from "./policy.ts";
 import { isSize, leafHash, verifyInclusion } from "./tree.ts";
 
 const HEADER = "c2sp.org/tlog-proof@v1";
-/** Maximum hashes in a proof, which is the height of the largest supported tree (2^53 entries). */
+/** Maximum hashes in a proof, which is the height of the largest supported tree. */
 const HASHES_MAX = 53;
 
 /** A proof that a log contains an entry, which can be verified offline. @see c2sp.org/tlog-proof */

@@ -35,8 +35,8 @@ export interface ReadError {
    */
   readonly path: string;
   /**
-   * The range of entries that could not be verified. It is a single entry if the hash tiles are
-   * valid and only that entry does not match its hash.
+   * The range of entries that could not be verified. If the hash tiles are valid but entries do not
+   * match them, it is only the first such entry.
    */
   readonly entries: Range;
 }

@@ -111,8 +111,8 @@ function descend(size: number, index: number, isGoal: (node: Range) => boolean):
 }
 
 /**
- * Computes the root from a node's hash and its siblings' hashes. Null if the given hashes do not
- * match the path's list of siblings.
+ * Computes the root from a node's hash and its siblings' hashes. Null unless `proof` has one hash
+ * for each sibling, and all hashes have the right length.
  */
 function climb(
   { siblings }: Path,
@@ -165,8 +165,8 @@ export function verifyConsistency(
   if (old.size === head.size && !equalBytes(old.root, head.root)) return false;
   if (old.size === 0) return proof.length === 0 && leadsTo(rootOf([]), old);
   const path = consistencyPath(old.size, head.size);
-  // If the old tree is a complete subtree, the proof omits its first hash, because that hash is the
-  // old root.
+  // If the old tree is itself a node of the new tree, the proof omits its first hash, because that
+  // hash is the old root.
   const [first, ...rest] = path.node.start === 0 ? [old.root, ...proof] : proof;
   if (first === undefined || !leadsTo(climb(path, first, rest), head)) return false;
   const before = rest.filter((_, i) => path.siblings[i]?.isLeft);

@@ -81,7 +81,7 @@ export function keysOf(clusterId: ClusterId) {
     banned: (peerId: PeerId) => `${root}banned/${peerId}`,
     bans: `${root}banned/`,
     /**
-     * A group of receipts (signed refusals of votes) that were written together.
+     * A group of receipts (signed refusals of messages) that were written together.
      * @param sequence the first receipt's sequence number
      */
     receipts: (nodeId: NodeId, runStartedAtMs: number, sequence: number) =>

@@ -45,8 +45,8 @@ export async function readVotes(
         options,
       );
     const { ranges } = await readAt(revision ? { revision } : {}).catch((error: unknown) => {
-      // The revision is compacted, so read the current one instead. Proofs never change, so the
-      // result is equivalent.
+      // The revision is compacted, so read the current one instead. Proofs never change, although
+      // they may have been deleted since.
       if (hasCode(error, "CORRUPT")) return readAt({});
       throw error;
     });

@@ -120,7 +120,7 @@ async function stand(
 
 /**
  * Waits until this candidate is the oldest in the election.
- * @returns false if its own key has disappeared, so that it has lost its place in the queue
+ * @returns false if it has lost its lease or its key, and with that its place in the queue
  */
 async function waitForTurn(
   etcd: Etcd,

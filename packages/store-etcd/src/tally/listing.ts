@@ -73,8 +73,8 @@ export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> & TransactionLists 
         const last = page.at(-1);
         if (last === undefined) {
           if (cut === null) return [];
-          // The reply was filled by a single revision, which must be forged, since Quorate never
-          // creates this many keys at once. Skip past it.
+          // Forged keys filled the reply, since Quorate never creates this many in one revision.
+          // Skip past them.
           since = cut > since ? cut : since + 1n;
           continue;
         }

@@ -16,7 +16,7 @@ const PER_TXN_MAX = 25;
 const READS = 5;
 
 interface Found extends PurgeRequest {
-  /** The id's stored status, or null if it has been purged already. */
+  /** The id's stored status. Null if it has no status key, as after a full purge. */
   readonly status: { readonly word: string; readonly version: bigint } | null;
   readonly hasVotes: boolean;
   readonly hasDecision: boolean;

@@ -17,7 +17,7 @@ const LIMIT_MAX = 10_000;
 const GETS_PER_TXN = 50;
 
 /**
- * Stores receipts (signed refusals of votes) under etcd leases. They expire long after they have
+ * Stores receipts (signed refusals of messages) under etcd leases. They expire long after they have
  * been copied to PostgreSQL.
  */
 export function receiptsIn(etcd: Etcd): Pick<TallyStore, "recordReceipts" | "readReceipts"> {

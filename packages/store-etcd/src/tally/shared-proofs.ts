@@ -66,7 +66,10 @@ export class ProofCollector {
     this.#sweptThrough = op.keyBytes(etcd.keys.proofs(newName()));
   }
 
-  /** Runs `removeVotes`, and then deletes the shared proofs that no remaining vote needs. */
+  /**
+   * Runs `removeVotes`, and then deletes the shared proofs that the votes on these ids referred to,
+   * unless a remaining vote needs them. It also checks a few other proof keys for orphans.
+   */
   async releasing<T>(
     txIds: readonly TxId[],
     options: AbortOptions | undefined,

@@ -10,8 +10,8 @@ import { type Keys, parseKey } from "../layout/keys.ts";
 import { readBanGrade, writeBan, writeViolation } from "../layout/values.ts";
 
 const PAGE_MAX = 1_000;
-// Maximum violations per read. Evidence of a minority vote among 100 trustees has 100 kB, so this
-// many stay far below the maximum reply size.
+// Maximum keys per read in `listViolations`. Evidence of a minority vote among 100 trustees has
+// 100 kB, so this many stay far below the maximum reply size.
 const KEYS_PER_READ = 100;
 
 type Calls = "recordViolation" | "restoreBan" | "readBans" | "readViolations" | "listViolations";

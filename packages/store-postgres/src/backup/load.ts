@@ -46,8 +46,8 @@ interface Steps {
 const EPOCHS_SKIPPED = 1_000_000;
 
 /**
- * An existing schema with the same name as the dump's is temporarily renamed to this. The name
- * exists only within the restore's transaction.
+ * When a dump is restored under another schema name, an existing schema with the dump's name is
+ * temporarily renamed to this. The name exists only within the restore's transaction.
  */
 const PARKED = "quorate_parked_by_restore";
 

@@ -15,7 +15,7 @@ const LOCK_SENDER = `
   WHERE chain_id = $1 AND address = $2 AND epoch = $3
   FOR UPDATE`;
 
-/** Adds database transactions that run only while the caller's leadership lease is valid. */
+/** Adds database transactions that run only if the caller's fencing token is still current. */
 export class Calls extends Database {
   /**
    * Runs `body` in a transaction that holds the sender's row lock. Every write that changes a nonce

@@ -16,7 +16,7 @@ import { SLOT_WITH_ATTEMPTS, slotsOf, slotStateOf } from "./rows.ts";
 
 /** The gas of a plain transfer, which is sent to fill a gap in the nonces. */
 const GAPFILL_GAS_LIMIT = 21_000n;
-/** Maximum stored length of an RPC endpoint's reply to a broadcast transaction. */
+/** Maximum stored length of a broadcast's outcome. */
 const OUTCOME_CHARS_MAX = 300;
 
 // Only unmined transactions count towards the limit of open nonces, because only they take up the

@@ -30,8 +30,8 @@ const UNCONFIRMED = `
   WHERE s.state = 'FINALIZED' AND s.confirmed_at IS NULL
   ORDER BY s.finalized_at, s.seq LIMIT $1`;
 
-// Builds the query for one page of submissions. Each requested state is read separately from the
-// cursor, so that no state is scanned beyond the page's limit.
+// Builds the query for one page of submissions. Each requested state is read separately, starting
+// at the cursor, so that no state is scanned beyond the page's limit.
 const listOf = (beyond: ">" | "<", direction: "ASC" | "DESC") => `
   SELECT ${SUBMISSION_COLUMNS}, NULL::timestamptz AS archived_at
   FROM unnest($1::text[]) AS wanted (state)

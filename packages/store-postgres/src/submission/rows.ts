@@ -74,8 +74,8 @@ export function submissionOf(row: Row): Submission {
 }
 
 /**
- * Groups joined rows, which must be ordered by nonce, into one `Slot` per nonce with all its signed
- * transactions.
+ * Groups joined rows into one `Slot` per sending account and nonce, with its signed transactions.
+ * The order of the rows is kept.
  */
 export function slotsOf(rows: readonly Row[]): readonly Slot[] {
   const groups = Map.groupBy(
