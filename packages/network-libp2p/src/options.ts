@@ -29,9 +29,7 @@ export const GOSSIP_LIMITS = {
   /** How long the node with the lower peer id waits for the other one to dial. */
   yieldMs: 1_000,
   ping: { everyHeartbeats: 10, timeoutMs: 20_000 },
-  /**
-   * Maximum connections in total: three for each trustee of the current and the previous charter.
-   */
+  /** Maximum connections in total: three for each trustee of two charters. */
   connectionsMax: 3 * 2 * LIMITS.trusteesMax,
   /** Maximum addresses that are dialled for one trustee. A machine has only a few interfaces. */
   addressesMax: 8,
@@ -122,7 +120,10 @@ export const COST_MS = {
    */
   handshakeByte: 0.01,
   stream: 1,
-  /** The cost per byte of ping, identify or DHT traffic. Forty bytes are enough for a DHT query. */
+  /**
+   * The cost per byte of a service protocol, such as ping, identify, the DHT or notices. Forty
+   * bytes are enough for a DHT query.
+   */
   serviceByte: 0.002,
   chunk: 0.01,
   /** The cost per relayed chunk, which must also be encrypted again and written. */
@@ -148,8 +149,8 @@ export const COST_MS = {
    */
   unwanted: 2.5,
   /**
-   * The cost per byte of a message that is not accepted, charged instead of `unwanted` if it is
-   * higher. It limits a flood of full frames to 1,000 votes a second.
+   * The cost per byte of a peer's own message that is not accepted, charged instead of `unwanted`
+   * if it is higher. It limits a flood of full frames to 1,000 votes a second.
    */
   unwantedByte: 0.002,
 } as const;
@@ -166,7 +167,10 @@ export const SHARES = {
    * author cannot use up an honest forwarder's budget at other nodes.
    */
   forwarded: { msPerSecond: 50, burstMs: 200 },
-  /** The limit on one trustee's ping, identify and DHT requests. */
+  /**
+   * The limit on one trustee's use of service protocols, such as ping, identify, the DHT and
+   * notices.
+   */
   services: { msPerSecond: 50, burstMs: 500 },
   /** The limit on the traffic that this node relays for one trustee: 16 MB a second. */
   relayed: { msPerSecond: 250, burstMs: 1_000 },

@@ -27,7 +27,9 @@ interface Account {
 export class WorkBudget {
   readonly #share: WorkShare;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** The accounts are mutable for speed, because each is charged several times per message. */
+  /**
+   * The accounts are mutable for speed, because a gossip peer is charged several times per message.
+   */
   readonly #accounts = new LRUCache<string, Account>({
     maxSize: PARTIES_MAX,
     sizeCalculation: () => 1,

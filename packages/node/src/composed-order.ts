@@ -53,7 +53,7 @@ export interface ComposedOrder {
   readonly ports: (OrderingPorts | OwnLogPorts) & NodePorts<CharterStore>;
   /**
    * The ports for the job that checks the contract's records against the cluster's decisions. They
-   * find old decisions, and report lost ones.
+   * list old decisions, and show whether the tally may lack some.
    */
   readonly review: Omit<ReviewPorts, "file">;
   /** Asks for abort certificates that this node has missed. */

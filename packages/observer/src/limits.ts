@@ -6,9 +6,9 @@ export const OBSERVER_LIMITS = {
    */
   openEventsMax: 20_000,
   /**
-   * Maximum ids that may wait for other trustees' votes before this observer stops voting on new
-   * ones. Without this backpressure, fast observers would outrun slow ones by more than the
-   * deadline.
+   * Maximum ids that may wait for other trustees' votes before this observer stops casting the
+   * first vote on further ids. Without this backpressure, fast observers would outrun slow ones by
+   * more than the deadline.
    */
   collectingMax: 256,
   /** Maximum events looked up in one round, so that their votes fit one request. */
@@ -16,8 +16,8 @@ export const OBSERVER_LIMITS = {
   /** Maximum concurrent requests to the node. */
   lookupsMax: 16,
   /**
-   * Maximum ids looked up when checking whether anyone voted on an event log that a source
-   * transaction does not have. Any trustee can create such ids by voting, so the search needs a
+   * Maximum log positions (ordinals) looked up when checking whether anyone voted on an event log
+   * that a source transaction does not have. Any trustee can cast such votes, so the search needs a
    * limit.
    */
   surplusOrdinalsMax: 8,
@@ -78,7 +78,7 @@ export const WATCH_LIMITS = {
   /**
    * With `watch.idlePollMs`, these intervals replace `idleLookMs`, in ms. They are for reading the
    * guard's state, checking that the guardian can pause, and checking that it can approve. Each
-   * read takes five to ten calls per endpoint. The longer intervals never delay a pause, because a
+   * read takes several calls per endpoint. The longer intervals never delay a pause, because a
    * payment or hold triggers its own reads.
    */
   restMs: { guard: 60_000, pausing: 120_000, approving: 300_000 },

@@ -33,7 +33,8 @@ type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"
 const TEND_MS = 10_000;
 /**
  * A guard may move to another cluster, so it is verified again after this many periods of
- * `TEND_MS`. That costs the node ten calls per endpoint, so it is rarer with `source.idlePollMs`.
+ * `TEND_MS`. That costs the node about ten calls per endpoint, so it is rarer with
+ * `source.idlePollMs`.
  */
 const GUARD_TURNS = { usual: 6, idle: 30 } as const;
 /** How often the node is asked again while the guard's first source block is unknown, in ms. */
@@ -217,9 +218,9 @@ export class RouteRunner implements Runner {
   }
 
   /**
-   * Waits until it is known from which source block the consumer contract accepts deposits. A vote
-   * can't be withdrawn, so a new route must not vote while an outage hides whether its consumer is
-   * a guard. A route with a watch always has a guard, so it always waits.
+   * If voting would otherwise be unsafe, waits until the consumer contract's first source block is
+   * known. A vote can't be withdrawn, so a new route must not vote while an outage hides whether
+   * its consumer is a guard. A route with a watch always has a guard, so it always waits.
    * @throws ObserverError if the route is wrong
    */
   async #awaitFirstBlock(

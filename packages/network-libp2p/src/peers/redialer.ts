@@ -10,7 +10,8 @@ interface RedialerDeps {
   readonly logger: Logger;
   /**
    * Dials a peer.
-   * @param failures the number of consecutive failed dials to this peer
+   * @param failures the number of failed dials and short-lived connections since the peer's backoff
+   * was last reset
    */
   readonly dial: (peer: PeerId, failures: number) => Promise<unknown>;
   readonly isConnected: (peer: PeerId) => boolean;

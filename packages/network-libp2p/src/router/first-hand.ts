@@ -45,8 +45,9 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
    */
   const distrusted = new Set<string>();
   /**
-   * Whether the GossipSub signature of each message received directly from its author is valid.
-   * Null until a peer requests the message, which triggers the verification.
+   * The messages that were accepted directly from their author without verification, and whether
+   * their GossipSub signature is valid. That is null until a peer requests the message, which
+   * triggers the verification.
    */
   const firstHand = new WeakMap<RPC.Message, boolean | null>();
 

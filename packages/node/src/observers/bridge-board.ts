@@ -145,7 +145,10 @@ export class BridgeBoard {
     return all.filter((entry) => !isReplaced(entry));
   }
 
-  /** Sends a deposit search to one observer. Null if the observer does not answer in time. */
+  /**
+   * Sends a deposit search to one observer. Null if the observer is silent, has too many searches
+   * waiting, or does not answer in time.
+   */
   async #ask(entry: Entry, query: DepositQuery): Promise<readonly TrackedDeposit[] | null> {
     if (this.#ageMs(entry) > SILENT_MS || entry.waiting.size >= LIMITS.waiting) return null;
     const sent = { ...query, id: ++this.#lastQueryId };

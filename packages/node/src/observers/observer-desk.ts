@@ -29,8 +29,8 @@ const TELL_MS = 10_000;
  */
 const NEWS_MS = 1_000;
 /**
- * Reading a consumer costs eight requests to each endpoint, so results are cached for `freshMs`,
- * and at most `max` consumers are read in that time.
+ * Reading a consumer costs about ten requests to each endpoint, so results are cached for
+ * `freshMs`, and at most `max` consumers are read in that time.
  */
 const LOOKS = { freshMs: 5_000, max: 32 } as const;
 

@@ -45,7 +45,7 @@ export function statementsOf(watches: readonly Watch[], funds?: Guard["funds"]):
 
 /**
  * A watch's statement on whether the guard is paused. A watch that has stopped reporting (`stale`)
- * or can't read the chain (`blind`) never counts as evidence that the guard is unpaused.
+ * or might miss a theft (`blind`) never counts as evidence that the guard is unpaused.
  */
 function pauseOf(watch: Watch, all: readonly Watch[]): Said[] {
   const seesNoPause = ({ state, report }: Watch): boolean =>
@@ -62,8 +62,8 @@ function pauseOf(watch: Watch, all: readonly Watch[]): Said[] {
 }
 
 /**
- * The full text of an announced call, with its amount. This trustee's own watch is preferred, because
- * a report of release 0.4.0 has only the truncated text. If several announcements match that text,
+ * The fullest known text of an announced call. This trustee's own watch is preferred, because a
+ * report of release 0.4.0 has only the truncated text. If several announcements match that text,
  * all are listed.
  */
 export function wholeCallOf({ call, readyAt, whole }: Announced, funds: Guard["funds"]): string {

@@ -11,7 +11,7 @@ export interface KeptRows {
 }
 
 /**
- * The default numbers of rows to keep. Both exceed what the maximum number of pending batches can
+ * The default numbers of rows to keep. Both exceed what the maximum number of unmined batches can
  * refer to. Together the rows take about 10 MB.
  */
 export const KEPT_ROWS: KeptRows = { results: 10_000, nonces: 256 };

@@ -165,8 +165,8 @@ export class SlotTable {
   }
 
   /**
-   * Updates the state of a final nonce's results, with one SQL statement for each distinct outcome.
-   * Usually the whole batch has the same outcome.
+   * Updates the state of a final nonce's results, with one SQL statement for each group that needs
+   * the same update. Usually the whole batch is one group.
    */
   #settleResults(slot: SlotRow, final: Final): void {
     const byId = new Map(final.items.map((item) => [item.txId, item]));

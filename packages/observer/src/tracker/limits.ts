@@ -65,7 +65,7 @@ export const TRACKER_LIMITS = {
    */
   inboxEntries: 8_192,
   /**
-   * Maximum size of a stored event log. A larger one is not stored, so its payment is not
+   * Maximum size of a stored event log's data. A log with more is not stored, so its payment is not
    * simulated.
    */
   logBytesMax: 8_192,

@@ -179,7 +179,7 @@ export class Voter {
 
   /**
    * Returns the events whose source transaction may get votes. On the others, it sets `hold` to the
-   * reason why not.
+   * reason, if one is known.
    */
   async #withoutHeld(
     candidates: readonly Entry[],
@@ -240,8 +240,8 @@ export class Voter {
   }
 
   /**
-   * Stops voting on all events of a source transaction. Called when the cluster has decided a
-   * different hash for one of them than this observer computed.
+   * Stops voting on all events of a source transaction. Called when the contract holds a different
+   * hash for one of them than this observer computed.
    */
   #giveUp({ transactionHash }: Entry): void {
     const { agenda, state } = this.#deps;

@@ -190,7 +190,10 @@ export class ChainFollower {
     return this.#hashCount - this.#countHashes("block > ?", block);
   }
 
-  /** How many blocks of a range have not yet been audited for omitted event logs. */
+  /**
+   * How many blocks of a range await their first audit for omitted event logs. Blocks whose audit
+   * has failed are not counted.
+   */
   untriedBlocks(from: number, last: number): number {
     return this.#state.untriedBlocks(from, last);
   }

@@ -98,8 +98,8 @@ export class SourceWitness {
   }
 
   /**
-   * Looks up a source transaction's final event logs, or else evidence that the transaction does
-   * not exist.
+   * Looks up the hashes of a source transaction's final event logs. If they are not found, it
+   * returns evidence of the kind `absent` or `unknown`.
    * @throws Doubt if the read is inconclusive
    */
   async #find(

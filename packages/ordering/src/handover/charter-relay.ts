@@ -59,7 +59,7 @@ export class CharterRelay {
 
   /**
    * Resends charters to the peers that still lack them. Call it every few seconds, because a peer
-   * does not repeat its epoch.
+   * may go minutes without repeating its epoch.
    */
   beat(): void {
     for (const [peer, epoch] of this.#epochs) this.#serve(peer, epoch);

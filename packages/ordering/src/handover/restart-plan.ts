@@ -8,7 +8,7 @@ export interface RestartPlan {
   /** Trustees that have not halted at this node's last final block. They may have a later block. */
   readonly missing: readonly PeerId[];
   /**
-   * How many more trustees of the next charter must halt at the last kept block before the
+   * How many more trustees of the next charter must halt at this node's last final block before the
    * restarted log has a quorum.
    */
   readonly signersLacking: number;
