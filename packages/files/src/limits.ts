@@ -11,8 +11,8 @@ export const FILE_BYTES_MAX = {
    */
   secret: 256 * KIB,
   /**
-   * The limit for all other files that users provide. The largest are evidence files and CA
-   * bundles.
+   * The limit for other files that users provide and that are read whole. The largest are evidence
+   * files and CA bundles.
    */
   document: 4 * MIB,
   /**

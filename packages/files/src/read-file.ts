@@ -11,7 +11,7 @@ export interface FileProblem {
 
 export interface ReadOptions {
   readonly bytesMax: number;
-  /** If true, the file is refused when users other than its owner have access. */
+  /** If true, the file is refused when its permissions expose it to others (see `isExposed`). */
   readonly isSecret?: boolean;
 }
 

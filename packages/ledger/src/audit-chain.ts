@@ -14,8 +14,9 @@ export interface Replayed {
   readonly rootAt: (size: number) => Promise<string | null>;
   readonly certifiedMs: number;
   /**
-   * The periods for which the ledger declares missing entries (gaps). A contract record from such a
-   * period may lack a decision in the ledger. Calling this may read the whole ledger again.
+   * The periods in which a contract record may lack a decision, because a gap in the ledger may
+   * have lost it. They extend beyond the gaps themselves. Calling this may read the whole ledger
+   * again.
    */
   readonly excusedPeriods: () => Promise<readonly Period[]>;
   readonly isCopy: boolean;
@@ -33,7 +34,7 @@ export interface Replayed {
  */
 export class RecentRecordError extends Error {
   override readonly name = "RecentRecordError";
-  /** The audit required a ledger decision for every contract record up to this block. */
+  /** Contract records up to this block were due to have a decision in the ledger. */
   readonly throughBlock: bigint;
 
   constructor(message: string, throughBlock: bigint) {
@@ -150,7 +151,7 @@ export async function auditChain(
         `entry ${outcome.entry} of shard ${outcome.year} names a wrong transaction for ${txId}`,
       );
   // Every checkpoint that the ledger lists as anchored must be on the chain. A later on-chain
-  // checkpoint is enough, because its root was verified above and covers the earlier entries.
+  // checkpoint is enough, because it covers the earlier entries.
   for (const anchor of anchors)
     if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
   if (laterCharter && !isCopy) throw new Error(laterCharter);

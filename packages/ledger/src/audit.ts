@@ -66,10 +66,7 @@ export interface AuditOptions extends AbortOptions {
   readonly onProgress?: (entries: number, total: number) => void;
 }
 
-/**
- * The first error that an audit found. It has the fields of a node's receipt for a refused message,
- * but no signature, because an auditor has no key.
- */
+/** The first error that an audit found. It is not signed, because an auditor has no key. */
 export interface Finding {
   /** Hash of the entry as it was served. Null if the entry could not be read. */
   readonly eventHash: string | null;

@@ -60,8 +60,8 @@ export interface Crypto {
 }
 
 /**
- * The name of a violated invariant, as listed in docs/operate/ledger.md#audit. RULES stands for the
- * voting rules.
+ * The name of a violated invariant, as listed in docs/operate/ledger.md#audit. RULES covers the
+ * remaining checks, such as those of signatures, decisions, bans and the manifest.
  */
 export type Invariant = "S1" | "S2" | "S3" | "L1" | "L2" | "RULES";
 
@@ -88,8 +88,8 @@ class State {
   anchor: Kept<"anchor"> | null = null;
   readonly facts = new Map<TxId, Fact[]>();
   /**
-   * The ids that each recent entry concerns, by entry index. It is used to evict their data when
-   * the entry gets too old.
+   * The ids that each recent entry added `facts` about, by entry index. It is used to evict those
+   * facts when the entry gets too old.
    */
   readonly window = new Map<number, readonly TxId[]>();
   weight = 0;
@@ -331,9 +331,9 @@ export class Fold {
     if (claim.type === "shard") return null;
     if (this.#state === null) return "a ledger begins with the entry of its shard";
     if (this.#isTooWide(claim)) return "it has a value that is wider than the cluster's 64 bits";
-    // The writer may insert an entry that no signature proves only right after a `gap` entry.
-    // Otherwise it could keep writing without advancing through etcd's revisions, and so hide a
-    // later dissenting vote from the trustees.
+    // The writer may insert an entry that needs its commit as proof only at the position of the
+    // last `gap` entry. Otherwise it could keep writing without advancing through etcd's revisions,
+    // and so hide a later dissenting vote from the trustees.
     const { gap } = this.#state;
     const isAtGap = gap?.revision === revision && gap.step === step;
     const isMisplaced = placed && !isAtGap && needsItsCommit(claim);
@@ -431,8 +431,8 @@ const types = (...all: Claim["type"][]) => new Set(all);
 const UNVERIFIED = types("early", "receipts", "evidence");
 const WRITERS_OWN = types("shard", "writer", "charter", "gap", "final", "anchor");
 /**
- * Whether a candidate entry carries no signature that proves it, so that it can only be checked
- * against the commit that it came from.
+ * Whether a candidate entry needs the commit that it came from as proof, because signatures alone
+ * can't show that it is true.
  */
 const needsItsCommit = (claim: Claim): boolean =>
   claim.type === "decisions" ||

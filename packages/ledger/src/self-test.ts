@@ -23,8 +23,8 @@ interface Plant {
   /** Earlier entries that the change may break too. */
   readonly alsoAt?: readonly number[];
   /**
-   * If set, only the entry files are changed, as on a dishonest mirror. Otherwise the writer and
-   * all trustees also sign the tampered ledger.
+   * If set, only the entry files are changed, as on a dishonest mirror. Otherwise the writer also
+   * signs the tampered ledger, as do all trustees unless `isUncosigned` is set.
    */
   readonly isUnsigned?: true;
   readonly isUncosigned?: true;

@@ -26,8 +26,8 @@ export class LedgerError extends Error {
   /** The location of the invalid entry. Null if no single entry is at fault. */
   readonly at: { readonly year: number; readonly entry: number } | null;
   /**
-   * True if the files do not match their checkpoint. Another source of the same ledger may have
-   * intact files.
+   * True if the files do not match their checkpoint, or the chain's endpoint lacks an expected
+   * event. Another source may be intact.
    */
   readonly isDamage: boolean;
 

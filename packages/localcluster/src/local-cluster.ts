@@ -158,9 +158,9 @@ export interface LocalCluster {
 }
 
 /**
- * Creates and starts a cluster on 127.0.0.1: generates new keys, deploys the contract, writes the
- * first charter to etcd, and starts the trustees' nodes and the submitter. Resolves when all are
- * ready.
+ * Creates and starts a cluster on 127.0.0.1: generates new keys, deploys the contract, and starts
+ * the trustees' nodes. In etcd mode it also writes the first charter to etcd, and starts the
+ * submitters. Resolves when all started processes are ready.
  * @throws LocalClusterError or DevkitError, after stopping all processes that were started
  */
 export async function startCluster(parameters: StartClusterParameters): Promise<LocalCluster> {

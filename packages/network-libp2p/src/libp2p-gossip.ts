@@ -113,7 +113,7 @@ export class Libp2pGossip implements Gossip {
     this.watchNotices = new Notices(`/quorate/${options.clusterId}/watches/1`, {
       clock: deps.clock,
       admits: (peer) => this.#admits(peer),
-      // This size limit fits 32 watch reports of maximum length.
+      // This size limit fits 32 watch reports, once the full text of announced calls is removed.
       bytesMax: 64 * 1_024,
     });
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));

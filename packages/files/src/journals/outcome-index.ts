@@ -29,7 +29,7 @@ const PAGE_ENTRIES = 2_000;
  * was indexed.
  */
 export interface Coverage {
-  /** The random id on the journal's second line, which identifies the file that was indexed. */
+  /** The journal's second line, whose random id identifies the file that was indexed. */
   readonly seal: string;
   readonly bytes: number;
   readonly lines: number;

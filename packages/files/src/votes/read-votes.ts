@@ -30,8 +30,8 @@ export interface VoteFile {
   /** The number of rows that repeat an earlier id with the same value. */
   readonly duplicates: number;
   /**
-   * The line numbers of ambiguous rows, such as `a,1,500`, that were accepted with every delimiter
-   * as a column break. Absent if there are none.
+   * The line numbers of ambiguous rows, such as `a,1,500`, that were accepted with every unquoted
+   * delimiter as a column break. Absent if there are none.
    */
   readonly ambiguousLines?: readonly number[];
 }
@@ -39,8 +39,8 @@ export interface VoteFile {
 interface ReadOptions extends ColumnNames {
   readonly valueBits: ValueBits;
   /**
-   * If true, an ambiguous row such as `a,1,500` is split at every delimiter instead of being
-   * refused. All other checks still apply.
+   * If true, an ambiguous row such as `a,1,500` is split at every unquoted delimiter instead of
+   * being refused. All other checks still apply.
    */
   readonly asWritten?: boolean | undefined;
 }

@@ -179,8 +179,8 @@ export class ShiftedCells {
   }
 
   /**
-   * Whether the column holds consecutive invoice numbers. If so, no row can have an extra
-   * delimiter, because that would break the sequence.
+   * Whether the column holds consecutive invoice numbers. If so, no row can have an extra delimiter
+   * before that column, because that would break the sequence.
    */
   #holdsConsecutiveInvoices(at: number): boolean {
     const { names, valueAt } = this.#header;

@@ -84,8 +84,8 @@ function keeping(source: LedgerFiles, directory: string, ended: AbortSignal): Le
 }
 
 /**
- * Reads a ledger file. If the server returns a full Merkle tile in place of a partial one, the tile
- * is truncated, because the entries beyond the checkpoint are unverified.
+ * Reads a ledger file. If the source lacks a partial tile, this reads the full tile and truncates
+ * it, because the entries beyond the checkpoint are unverified.
  */
 async function readExactly(
   source: LedgerFiles,

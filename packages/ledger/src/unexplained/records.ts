@@ -11,8 +11,8 @@ export interface Circumstances {
   readonly fold: Fold;
   readonly certifiedMs: number;
   /**
-   * The periods for which the ledger declares missing entries (gaps). A contract record from such a
-   * period may lack a decision in the ledger.
+   * The periods in which a contract record may lack a decision, because a gap in the ledger may
+   * have lost it. They extend beyond the gaps themselves.
    */
   readonly excusedPeriods: () => Promise<readonly Period[]>;
   readonly isCopy: boolean;
@@ -49,7 +49,8 @@ const SIGNERS_READ_MAX = 100;
 
 /**
  * Evaluates the contract records that have no decision in the ledger. The verdict comes from the
- * oldest record that was not made during a gap in the ledger, and the remarks list the others.
+ * oldest record that no gap in the ledger excuses (see `excusedPeriods`). The remarks list the
+ * excused records, and the remaining ones unless the verdict is PASS.
  * @param records in chain order
  */
 export async function judgeUnexplained(

@@ -1,8 +1,8 @@
 /** The interval between two checkpoints under steady traffic, in ms. */
 const INTERVAL_MS = 5_000;
 /**
- * How many checkpoints may be made without delay after an idle period. Deciding a single id takes
- * up to three checkpoints.
+ * How many checkpoints may be made without delay after an idle period. A single id needs up to
+ * three checkpoints from its first vote to its final result.
  */
 const BURST = 4;
 

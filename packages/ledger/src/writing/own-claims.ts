@@ -23,9 +23,7 @@ export interface ShardStart {
   readonly timeMs: number;
 }
 
-/**
- * Builds the first entry of the next year's shard. All queued entries must have been stored first.
- */
+/** Builds the first entry of a new shard. All queued entries must have been stored first. */
 export function shardClaim({ head, fold }: LedgerCopy, start: ShardStart): Claim {
   const { first, domain, lineage, timeMs } = start;
   return {

@@ -47,8 +47,8 @@ export interface PublisherDependencies
   readonly set: () => Charter;
   readonly view: TallyView;
   /**
-   * Returns the votes that must not be signed, each with its outcome. Called once per gossip
-   * message, before the journal is written. Never rejects.
+   * Returns the votes that must not be signed, each with its outcome. Called once per batch of
+   * waiting votes, before the journal is written. Never rejects.
    */
   readonly screen?:
     | ((votes: readonly Pick<Vote, "txId" | "value">[]) => Promise<ReadonlyMap<TxId, CastOutcome>>)
