@@ -89,7 +89,7 @@ export interface SubmitterDependencies
    * The garbage collector. It runs in every process, but normally only the elected one collects.
    */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
-  /** Removes old confirmed results from etcd. If omitted, results stay there. */
+  /** Tells which results were removed from etcd. Omitted if no result is ever removed. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
   /**
    * Carries nodes' requests for abort certificates that they missed. If omitted, those requests are
@@ -468,8 +468,9 @@ export class SubmitterService {
   }
 
   /**
-   * Passes the unfinished ids in the tally cache to the components of a newly elected leader.
-   * @returns a function that does the same for a page listed from the store
+   * Passes the tally cache's THRESHOLD_REACHED and SUBMITTED ids to a newly elected leader's
+   * `claims` component.
+   * @returns a function that passes a page listed from the store to `claims` and `aborts`
    */
   #takeOver({ claims, aborts }: SubmitterParts): (page: readonly ListedTransaction[]) => void {
     const { view } = this;

@@ -39,7 +39,8 @@ export async function usableBinDir(binDir: string, user: User): Promise<string> 
 
 /**
  * The directory for the database files: inside `dataDir`, or in the temporary directory if
- * PostgreSQL's user can't access `dataDir`. The same `dataDir` always gives the same answer.
+ * PostgreSQL's user can't enter the parent of `dataDir`. The same `dataDir` always gives the same
+ * answer.
  */
 export async function databaseDir(dataDir: string, user: User): Promise<string> {
   await mkdir(dataDir, { recursive: true });

@@ -38,8 +38,8 @@ export type PostgresServer = Server & {
   readonly psql: string | null;
 
   /**
-   * The directory of the database files. It is outside `dataDir` if PostgreSQL's user can't access
-   * `dataDir`.
+   * The directory of the database files. It is outside `dataDir` if PostgreSQL's user can't enter
+   * the parent of `dataDir`.
    */
   readonly databaseDir: string;
 };

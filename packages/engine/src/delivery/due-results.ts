@@ -30,7 +30,7 @@ export interface DueResultsDependencies {
 export const SHARE = { least: 1_000, most: 16_000 } as const;
 /**
  * Maximum unrecorded results that a trustee queues while it is the first in turn to deliver. This
- * is enough to reach its limit of unmined transactions, plus four batches.
+ * is enough for 16 unmined transactions (`LIMITS.nonceWindowMax`), plus four batches.
  */
 export const AHEAD_MAX = 4_000;
 /**

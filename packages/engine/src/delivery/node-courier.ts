@@ -83,7 +83,7 @@ export interface NodeCourierDependencies
  */
 const TURN_POLL_MS = 250;
 const CHECK_MS = 10_000;
-/** With `slowsWhenIdle`, how often healthy endpoints are checked, in ms. That takes eight calls each. */
+/** With `slowsWhenIdle`, how often an idle node checks healthy endpoints, in ms. */
 const IDLE_CHECK_MS = 60_000;
 const WEI_PER_ETHER = 1e18;
 const CHECKS = ["delivery", "chain endpoint", "account"] as const;

@@ -402,7 +402,8 @@ export class Witness {
   /**
    * Compares an entry with the commits that this node has seen itself. The writer may skip a
    * candidate entry only if the rules refuse it, or if it decides an id a second time.
-   * @returns this node's own candidate, which the entry must match byte for byte
+   * @returns this node's own candidate, from which the entry must be derived. Undefined for an
+   * entry that the writer added itself
    */
   async #compare(
     copy: LedgerCopy,

@@ -68,12 +68,15 @@ export interface SubmitterGaugesDependencies {
   readonly logger: Logger;
   readonly problems: Problems;
   readonly metrics: MetricsFactory;
-  /** If true, healthy endpoints and the balance are read less often while nothing is pending. */
+  /**
+   * If true, healthy endpoints and the balance are read less often while every assigned nonce is
+   * mined.
+   */
   readonly slowsWhenIdle?: boolean;
 }
 
 const INTERVAL_MS = 10_000;
-/** With `slowsWhenIdle`, how often healthy endpoints are read, in ms. That takes eight calls each. */
+/** With `slowsWhenIdle`, how often healthy endpoints are read, in ms. */
 const IDLE_INTERVAL_MS = 60_000;
 /** Timeout of one poll, in ms. It ends before the next poll is due. */
 const LOOK_TIMEOUT_MS = 8_000;
@@ -89,7 +92,10 @@ export class SubmitterGauges {
   readonly #deps: SubmitterGaugesDependencies;
   readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
   readonly #leastCost: LeastCost;
-  /** The last read of the chain, if it found no problem. `untilMs` is by the monotonic clock. */
+  /**
+   * With `slowsWhenIdle`, a read of the chain that found no problem. It is reused until `untilMs`,
+   * by the monotonic clock.
+   */
   #sound: { readonly mined: bigint; readonly untilMs: number } | null = null;
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {

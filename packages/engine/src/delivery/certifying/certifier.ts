@@ -53,7 +53,8 @@ export interface CertifierDependencies
   /** Whether the given peer's node is online. */
   readonly isPresent: (peerId: PeerId) => boolean;
   /**
-   * Whether the given peer's node is known to lack recent results, or to be rejoining the cluster.
+   * Whether the given peer's node is known to lack recent blocks of the consensus log, or to be
+   * rejoining the cluster.
    */
   readonly isBehind?: ((peerId: PeerId) => boolean) | undefined;
   /** Called just before trustees are asked to sign results. */
@@ -216,7 +217,10 @@ export class BatchCertifier implements Running {
     this.wake();
   }
 
-  /** Call when the sender starts to wait for batches or for the chain. */
+  /**
+   * Call when sending pauses after one or more batches: the sender waits for more batches or for
+   * the chain, or sending has failed.
+   */
   notePaused(): void {
     this.#pace.notePaused();
     this.wake();

@@ -16,8 +16,8 @@ const ROOM_MIN = 8;
  */
 const BACKUP_ROOM_MIN = 2;
 /**
- * Maximum time, in ms, that the first backup node waits for an id's primary writer before it writes
- * the votes itself. It is generous, because redundant writes make a slow cluster slower.
+ * Maximum delay, in ms, between the write attempts of an id's primary writer and its first backup
+ * node, apart from watch lag. It is generous, because redundant writes make a slow cluster slower.
  */
 const FIRST_BACKUP_MS_MAX = 5_000;
 /** Maximum delay, in ms, between the write attempts of two backup nodes of consecutive rank. */

@@ -59,8 +59,8 @@ function withoutExcused(decision: Decision, { record }: TxSnapshot): Decision {
 }
 
 /**
- * Returns the charter to decide under. An id keeps its stored charter epoch in two cases: its
- * outcome is already fixed, or this node has yet to adopt that charter.
+ * Returns the charter to decide under. An id keeps its stored charter epoch if its outcome is
+ * already fixed, or if this node has yet to adopt that charter. Otherwise `charterFor` chooses.
  */
 function charterOf(
   snapshot: TxSnapshot,

@@ -29,7 +29,7 @@ const FRESH_MS = 15_000;
 /**
  * Maximum age at which the index is still trusted while the chain is unreachable. It equals the
  * default time that results stay in etcd, so any result missing from the index is still in etcd.
- * `SpentKeys` detects a shorter retention period.
+ * Results may be removed sooner, so `SpentKeys` also checks etcd's marker of removed results.
  */
 const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
 /**

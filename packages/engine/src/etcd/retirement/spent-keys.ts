@@ -52,8 +52,9 @@ const JOBS = {
 } as const;
 const POLL_MS = 5_000;
 /**
- * With `slowsWhenIdle`, an index that was current this many ms ago skips a poll of the chain. It then
- * polls every 10 s, which keeps it fresh. A confirmation reads the events itself, and waits for no poll.
+ * With `slowsWhenIdle`, an index that was current less than this many ms ago skips a poll of the
+ * chain. It then polls every 10 s, which keeps it fresh. A confirmation reads the events itself,
+ * and waits for no poll.
  */
 const SKIP_POLL_MS = 7_500;
 /**

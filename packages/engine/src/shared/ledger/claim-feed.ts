@@ -41,9 +41,9 @@ export const isLost = (error: unknown): boolean =>
  */
 const WAITING_MAX = 50_000;
 /**
- * Maximum candidate ledger entries per catch-up read. It is large because each read opens a watch
- * at a past revision, which makes etcd scan all later revisions and block writers. With small reads
- * the feed could fall further behind.
+ * The size at which a catch-up read stops, in the units of `weightOf`. It is large because each
+ * read opens a watch at a past revision, which makes etcd scan all later revisions and block
+ * writers. With small reads the feed could fall further behind.
  */
 const CLAIMS_PER_READ = WAITING_MAX;
 const READ_MS = 10_000;

@@ -110,9 +110,9 @@ export class Sweep implements Running {
   }
 
   /**
-   * Chooses how long to pause after a page. A page that mostly has SUBMITTED results gets a longer
-   * pause. Those results only wait for the chain, so reading them should not slow down a process
-   * that has just started.
+   * Chooses how long to pause after a page. In the phase `open`, a page that mostly has SUBMITTED
+   * results gets a longer pause. Those results only wait for the chain, so reading them should not
+   * slow down a process that has just started.
    */
   #paceAfter({ transactions }: TransactionsPage): keyof typeof REST_FACTOR {
     if (this.#phase === "pruning") return "slow";

@@ -11,7 +11,7 @@ export type ClaimState =
       readonly untilMs: number | null;
       /**
        * When the submitter tries to lock in (claim) the result: when the time for dissent ends, or
-       * at once if all trustees appear to have voted.
+       * at once if all trustees appear to have voted. After a refusal it is the time of the retry.
        */
       readonly dueMs: number;
     }

@@ -36,8 +36,8 @@ const MESSAGES = {
 };
 
 /**
- * Logs and counts a result that the submission queue refused. Does nothing if the queue took the
- * result.
+ * Logs a result that the submission queue refused, and counts it unless the id is aborted. Does
+ * nothing if the queue took the result.
  */
 export function reportRefusedRow(
   { txId, value }: NewSubmission,

@@ -319,8 +319,8 @@ export class SubmissionClaims {
   }
 
   /**
-   * Follows up a result that could not be locked in (claimed): aborts the id if its charter has
-   * expired, or repairs its status from the votes.
+   * Follows up a result that could not be locked in (claimed): where possible, repairs its status
+   * from the votes, or aborts the id because its charter has expired.
    */
   async #redress(base: VersionedSnapshot, { kind }: Refusal, options: Options): Promise<void> {
     const { config, charters } = this.#deps;

@@ -292,8 +292,8 @@ export class Collection {
   }
 
   /**
-   * Compacts away what was just purged, as soon as PostgreSQL's history and etcd's watchers have
-   * seen the purge.
+   * Compacts away what was just purged. It first waits a limited time for PostgreSQL's history to
+   * have the purge, and then gives etcd's watchers `graceMs` to catch up.
    */
   async #compactUrgently(graceMs: number): Promise<void> {
     const { store, audit, clock } = this.#deps;

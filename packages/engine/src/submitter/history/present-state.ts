@@ -6,8 +6,8 @@ import { withLists } from "../../shared/tally/with-lists.ts";
 const PAGE_MAX = 100;
 const VIOLATIONS_PAGE_MAX = 500;
 /**
- * Maximum refusal receipts (nodes' signed notes of refused votes) to read. That is more than a node
- * reports at once, and older receipts expire with their leases anyway.
+ * Maximum refusal receipts (nodes' signed notes of refused messages) to read. That is more than a
+ * node reports at once, and older receipts expire with their leases anyway.
  */
 const RECEIPTS_MAX = 10_000;
 

@@ -31,7 +31,10 @@ interface FullDependencies extends RetirerDependencies {
 }
 
 const PAGE = 500;
-/** Maximum pages per call of `sweep`. A call stops earlier at a page with no result to remove. */
+/**
+ * Maximum pages of decisions per call of `sweep`. A call stops earlier at a page with no result to
+ * remove.
+ */
 const PAGES_MAX = 20;
 
 /**
@@ -171,8 +174,8 @@ export class Retirer {
     if (mark === null) return;
     const head = await agreedHead(chain, options);
     if (mark <= head) return;
-    // The submitter's own endpoints are lagging, so the marker of removed results may be correct.
-    // Leave it.
+    // If PostgreSQL has a result beyond this head, the submitter's own endpoints are lagging, and
+    // the marker may be correct.
     if (head < (await retention.newestResultBlock(options))) return;
     if (await store.moveRetiredThrough(mark, head, options))
       logger.error(

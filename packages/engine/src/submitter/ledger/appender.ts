@@ -142,7 +142,7 @@ export class Appender {
 
   /**
    * Begins a new yearly shard of the ledger if one is due. Also enters any change of the signing
-   * key, the charters or the etcd cluster.
+   * key or the charters. The first call enters a gap if etcd was replaced or restored.
    */
   async #open(options: Options): Promise<void> {
     const { store, clock, config, logSigner, chain } = this.#deps;

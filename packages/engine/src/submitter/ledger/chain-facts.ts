@@ -35,8 +35,8 @@ export class ChainFacts {
   }
 
   /**
-   * Returns one candidate ledger entry per chain transaction with final results. History may be
-   * forged, so it only suggests ids, which are verified in the contract.
+   * Returns candidate ledger entries for final results, grouped by chain transaction. History may
+   * be forged, so it only suggests ids, which are verified in the contract.
    */
   async finals(options: Options): Promise<Claim[]> {
     const due = await this.#deps.files.due(DUE_MAX, options);

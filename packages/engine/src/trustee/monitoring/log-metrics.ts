@@ -2,7 +2,8 @@ import type { LogStatus, MetricsFactory } from "@quorate/ports";
 
 export interface LogReadings extends LogStatus {
   /**
-   * The age of the oldest decided result that is not final on the chain, in ms; 0 if there is none.
+   * How long this node has known the oldest locked-in (claimed) result that is not final on the
+   * chain, in ms; 0 if there is none.
    */
   readonly oldestClaimMs: number;
 }

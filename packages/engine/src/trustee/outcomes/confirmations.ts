@@ -288,7 +288,7 @@ export class Confirmations {
     if (due.length > 0) await events?.followTo(final.number, { signal });
     const others = this.#hasNewHead ? [...this.#awaited.difference(new Set(due))] : [];
     // Most new heads leave the final block as it was, and then the contract's answer is known. The
-    // reads that a timer, a client or a reported confirmation causes are never skipped.
+    // read is not skipped if a client waits for it, or if etcd reports a confirmation.
     const isOnlyNewHead =
       this.#hasNewHead &&
       !this.#looked.isAwaited &&

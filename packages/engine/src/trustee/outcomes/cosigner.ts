@@ -116,9 +116,10 @@ const WAIT_MS_MAX = 10_000;
  * must support it. This trustee's own vote and dissent after the lock-in are ignored, or one
  * trustee could block everything.
  *
- * It signs only one outcome per id, and writes it to the journal first. A batch is signed entirely
- * or not at all. A batch that can't be signed yet commits the trustee to nothing, and is retried
- * with back-off and when its ids change.
+ * It writes an outcome to the journal before signing it, and signs no other outcome for that id,
+ * except an abort of a result whose charter has expired. A batch is signed entirely or not at all.
+ * A batch that can't be signed yet commits the trustee to nothing, and is retried with back-off and
+ * when its ids change.
  */
 export class Cosigner implements BatchListener {
   readonly #options: CosignerOptions;
