@@ -29,8 +29,8 @@ export const DATA_VERSIONS = {
   /** The data version that release 0.1.0 reads and writes. */
   oldest: 2,
   /**
-   * The first data version that keeps etcd small: undecided ids are indexed, confirmed results may
-   * be deleted, and votes may share one Merkle proof.
+   * The first data version that keeps etcd small: open ids are indexed, confirmed results may be
+   * deleted, and votes may share one Merkle proof.
    */
   bounded: 3,
   /** The version of a newly created cluster. */

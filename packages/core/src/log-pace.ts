@@ -12,8 +12,8 @@ const TEXTS_MAX = 32;
 const LONG_FIGURE = /\d{5,}/g;
 
 /**
- * Rate-limits the logging of a persistent problem: it is logged at once, whenever its text changes,
- * and again each minute.
+ * Rate-limits the logging of a persistent problem: each distinct message is logged at once, and
+ * then again each minute.
  */
 export class LogPace {
   readonly #saidMs = new Map<string, number>();

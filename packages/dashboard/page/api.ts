@@ -25,7 +25,7 @@ export function takeLinkedToken(): boolean {
 }
 
 export class ApiError extends Error {
-  /** The HTTP status code, or 0 if there was no response. */
+  /** The HTTP status code, or 0 if there was no response or its body was not JSON. */
   readonly status: number;
   constructor(status: number, message: string) {
     super(message);

@@ -79,8 +79,8 @@ const STAGES: Readonly<Record<string, Stage>> = {
 };
 
 /**
- * The guardians whose approval a held deposit still needs. Empty if it has enough approvals, or
- * needs none.
+ * The guardians that have not approved a held deposit. Empty if it has enough approvals, or needs
+ * none.
  */
 export function missingFor({ approvals }: TrackedDeposit, row: BridgeRow | undefined): string[] {
   if (approvals === null || approvals.given >= approvals.required) return [];

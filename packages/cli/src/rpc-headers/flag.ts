@@ -1,5 +1,5 @@
-// Defines `--rpc-headers-file` for every command that has `--rpc`. This module is separate from
-// use-headers.ts, so that other commands load no chain code.
+// Defines `--rpc-headers-file` for every command that has `--rpc` or `--source-rpc`. This module is
+// separate from use-headers.ts, so that other commands load no chain code.
 
 import type { Command } from "commander";
 import { outputOf, type Terminal } from "../terminal.ts";
@@ -32,7 +32,7 @@ export function addHeadersFlags(parent: Command): void {
 
 /**
  * Stores the value of `--rpc-headers-file` before a command runs.
- * @returns whether the flag or the environment names a file
+ * @returns whether the command takes RPC endpoints, and the flag or the environment names a file
  */
 export function readHeadersFlag(command: Command, terminal: Terminal): boolean {
   const { rpcHeadersFile: path } = command.optsWithGlobals<{ rpcHeadersFile?: string }>();

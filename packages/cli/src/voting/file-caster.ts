@@ -8,8 +8,8 @@ import { usedBefore } from "./conflicts.ts";
 import { lookUp } from "./look-up.ts";
 
 /**
- * Maximum number of undecided ids at once. This is half of the ids that one trustee may have open
- * without a running deadline, and a cluster decides that many in a few seconds.
+ * Maximum number of undecided ids at once. This is about half of the ids that one trustee may have
+ * open without a running deadline, and a cluster decides that many in a few seconds.
  */
 export const WINDOW = 1_024;
 /**

@@ -1,7 +1,7 @@
 /**
- * An `eth_getLogs` response with more logs than this is treated as possibly truncated. Some
- * providers silently stop at 1,000 logs. The margin allows for callers that count only some of the
- * logs received.
+ * An `eth_getLogs` response with more logs than this is treated as possibly truncated, unless it
+ * covers a single block. Some providers silently stop at 1,000 logs. The margin allows for callers
+ * that count only some of the logs received.
  */
 const LOGS_TRUSTED_MAX = 900;
 /**

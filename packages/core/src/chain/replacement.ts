@@ -59,7 +59,7 @@ export interface Unmined {
   readonly isHead: boolean;
   /** The nonce's newest transaction has waited for `bumpAfterMs`. */
   readonly isLate: boolean;
-  /** True if the nonce has been unmined for `cancelAfterMs`. */
+  /** True if the nonce has waited for `cancelAfterMs`. The sender decides when that wait starts. */
   readonly isOverdue: boolean;
 }
 

@@ -68,8 +68,8 @@ export const SUBMISSION_MOVES: Readonly<Record<SubmissionState, readonly Submiss
  * states are terminal.
  */
 export const SLOT_MOVES: Readonly<Record<SlotState, readonly SlotState[]>> = {
-  // Nothing has been sent for a reserved nonce, so it can become final only through another
-  // program's transaction from the same account.
+  // Nothing has been sent for a reserved nonce, so it can become final only through a foreign
+  // transaction: one from the same account that this sender has no record of.
   RESERVED: ["SIGNED", "FINALIZED_FOREIGN"],
   SIGNED: ["INCLUDED", ...FINAL_SLOTS],
   INCLUDED: ["SIGNED", ...FINAL_SLOTS],

@@ -31,7 +31,7 @@ export const EVIDENCE_FORMAT = "quorate-evidence/2";
  */
 const CHARTERS_MAX = 3;
 
-/** The id's voting state (tally), as the exporting node read it at one etcd revision. */
+/** The id's voting state (tally), as the exporting node read it at one revision. */
 export type TallyJson = ReadBy<typeof tally>;
 
 /** An exported file's content, in the order of its keys. */

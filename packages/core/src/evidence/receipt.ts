@@ -19,7 +19,7 @@ import {
  * because it is used as a metric label.
  */
 export const REFUSAL_REASONS = [
-  // Reasons for dropping a message before any signature is verified.
+  // Reasons for dropping a message before its votes are verified.
   "author_not_trustee",
   "author_banned",
   "oversized",

@@ -194,7 +194,10 @@ export type FinalDecision =
 export interface TxWrites {
   readonly txId: TxId;
   readonly newVotes: readonly VerifiedVote[];
-  /** The updated number of votes for each value that occurs in `newVotes`. */
+  /**
+   * The updated number of votes for each value in `newVotes`, or in a stored vote that they
+   * overwrite.
+   */
   readonly counts: ReadonlyMap<Value, number>;
   readonly status: TxStatus;
   /** The new decision record, or null if the stored record is unchanged. */

@@ -56,8 +56,8 @@ const MOVES: Readonly<Record<TxStatus, Moves>> = {
     // triggers a separate event.
     VoteReceived: "THRESHOLD_REACHED",
     ThresholdLost: "COLLECTING",
-    // A dissenting vote still aborts the id during the wait between reaching the threshold and
-    // submission.
+    // Under `strict-abort`, a dissenting vote still aborts the id during the wait between reaching
+    // the threshold and submission.
     ByzantineDetected: "ABORTED_BYZANTINE",
     QuorumImpossible: "ABORTED_BYZANTINE",
     DeadlinePassed: "THRESHOLD_REACHED",

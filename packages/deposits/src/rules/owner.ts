@@ -5,9 +5,9 @@ import type { Allowance, ForgedPayment, PaymentEvent } from "@quorate/chain-evm/
 import type { CheckVerdict } from "./theft.ts";
 
 /**
- * The forged payments that the guard's `move` call should undo, so that the genuine deposits with
- * the same keys can be paid. A payment that may have been genuine is left out, because its deposit
- * could otherwise be paid twice.
+ * The forged payments whose keys the guard's `move` call should mark as unspent, so that the
+ * genuine deposits with the same keys can be paid. A payment that may have been genuine is left
+ * out, because its deposit could otherwise be paid twice.
  */
 export function paymentsToUnspend(
   claims: readonly (PaymentEvent & { readonly verdict: CheckVerdict })[],

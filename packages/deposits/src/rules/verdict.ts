@@ -10,8 +10,8 @@ export interface Claim {
   readonly key: Hex;
   readonly logHash: Hex;
   /**
-   * Together with `ordinal` (its position in the transaction), this locates the event log on the
-   * source chain.
+   * Together with `ordinal` (the log's position among the transaction's logs of the source event),
+   * this locates the event log on the source chain.
    */
   readonly transactionHash: Hex;
   readonly ordinal: number;
@@ -54,8 +54,7 @@ export function verdictOn(
 }
 
 /**
- * The guard's payments, without those that its owner later undid so that their keys can be paid
- * again.
+ * The guard's payments, without those whose keys were later marked as unspent.
  * @param events in chain order, including the kinds `paid` and `unspent`
  */
 export function paymentsAmong(events: readonly GuardEvent[]): PaymentEvent[] {

@@ -47,9 +47,9 @@ export interface Findings {
 }
 
 /**
- * Merges the event logs that the endpoints returned into one candidate per transaction, in block
- * order.
- * @param found each endpoint's logs, by endpoint name
+ * Merges the endpoints' findings (event logs, and transactions of unlisted blocks) into one
+ * candidate per transaction, in block order.
+ * @param found each endpoint's findings, by endpoint name
  */
 export function leadsOf(found: ReadonlyMap<string, Findings>): readonly Lead[] {
   const leads = new Map<string, Lead>();

@@ -23,8 +23,8 @@ export interface ScanPolicy {
    */
   readonly rewind?: () => void;
   /**
-   * The longest interval between polls that the scanner's user can accept now, in ms. It is zero
-   * while that user waits for a block. An interval is never shorter than `pollMs`.
+   * The longest interval between polls that the scanner's user can accept now, in ms. A user that
+   * is waiting for a block can return zero. An interval is never shorter than `pollMs`.
    */
   readonly intervalMsMax?: () => number;
   /** Called after each scan that has succeeded. */
@@ -34,8 +34,9 @@ export interface ScanPolicy {
 /**
  * Paces a scanner, and reports its outages. `read` and `audit` are steps that may run side by side.
  *
- * Both steps run every `pollMs`, but an idle scanner polls the endpoints only once per block. So
- * retries, rechecks and the audit keep their pace, and new work ends the idle interval at once.
+ * Both steps run every `pollMs`, but an idle scanner may poll the endpoints as seldom as once per
+ * block. So retries, rechecks and the audit keep their pace, and new work ends the idle interval at
+ * once.
  */
 export class ScanDriver {
   readonly #polling: PollSettings;

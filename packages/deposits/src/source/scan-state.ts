@@ -275,7 +275,7 @@ export class ScanState {
     return { blocks: this.#figure("SELECT sum(last - first + 1) FROM unaudited") ?? 0, failed };
   }
 
-  /** How many blocks of a range have not yet been audited for omitted event logs. */
+  /** How many blocks of a range await their first attempt at the audit for omitted event logs. */
   untriedBlocks(from = 0, last = Number.MAX_SAFE_INTEGER): number {
     const select = `SELECT sum(min(last, ?2) - max(first, ?1) + 1) FROM unaudited
       WHERE problem IS NULL AND min(last, ?2) >= max(first, ?1)`;

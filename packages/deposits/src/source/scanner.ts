@@ -206,8 +206,8 @@ export class Scanner {
   }
 
   /**
-   * Audits blocks for event logs that endpoints omitted, with the RPC calls that `scan` has
-   * granted. It may run concurrently with the other methods.
+   * Audits blocks for event logs that endpoints omitted, with the RPC calls that `grantAuditCalls`
+   * has granted. It may run concurrently with the other methods.
    * @param recentFrom the blocks from this one on are audited first, however many calls that takes
    */
   async audit(signal: AbortSignal, recentFrom?: number): Promise<void> {
