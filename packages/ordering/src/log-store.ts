@@ -78,8 +78,8 @@ export class LogStore extends LogFiles implements LocalLog, OrderedTally {
     Promise.reject(refused("the log has not begun"));
 
   /**
-   * Queues refusal receipts for this node's next block. Under rules version 1, blocks can't hold
-   * receipts, so they are only kept in this node's memory.
+   * Queues refusal receipts for this node's next blocks. Under rules version 1, or if this node is
+   * not a trustee, they are only kept in its memory.
    */
   recordReceipts: OrderedTally["recordReceipts"] = async (receipts) => {
     const reports = this.#deps.mempool()?.reports;

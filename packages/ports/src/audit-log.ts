@@ -128,7 +128,10 @@ export interface HistoryLineage {
    * stored.
    */
   readonly id: string | null;
-  /** How many times copying has started over because etcd was replaced or rolled back. */
+  /**
+   * How many times copying has started over, because etcd was replaced or rolled back, or had
+   * compacted revisions that were not copied yet.
+   */
   readonly restarts: number;
 }
 
@@ -144,8 +147,8 @@ export interface HistoryLineage {
  */
 export interface AuditLog {
   /**
-   * The last etcd revision that was copied to the history. Null before the first batch, and again
-   * after etcd is replaced or restored.
+   * The last etcd revision that was copied to the history. Null before the first complete batch of
+   * the current lineage.
    */
   position(options?: AbortOptions): Promise<bigint | null>;
   lineage(options?: AbortOptions): Promise<HistoryLineage>;

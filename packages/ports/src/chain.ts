@@ -277,7 +277,7 @@ export interface Chain extends Lifecycle {
   /**
    * Simulates the delivery of a batch on the newest state, without sending it.
    * @returns the gas needed, with headroom. `isNew` is true if every endpoint reports that the
-   * contract holds none of the batch's results. False means unknown
+   * contract holds none of the batch's results. Otherwise that is unknown
    * @throws ChainError BATCH_TOO_LARGE if a block or every endpoint allows less gas, or REVERTED if
    * the contract refuses the batch
    */

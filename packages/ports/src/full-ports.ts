@@ -5,7 +5,7 @@ import type { AbortOptions } from "./lifecycle.ts";
 import type { RetentionStore } from "./retention.ts";
 
 // New members of a released interface are optional, so that third-party implementations keep
-// compiling. Quorate's own adapters implement them all, and these types mark them as required.
+// compiling. These types require some of those members, which Quorate's own adapters implement.
 
 type With<Port, Member extends keyof Port> = Port & Required<Pick<Port, Member>>;
 

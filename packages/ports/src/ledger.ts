@@ -52,7 +52,7 @@ export interface LedgerAppend {
 
 /** A process's own copy of the ledger. A write is durable once its call has resolved. */
 export interface LedgerStore extends LedgerFiles {
-  /** The ledger's current size and root. Null while the ledger is empty. */
+  /** The ledger's current head. Null while the ledger is empty. */
   head(options?: AbortOptions): Promise<LedgerHead | null>;
   /**
    * Appends entries. Idempotent, and a crash leaves either the old head or the new one.

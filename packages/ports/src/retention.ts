@@ -31,8 +31,8 @@ export interface Overdue {
  * failures reject with StoreError.
  *
  * Ages are in ms and use only the store's clock, so a wrong clock elsewhere can't expire data
- * early. Violations, bans and their ends, refusal receipts, each id's row and tombstones are kept
- * permanently.
+ * early. Violations, bans and their ends, each id's row and tombstones are kept permanently.
+ * Refusal receipts are pruned through `HistoryPruning`.
  */
 export interface RetentionStore {
   /**

@@ -37,8 +37,9 @@ export const isRemoteSigner = (signer: TrusteeSigner): signer is RemoteCertifica
   "signTyped" in signer;
 
 /**
- * Signs an EIP-712 document with a local or remote key. Write the outcome to the journal first,
- * because a remote signer may sign even if its reply is lost.
+ * Signs an EIP-712 document with a local or remote key. If the document commits the trustee to an
+ * outcome, write that outcome to the journal first, because a remote signer may sign even if its
+ * reply is lost.
  */
 export async function signDocument(
   signer: TrusteeSigner,

@@ -47,7 +47,7 @@ export interface NewSubmission {
   readonly value: Value;
   /** The epoch of the charter under which the result was decided. */
   readonly epoch: Epoch;
-  /** The etcd revision in which this result's final decision was written. */
+  /** The etcd revision of this result's final decision. It is 0 in BFT mode. */
   readonly decisionRevision: bigint;
 }
 
@@ -196,9 +196,9 @@ export interface FinalizedItem {
 
 /**
  * Durable state of the account that sends chain transactions: PostgreSQL in the submitter, SQLite
- * in a node. Every write to a nonce is one transaction that locks the sender's row and checks the
- * leader's fencing token. A deposed leader gets "fenced" and changes nothing. Calls are idempotent.
- * I/O failures reject with StoreError.
+ * in a node. Every write that changes a nonce's state is one transaction that locks the sender's
+ * row and checks the leader's fencing token. A deposed leader gets "fenced" and changes nothing.
+ * Calls are idempotent. I/O failures reject with StoreError.
  */
 export interface SenderStore {
   /**
@@ -250,7 +250,7 @@ export interface SenderStore {
   uncertify(lease: SenderLease, id: Bytes32, options?: AbortOptions): Promise<FencedOutcome>;
   /**
    * Assigns the next nonce to a batch, and stores the signed transaction before it is sent. In one
-   * database transaction, it locks the sender, checks the fencing token and the limit of open
+   * database transaction, it locks the sender, checks the fencing token and the limit of unmined
    * nonces, calls `sign`, stores the nonce with its transaction, and moves the batch's CERTIFIED
    * results to ASSIGNED.
    * @param sign signs the whole batch locally, without network I/O. It is called at most once

@@ -61,8 +61,8 @@ export interface TxCommit {
 export type CommitOutcome =
   | { readonly kind: "committed"; readonly revision: bigint }
   /**
-   * Nothing was written, because another writer came first or a voter was banned. Run `decide`
-   * again on the snapshot `fresh`.
+   * Nothing was written, for example because another writer came first, a voter was banned or the
+   * charter has changed. Run `decide` again on the snapshot `fresh`.
    */
   | {
       readonly kind: "conflict";
@@ -75,8 +75,8 @@ export type CommitOutcome =
     };
 
 /**
- * A violation that is recorded outside an id's commit: a trustee published a vote with an invalid
- * signature in a validly signed gossip message.
+ * A violation that is recorded outside an id's commit: a vote with an invalid signature in a
+ * validly signed gossip message, or a double vote that the voting rules did not record.
  */
 export interface StandaloneViolation {
   readonly violation: Omit<Violation, "nodeId"> & { readonly nodeId: NodeId | null };
@@ -200,7 +200,7 @@ export interface ClusterConfig {
   readonly set: Charter;
   /**
    * The modification revision of etcd's epoch key, or 0 if there is none. Every commit of votes
-   * checks it, and so fails after a change of charter.
+   * checks it, and so fails after a change of charter. In BFT mode it is the charter's epoch.
    */
   readonly epochVersion: bigint;
   /**
@@ -245,8 +245,8 @@ export interface ProposeOptions extends AbortOptions {
 }
 
 /**
- * Stores proposed charters for trustees to approve. A proposal is deleted when the epoch in which
- * it was made ends.
+ * Stores proposed charters for trustees to approve. In etcd mode, a proposal is deleted when the
+ * epoch in which it was made ends. In BFT mode, outdated proposals are filtered out on read.
  */
 export interface CharterProposals {
   /**
@@ -505,8 +505,8 @@ export type PurgeOutcome =
   /** There was nothing left to purge. */
   | "gone"
   /**
-   * The id was not purged: it is not CONFIRMED or ABORTED_BYZANTINE, or it changed after
-   * `throughRevision` or during the purge.
+   * The id was not purged, for example because it is not CONFIRMED or ABORTED_BYZANTINE, or it
+   * changed after `throughRevision` or during the purge.
    */
   | "kept"
   /**

@@ -47,7 +47,7 @@ interface Polling {
   dueMs: number;
   /** When the outstanding poll was sent, or null if there is none. */
   sentAtMs: number | null;
-  /** Consecutive polls whose reply covered no further block heights. */
+  /** The number of polls sent since a reply last covered further block heights. */
   fruitless: number;
 }
 

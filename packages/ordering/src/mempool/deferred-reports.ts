@@ -36,7 +36,7 @@ export function mayDecide(
 /**
  * Defers this node's non-urgent reports to the consensus log, such as confirmations, to avoid
  * creating blocks just for them. A report needs blocks from f + 1 proposers, which votes often
- * cause anyway. Any block that this node proposes includes all its reports, even those not yet due.
+ * cause anyway. When this node proposes a block, it also includes reports that are not yet due.
  */
 export class DeferredReports {
   readonly #clock: Clock;

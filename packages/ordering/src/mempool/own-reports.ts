@@ -72,7 +72,7 @@ export class OwnReports {
   }
 
   /**
-   * Queues refusal receipts for this node's next block.
+   * Queues refusal receipts for this node's next blocks.
    * @throws StoreError if too many receipts are already waiting
    */
   addReceipts(receipts: readonly Receipt[]): void {

@@ -125,8 +125,8 @@ export function readNote(input: unknown): Note | null {
 }
 
 /**
- * Sends JSON to one peer, or to all if `to` is null. A `hello`, `status` or `snapshots` for all goes
- * only to the peers that need it (see `StateNotes`).
+ * Sends JSON to one peer, or to all if `to` is null. A `hello`, `status` or `snapshots` for all
+ * goes only to the peers that need it (see `StateNotes`).
  * @param everywhere send on every connection, to reach each process that uses the peer's key
  */
 export type Tell = (to: PeerId | null, message: object, everywhere?: boolean) => void;

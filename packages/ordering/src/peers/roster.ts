@@ -51,7 +51,7 @@ export class Roster {
 
   /**
    * Treats a consensus packet as a sign that the peer is online. This also brings an offline peer
-   * back, because a peer does not repeat a `hello` that this node has acknowledged.
+   * back, because a peer rarely repeats a `hello` that this node has acknowledged.
    */
   onPacket(peer: PeerId): void {
     const { clock, link } = this.#deps;

@@ -20,8 +20,8 @@ export interface StateNotesDependencies {
 }
 
 /**
- * For each kind of state message, how often it is repeated to a peer that sends no
- * acknowledgements, in ms. Releases up to 0.4.0 need a `hello` and a `status` at every heartbeat:
+ * For each kind of state message, how often it is repeated to a peer that is offline or sends no
+ * acknowledgements, in ms. Releases up to 0.4.0 need a `hello` and a `status` every few seconds:
  * only a `hello` marks a peer as online there, and they read its height from its `status`.
  */
 const WITHOUT_ACKS_MS = { hello: 0, status: 0, snapshots: 30_000 } as const;
@@ -71,7 +71,7 @@ export function isStateNote(note: object): note is StateNote {
 }
 
 /**
- * Sends this node's state only to the peers that lack it, so that an idle node sends nothing but the
+ * Sends this node's state to the peers that lack it, so that an idle node sends little besides the
  * heartbeat of consensus (`head`).
  *
  * Each state note carries a tag, which is a hash of its content. Each heartbeat acknowledges the

@@ -93,8 +93,9 @@ export class ReplicatedLedger {
   }
 
   /**
-   * The size and time of the last checkpoint that was anchored in the contract for the ledger's
-   * current shard (one year), or else of the shard's beginning. Null while the ledger is empty.
+   * The size and time of the last anchor (a checkpoint stored in the contract) that has an entry in
+   * the ledger's current shard (one year), or else of the shard's beginning. Null while the ledger
+   * is empty.
    */
   get anchored(): { readonly size: number; readonly timeMs: number } | null {
     const { fold } = this.copy;

@@ -99,7 +99,7 @@ export class TallyState {
     return this.#txs.get(txId) ?? this.#store.withoutVotes(txId) ?? this.tx(txId);
   }
 
-  /** Replaces the global state (height, charters and bans) with a snapshot's. */
+  /** Replaces the global state, such as the height, charters and bans, with a snapshot's. */
   resetTo(head: Head): void {
     for (const field of Object.keys(this.head)) Reflect.deleteProperty(this.head, field);
     Object.assign(this.head, head);

@@ -39,8 +39,8 @@ export interface OutcomeJournal {
   /** The outcome most recently stored for this id. */
   get(txId: TxId): Outcome | undefined;
   /**
-   * Returns all stored outcomes. This reads the whole journal into memory, so a running node never
-   * calls it.
+   * Returns all stored outcomes. This reads the whole journal into memory, so a node calls it only
+   * if `certifiedAborts` is absent.
    */
   all(): ReadonlyMap<TxId, Outcome>;
   /**

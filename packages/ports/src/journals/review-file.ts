@@ -14,8 +14,8 @@ export interface SuspectRecord {
 }
 
 /**
- * The review state of a possibly forged record, which starts as `unjudged`. The record is removed
- * once a matching decision is found. Only an operator sets `acknowledged`.
+ * The review state of a possibly forged record, which starts as `unjudged`. An `unjudged` record is
+ * removed once a matching decision is found. Only an operator sets `acknowledged`.
  */
 export type SuspectState = "unjudged" | "unexplained" | "acknowledged";
 
@@ -26,13 +26,13 @@ export interface ReviewProgress {
   /** The last block whose records the node has read, or null if it has read none. */
   readonly throughBlock: bigint | null;
   /**
-   * Identifies the etcd cluster in which the node last searched for decisions. The id changes when
-   * etcd is restored.
+   * The id, from `TallyFeed.lineage`, of the etcd cluster in which the node last searched for
+   * decisions.
    */
   readonly lineage: string | null;
   /**
-   * The newest charter epoch in which stored decisions were lost, so that genuine records may have
-   * no matching decision. 0 if none were lost.
+   * The newest charter epoch in which stored decisions may have been lost, so that genuine records
+   * may have no matching decision. 0 if there is no such epoch.
    */
   readonly lossEpoch: number;
   /**

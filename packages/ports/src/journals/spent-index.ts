@@ -45,8 +45,8 @@ export interface SpentIndex {
   hasSeenRetirement(): boolean;
   noteRetirement(): void;
   /**
-   * The id of the etcd cluster on which this node last started, which changes when etcd is
-   * restored. Null before the first start.
+   * The id, from `TallyFeed.lineage`, of the etcd cluster on which this node last started. Null
+   * before the first start.
    */
   lineage(): string | null;
   setLineage(lineage: string): void;

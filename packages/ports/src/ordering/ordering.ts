@@ -51,8 +51,8 @@ export interface Ordering {
    */
   expiredVoteOn?(txId: TxId): Value | undefined;
   /**
-   * How many decided results are not yet on the chain. If this method is absent, the node counts
-   * them in the tally.
+   * How many decided results are not yet confirmed. If this method is absent, the node counts them
+   * in the tally.
    */
   undeliveredResults?(): number;
   /** The ordering's readiness checks. Available once `load` has been called. */
@@ -61,7 +61,7 @@ export interface Ordering {
 
 /** Keeps verified votes until the tally has them or the rules refuse them. */
 export interface VoteRecorder {
-  /** Queues a vote, and resolves once it is recorded or refused. Never rejects. Idempotent. */
+  /** Queues a vote, and resolves with its outcome. Never rejects. Idempotent. */
   record(vote: VerifiedVote): Promise<CastOutcome>;
   /** Like `record`, without waiting. @returns false when the queue is full or stopped */
   offer(vote: VerifiedVote): boolean;
@@ -78,7 +78,10 @@ export interface VoteRecorder {
 }
 
 export interface RecorderHooks {
-  /** Called when a trustee has voted for two values on one id, before either vote is ordered. */
+  /**
+   * Called when a trustee has voted for two values on one id, before `second` is queued. `first`
+   * may already be recorded.
+   */
   readonly onConflict: (first: SignedVote, second: VerifiedVote) => void;
   /**
    * Called when the voting rules refuse a vote. Never called synchronously from `offer` or
@@ -142,7 +145,8 @@ export interface OrderingHost {
    */
   lookAtContract(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void>;
   /**
-   * Call this when the node's disk was lost or restored, so that its vote journal may lack votes.
+   * Call this when the node's vote journal may lack votes, for example because its disk was lost or
+   * restored.
    */
   noteGaps(): void;
 }
@@ -219,8 +223,8 @@ export type CastOutcome =
    */
   | { readonly kind: "REJOINING" }
   /**
-   * The node can't tell whether the id was used before and deleted from etcd, because neither its
-   * local index nor the contract answers. Nothing is signed.
+   * The node can't tell whether the id was used before and deleted from etcd, for example because
+   * neither its local index nor the contract answers. Nothing is signed.
    */
   | { readonly kind: "UNCHECKED" }
   /**
@@ -258,7 +262,7 @@ export interface LogStatus {
    * are not halted.
    */
   readonly signing: number;
-  /** The number of decided results that this node has not yet seen confirmed on the chain. */
+  /** The number of decided results that this node has not yet seen confirmed. */
   readonly undelivered: number;
   /** The number of trustees that must sign each block. */
   readonly needed: number;

@@ -19,8 +19,8 @@ export function withoutBrackets(host: string): string {
 }
 
 /**
- * The multiaddr on which a node must listen to be reachable at the `announced` address. A `/dns/`
- * name counts as IPv4.
+ * A multiaddr on which a node can listen to be reachable at the `announced` address. A `/dns/` name
+ * counts as IPv4.
  */
 export function listenAddressFor(announced: string): string {
   const port = announced.split("/")[4];
