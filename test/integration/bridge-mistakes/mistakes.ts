@@ -85,7 +85,7 @@ export const REFUSED: Row[] = [
     "source.event",
     "DispatchId(bytes32 indexed id)",
     "the Mailbox's other event",
-    "not the event that QuorateIsm takes",
+    "not the event that QuorateIsm accepts",
     {
       setUp: () => ({ ...ism(), source: { address: from.mailbox } }),
     },
@@ -108,6 +108,7 @@ export const REFUSED: Row[] = [
     setUp: () => dvn(),
   }),
   wrong("source.pollMs", 2, "seconds", "50"),
+  wrong("source.idlePollMs", 12, "seconds", "50"),
   wrong("destination.chainId", 101, "the source's id", "--rpc.*102"),
   wrong("destination.function", "present", "a guard's function", "Payout .*: pay", {
     setUp: () => unguarded(),
@@ -565,7 +566,7 @@ export const EDITED: Row[] = [
   wrong("deployment.address", vault6, "the vault", "no consumer there"),
   wrong("deployment.block", 21_000_000, "a block of another chain", "only at block"),
   wrong("cluster.id", "prod", "another cluster", "has test, but the file has prod"),
-  wrong("guard.owner", to.app, "an owner that was only announced", `the file ${to.app}`),
+  wrong("guard.owner", to.app, "an owner that was only announced", `the file has ${to.app}`),
   wrong(
     "arguments.token",
     to.usd18,

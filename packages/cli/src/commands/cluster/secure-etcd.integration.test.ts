@@ -63,7 +63,7 @@ it("a trustee that comes later needs only the files of --also, and can't be root
 it("a revoked user stays out, whatever its files and later runs say", async () => {
   expect(await secure()).toContain("left as they are: frida (");
   expect(await secure("--revoke", "anna", "frida", "fryda")).toContain("no user fryda to revoke");
-  expect(await secure("--also", "frida")).toMatch(/now: submitter\n+revoked: anna, frida\n/);
+  expect(await secure("--also", "frida")).toMatch(/users: submitter\n+revoked: anna, frida\n/);
   const anna = { ...(await access()), userName: "anna", passwordFile: at("anna/etcd.password") };
   const { clusterId } = (await openClusterDirectory(at())).charter;
   const [fault] = await findMemberFaults({ etcd: anna, clusterId }, systemClock());
