@@ -20,8 +20,8 @@ export const SCAN_LIMITS = {
    */
   unprunedBlocks: 128,
   /**
-   * Maximum candidate transactions whose receipts are read concurrently. Each costs at most two
-   * requests per endpoint.
+   * Maximum candidate transactions whose receipts are read concurrently. Each normally costs at
+   * most two requests per endpoint.
    */
   leadsAtOnce: 16,
   /**

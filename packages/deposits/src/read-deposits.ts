@@ -19,7 +19,7 @@ export interface DepositPage {
 }
 
 /**
- * Maximum attempts for one read. Each retry halves the failed range, so 10,000 blocks shrink to
+ * Maximum attempts for one read. A retry may halve the failed range, so 10,000 blocks can shrink to
  * under 100.
  */
 const TRIES_MAX = 8;

@@ -57,9 +57,9 @@ export class TreeProof implements VoteProof {
 }
 
 /**
- * The Merkle root that was computed for this vote object when its frame or part was decoded, or
- * else null. Votes decoded together share the same array. It does not imply that the signature is
- * valid.
+ * The Merkle root that was computed for this vote object when its frame or part was decoded or
+ * signed, or else null. Votes decoded together share the same array. It does not imply that the
+ * signature is valid.
  */
 export const knownRootOf = TreeProof.rootOf;
 

@@ -30,7 +30,7 @@ export type Standing =
   | { readonly kind: "void" };
 
 export interface Circumstances {
-  /** The current time on the destination chain. */
+  /** The current time: the later of the destination chain's time and this machine's clock. */
   readonly nowMs: number;
   readonly resumedAtMs: number;
   /**
@@ -63,8 +63,9 @@ export type Judgement =
   | { readonly kind: "unverified"; readonly why: string; readonly overdueInMs: number | null };
 
 /**
- * How long a watch tries to verify a payment or hold before it pauses the guard, in ms.
- * `nearMaturity` is the shorter timeout for a hold whose delay is about to end.
+ * Upper limits on the verification timeout, in ms: the minimum time for which a watch tries to
+ * verify a payment or hold before it counts as overdue. `nearMaturity` is the shorter one, for a
+ * hold whose delay is about to end.
  */
 const PATIENCE_MS = { max: 900_000, nearMaturity: 60_000 } as const;
 

@@ -256,8 +256,9 @@ export class AgreedSource {
   }
 
   /**
-   * Whether a poll may finish without the slow endpoints. It may not while the fast endpoints make
-   * no progress, because one of them may be stalled or wrong.
+   * Whether a poll may finish without the slow endpoints. It may not while the fast endpoints
+   * report different final blocks and make no progress, because one of them may be stalled or
+   * wrong.
    */
   #canSpareSlowEndpoints(finals: readonly number[]): boolean {
     if (finals.length < this.panel.quorum || this.#failed !== null) return false;

@@ -6,7 +6,7 @@ export type DeliveryMetrics = ReturnType<typeof deliveryMetrics>;
 /**
  * The metrics of a node that sends results to the chain itself (BFT mode). They are named
  * differently from the submitter's, whose alerts assume that only one process pays for gas. The
- * field `sender` has the same keys as `submitterMetrics`.
+ * field `sender` has a subset of the keys of `submitterMetrics`.
  */
 export function deliveryMetrics(factory: MetricsFactory) {
   return {

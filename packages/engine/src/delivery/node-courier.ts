@@ -58,7 +58,7 @@ export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   readonly isBehind?: ((peerId: PeerId) => boolean) | undefined;
   /** Makes the node watch the contract for this result. */
   readonly watchResult: (txId: TxId) => void;
-  /** Called for each new block of the chain. */
+  /** Called when the chain has a new head. Blocks may be skipped. */
   readonly onHead?: () => void;
   /** Whether the node waits for a block, so that `onHead` must not be late. */
   readonly awaitsHead?: () => boolean;

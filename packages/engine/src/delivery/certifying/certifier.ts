@@ -98,7 +98,7 @@ interface Asked {
   isStored: boolean;
 }
 
-/** How often a job runs when nothing wakes it, in ms. */
+/** The maximum interval between runs of a job that nothing wakes, in ms. */
 const EVERY_MS = 10_000;
 const SOON_MS = 50;
 /** How long online trustees have to sign a batch before it is overdue, in ms. */
@@ -112,7 +112,7 @@ const CATCH_UP_MS = 30_000;
 const REFUSED_MS = 60_000;
 /** How long an `EarlyBatch` stays published while its results are not yet queued, in ms. */
 const EARLY_MS = 2_000;
-/** Maximum open requests of one kind (results or aborts). */
+/** No new batch of a kind (results or aborts) is started while this many are uncertified. */
 const ASKED_MAX = 8;
 /**
  * How long a signature request stays open for slower trustees after its certificate is stored, in

@@ -235,9 +235,8 @@ export class BatchSender {
   }
 
   /**
-   * Returns the slots (assigned nonces) whose transactions are still in a mempool. At the limit of
-   * unmined nonces, it omits slots that the account's transaction count shows as mined, even
-   * without a receipt.
+   * Returns the slots (assigned nonces) that count as unmined. At the limit of unmined nonces, it
+   * omits slots that the account's transaction count shows as mined, even without a receipt.
    */
   async #withoutMined(unmined: readonly Slot[], options: Options): Promise<readonly Slot[]> {
     const { chain, signer } = this.#deps;

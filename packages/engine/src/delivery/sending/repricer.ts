@@ -61,8 +61,8 @@ export interface RepricerDependencies
   readonly submissions: Pick<SenderStore, "addAttempt" | "liveSlots" | "gaps" | "senderState">;
   readonly broadcaster: Broadcaster;
   /**
-   * Whether other programs use the key. If so, a nonce gap may be their pending transaction, and is
-   * filled only after `cancelAfterMs`.
+   * Whether other programs use the key. If so, a nonce gap may be their pending transaction. A gap
+   * that the endpoints count as pending is then filled only after `cancelAfterMs`.
    */
   readonly isKeyShared?: boolean;
 }
@@ -83,7 +83,7 @@ export class Repricer {
   readonly #options: RepricerOptions;
   readonly #deps: RepricerDependencies;
   readonly #lease: SenderLease;
-  /** The gas limit of the last transaction that this repricer signed for each nonce. */
+  /** The gas limit of the last replacement that this repricer signed for each nonce. */
   readonly #gasLimits = new Map<bigint, bigint>();
   readonly #gapSinceMs = new Map<bigint, number>();
   /** The account's transaction count at the last check for gaps, and that check's monotonic time. */
@@ -203,7 +203,8 @@ export class Repricer {
 
   /**
    * Reads the account's transaction count from two agreeing endpoints, or from one if they
-   * disagree. One is enough, because the count only selects which transactions to replace.
+   * disagree. One is enough, because the count only selects which transactions to replace, and
+   * which gaps to check.
    */
   async #usedNonces(options: Options): Promise<bigint> {
     const { chain, signer } = this.#deps;

@@ -39,7 +39,7 @@ export interface SenderDependencies
   readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
 }
 
-/** How often a job runs when nothing wakes it, in ms. */
+/** The maximum interval between runs of a job that nothing wakes, in ms. */
 const EVERY_MS = 10_000;
 /**
  * While transactions wait, a problem is reported if the chain shows no new block, or no final block

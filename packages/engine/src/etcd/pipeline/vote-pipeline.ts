@@ -108,7 +108,7 @@ export class VotePipeline implements VoteRecorder {
 
   /**
    * Queues a verified vote without waiting for its outcome.
-   * @returns false if the queue is full
+   * @returns false if the queue is full, or the pipeline has stopped
    */
   offer(vote: VerifiedVote): boolean {
     return this.#take(vote, null);

@@ -87,8 +87,9 @@ export class Muted {
 
   /**
    * Returns the snapshot without the votes and violations of trustees that were banned before the
-   * id opened. Two kinds are kept: a vote that brings a value to the threshold, and a double vote
-   * by a trustee banned only for a minority vote, because that makes the ban permanent.
+   * id opened. A vote is kept if its value reaches the threshold. A double vote is kept if its
+   * trustee is banned only for a minority vote, because it makes the ban permanent.
+   * `INVALID_SIGNATURE` and `SILENT_FAILURE` violations are always kept.
    * @param coming votes that are about to be recorded
    */
   sift(snapshot: TxSnapshot, charter: Charter, coming: readonly SignedVote[] = []): TxSnapshot {

@@ -94,8 +94,8 @@ export async function votesSay(
 }
 
 /**
- * Whether any trustee of any charter has voted on the id. Only that distinguishes a real id from a
- * made-up one.
+ * Whether any trustee of a recent charter (one in `config().sets`) has voted on the id. Only that
+ * distinguishes a real id from a made-up one.
  */
 export function isVotedOn(
   snapshot: Pick<TxSnapshot, "txId" | "votes">,
