@@ -4,7 +4,7 @@ import { proxyAdvice } from "@quorate/ports";
 /** Exit codes of the command. */
 export const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** An error for the user. Its message is printed as it is, without a stack trace. */
+/** An error for the user. Its message is printed without a stack trace, unless `--debug` is set. */
 export class CliError extends Error {
   override readonly name = "CliError";
   readonly exitCode: number;

@@ -135,7 +135,7 @@ const GROUPS = {
 
 /**
  * Builds the `quorate` command.
- * @param argv if given, only the commands named in it are loaded and defined
+ * @param argv if given, only the commands named in it are loaded. `completion` loads all of them
  */
 export async function buildProgram(
   context: CommandContext,

@@ -68,7 +68,7 @@ const POLL_WARN_MS = 1_000;
 
 /**
  * The chain ids of Anvil and Hardhat, and of older development tools. These chains are disposable,
- * so any finality setting and any polling rate is acceptable.
+ * so shallow finality and frequent polling cause no warning.
  */
 export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
 

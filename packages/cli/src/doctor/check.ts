@@ -14,7 +14,7 @@ export interface DoctorCheck {
   readonly name: string;
   readonly level: "ok" | "warn" | "fail";
   readonly detail: string;
-  /** What the operator should do, or null if no action is needed. */
+  /** What the operator should do, or null if the check gives no advice. */
   readonly advice: string | null;
 }
 

@@ -10,8 +10,8 @@ import { codeOf, messageOf } from "../failure.ts";
 import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /**
- * Checks that a secret file exists, and that only this user can read it. The content is never
- * shown.
+ * Checks that a secret file is readable, and that its permissions do not expose it (`isExposed`).
+ * The content is never shown.
  * @param read the process's own reader, which throws if the content is unusable
  */
 export async function checkSecretFile(

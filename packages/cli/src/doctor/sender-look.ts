@@ -34,8 +34,8 @@ const PENDING_AGE_WARN_MS = 45 * 60_000;
 const NO_DATABASE = "PostgreSQL is not ready";
 
 /**
- * Checks the submitter's key, database, chain and queue. An offline component gives a failed check,
- * never a rejection.
+ * Checks the submitter's key, database, chain and queue. An offline component gives a failed or
+ * skipped check, never a rejection.
  */
 export async function lookAtSender(world: SenderWorld) {
   const { election, chain } = world;

@@ -60,7 +60,7 @@ export async function* resultsInLedger(
   }
 }
 
-/** Yields the submitter's final results in the order in which they were decided. */
+/** Yields the submitter's final results in the order in which they were queued. */
 export async function* resultsAtSubmitter(
   client: SubmitterClient,
   after: string | undefined,

@@ -19,8 +19,8 @@ type Funds = NonNullable<Guard["funds"]>;
 type Line = [name: string, value: string];
 
 /**
- * Funds that were read longer ago than this are shown with their age. An observer reads them every
- * 30 s.
+ * Funds that were read longer ago than this are shown with their age. An observer pauses for at
+ * most 30 s between reads.
  */
 const FUNDS_OLD_MS = 120_000;
 

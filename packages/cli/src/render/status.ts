@@ -19,7 +19,10 @@ export const isBlind = ({ checks }: Pick<NodeStatus, "checks">): boolean =>
 
 type Status = NodeStatus & { readonly problems: readonly Problem[] };
 
-/** Maximum number of problems that `status` lists without `--all`, so that it fits a screen. */
+/**
+ * How many problems `status` lists without `--all`, so that it fits a screen. Announced guard
+ * changes are listed even beyond this number.
+ */
 const PROBLEMS_MAX = 4;
 
 /**

@@ -18,7 +18,8 @@ export const WINDOW = 1_024;
  */
 const FIRST_WINDOW = 16;
 /**
- * Minimum batch size. An overloaded node prefers small requests, so each refusal halves the batch.
+ * Minimum batch size. An overloaded node prefers small requests, so the size is halved when a whole
+ * batch is refused.
  */
 const BATCH_MIN = 32;
 const BATCH_MAX = LIMITS.votesPerFrameMax;

@@ -6,7 +6,7 @@ import { paintStatus } from "../render/transaction.ts";
 import type { Style } from "../terminal.ts";
 import type { Asked, Snapshot } from "./snapshot.ts";
 
-/** The full-screen view. Transactions come last, so that a short window cuts off only them. */
+/** The full-screen view. Transactions come last, so that a short window cuts them off first. */
 export function renderScreen(
   { atMs, node, submitter, transactions }: Snapshot,
   style: Style,

@@ -22,8 +22,7 @@ function raised(wei: bigint): bigint {
  * least the market's fees, limited by the cap. On a chain with free gas the fees stay zero.
  * @param previous the highest value of each field signed for this nonce so far
  * @param capWei the upper limit for the max fee
- * @returns null if the cap is too low for a replacement that pools accept. An operator must then
- * intervene
+ * @returns null if the cap is too low for a replacement that pools accept
  */
 export function bumpFees(previous: FeeOffer, market: FeeOffer, capWei: bigint): FeeOffer | null {
   if (previous.maxFeePerGasWei === 0n && market.maxFeePerGasWei === 0n) return market;

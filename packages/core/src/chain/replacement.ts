@@ -57,7 +57,9 @@ export interface Unmined {
   readonly isDivisible: boolean;
   /** True if all lower nonces are used, so that this nonce is the next to be mined. */
   readonly isHead: boolean;
-  /** The nonce's newest transaction has waited for `bumpAfterMs`. */
+  /**
+   * The nonce's newest transaction has waited for `bumpAfterMs`, or must outbid another at once.
+   */
   readonly isLate: boolean;
   /** True if the nonce has waited for `cancelAfterMs`. The sender decides when that wait starts. */
   readonly isOverdue: boolean;

@@ -79,7 +79,7 @@ export interface Finding {
   readonly sentence: string;
 }
 
-/** Verifies a piece of evidence, using only the charters of its epochs. */
+/** Verifies a piece of evidence, using only the given charters. */
 export function verifyEvidence(
   evidence: Evidence,
   sets: Charters,

@@ -6,7 +6,7 @@ import { err, type Result, unwrap } from "../result.ts";
 import type { LogRestart } from "../charter/restart.ts";
 import { RULES_VERSION, type Rules } from "../charter/rules.ts";
 
-/** The next charter, or every reason why the change is invalid. */
+/** The next charter, or the reasons why the change is invalid. */
 export type CharterChange = Result<Charter, readonly string[]>;
 
 /** The parameters that every kind of charter change takes. */

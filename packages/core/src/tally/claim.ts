@@ -8,8 +8,8 @@ import { transition } from "./vote-fsm.ts";
 export type Backing =
   | { readonly kind: "backed"; readonly value: Value }
   /**
-   * The votes do not support the stored status, so the status was forged. The id is never
-   * submitted.
+   * The votes do not support the stored status, so the status was forged. The id is not submitted
+   * with these votes.
    */
   | { readonly kind: "unbacked"; readonly validVotes: number; readonly needed: number }
   /**

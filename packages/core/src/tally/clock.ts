@@ -42,8 +42,8 @@ export function hasClock(tx: Votes, charter: Charter, verify: Verify): boolean {
 }
 
 /**
- * Adds the deadline's end to the record once enough votes exist. It is only displayed by the web
- * page and commands, and no outcome depends on it.
+ * Adds the deadline's end to the record once enough votes exist. Deadlines are not timed by this
+ * value, but BFT mode starts an id's deadline only once the value is set.
  */
 export function withDeadline(record: TxRecord, tx: Votes, set: Charter, nowMs: number): TxRecord {
   if (record.deadlineAtMs !== null || tx.votes.size < votersForClock(set)) return record;

@@ -29,8 +29,8 @@ export interface TxRecord {
   readonly excluded: readonly NodeId[];
   readonly openedAtMs: number;
   /**
-   * Null until enough trustees have voted to start the deadline. It is only informational: each
-   * process times the deadline on its own clock.
+   * Null until enough trustees have voted to start the deadline. The deadline is not timed by this
+   * value: each process times it on its own clock.
    */
   readonly deadlineAtMs: number | null;
   /** The value that reached the threshold. Null until a value does, and after an abort. */

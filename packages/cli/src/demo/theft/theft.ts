@@ -17,7 +17,7 @@ const ALICE = `0x${"a11ce".repeat(8)}`;
 const BOB = `0x${"b0b0".repeat(10)}`;
 const AMOUNTS = { alice: 2n, bob: 1n, small: 5n, large: 900n } as const;
 
-/** The theft demo's outcome, read from the destination chain. Amounts are decimal strings. */
+/** The theft demo's outcome. Amounts are decimal strings. */
 export interface TheftResult {
   readonly guard: string;
   /** The cluster whose keys were stolen, and the one that the guard follows now. */

@@ -5,7 +5,9 @@ import { check, type DoctorCheck, probe } from "../check.ts";
 /** Maximum timeout of one request, in ms, so that a silent endpoint leaves time for the others. */
 const REQUEST_MS_MAX = 4_000;
 
-/** Returns a warning if an endpoint or the whole chain is stalled, and otherwise nothing. */
+/**
+ * Returns a warning if an endpoint or the whole chain is stalled, or if the check can't be made.
+ */
 export async function checkHeads(
   section: Section,
   settings: HeadOptions,
