@@ -25,7 +25,7 @@ import { eventOf } from "./read-events.ts";
  * range limit.
  */
 const RECENT_BLOCKS = 5_000n;
-/** Maximum pages of logs per search, because any API client can start one. */
+/** Maximum pages of logs per block range, because any API client can start a search. */
 const PAGES_MAX = 10;
 
 /**

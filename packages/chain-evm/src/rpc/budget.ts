@@ -78,13 +78,16 @@ interface Limit {
   nextTurnMs: number;
   refusal: unknown;
   refusedMs: number;
-  /** The number of rate-limit errors since the last answer. */
+  /** The number of slowdowns since the last answer. */
   streak: number;
   /**
    * For each method that is currently refused, the times of its first and last rate-limit error.
    */
   readonly refused: Map<string, { readonly firstMs: number; readonly lastMs: number }>;
-  /** The longest time for which a method was refused before it was answered again. */
+  /**
+   * The longest time for which a method was refused before it was answered again, not counting
+   * outages (see `WINDOW_MS_MAX`).
+   */
   windowMs: number;
   hasToldOfWait?: boolean;
 }

@@ -1,8 +1,8 @@
 import type { SendOutcome } from "@quorate/ports";
 
-// The only place where endpoints' error texts are matched. JSON-RPC defines no codes for these
-// cases (geth uses -32000 for all of them, Anvil -32003), so only the text tells them apart. The
-// patterns match `RpcFailure.words`, which is lower case with one line per string.
+// Classifies endpoints' error texts. JSON-RPC defines no codes for these cases (geth uses -32000
+// for all of them, Anvil -32003), so only the text tells them apart. The patterns match
+// `RpcFailure.words`, which is lower case with one line per string.
 //
 // A classification only affects when to retry, what to try next, and what to tell the operator.
 // Whether a nonce is used, a transaction is mined or a value is recorded is always read from
@@ -104,8 +104,8 @@ export function classifySendError(words: string): SendErrorClass {
   return kind ?? (isRateLimited(words) ? "unreachable" : "unknown");
 }
 
-// Matches a minimum tip in an error text. A number with a unit other than wei or gwei is ignored,
-// because it is the whole transaction's fee.
+// Matches a minimum tip in an error text. A number is ignored if a unit other than wei or gwei is
+// attached to it without a space, because it is the whole transaction's fee.
 const LEAST_TIP =
   /(?:minimum|minimal|at least|higher than|<)\D{0,40}(\d{1,30}(?:\.\d{1,9})?)(?:\s?(gwei)\b|\s?wei\b|(?![\da-z.]))/g;
 

@@ -23,7 +23,10 @@ import { mismatch, type RemoteSignerOptions, signerErrorOf } from "./remote-sign
 const ANSWER_BYTES_MAX = 65_536;
 export const PROBE_DOMAIN: SigningDomain = { chainId: 1, contract: toEvmAddress(zeroAddress) };
 
-/** Signs through Web3Signer's `eth_signTypedData`, and verifies each answer. Never retries. */
+/**
+ * Signs through Web3Signer's `eth_signTypedData`, and verifies each answer. Retries only as
+ * `RpcCall` does.
+ */
 export function createRemoteCertificateSigner(
   options: RemoteSignerOptions,
   dependencies: { readonly clock: Clock; readonly logger: Logger },

@@ -62,8 +62,8 @@ const S_MAX = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0
 
 /**
  * Signs through another process's `eth_signTransaction`. The answer is not trusted: it is decoded,
- * and every field and the recovered sender must match the request. Never retries. Deterministic
- * only if the signer is (RFC 6979).
+ * and every field and the recovered sender must match the request. Retries only as `RpcCall` does.
+ * Deterministic only if the signer is (RFC 6979).
  * @throws TypeError if the URL is invalid; KeyError KEY_INVALID if the authorization is not a valid
  * header. Neither error shows the value
  */

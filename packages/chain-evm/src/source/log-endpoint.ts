@@ -52,8 +52,8 @@ export interface LogEndpointOptions {
   readonly rangeBlocksMax: number;
   /**
    * When to use a transaction's `eth_getLogs` entries instead of its receipt: if the receipt is too
-   * large for the provider or the timeout, or on any failure. A listing may omit logs, so a voter
-   * never sets this.
+   * large for the provider or the timeout, or on any failure except a rate limit or quota. A
+   * listing may omit logs, so a voter never sets this.
    */
   readonly listsInsteadOf?: "oversized" | "failed" | undefined;
   readonly rank?: Rank | undefined;
@@ -98,7 +98,7 @@ const PAGES_MAX = 64;
  */
 const RESPONSE_BYTES_MAX = 16 * 1_048_576;
 /**
- * After `eth_getBlockReceipts` has failed, the endpoint is not asked for it again for this many ms.
+ * After `eth_getBlockReceipts` has failed, `blockReceipts` does not call it again for this many ms.
  */
 const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
 

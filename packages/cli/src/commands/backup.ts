@@ -241,7 +241,8 @@ async function restoreEtcd(
 }
 
 /**
- * Runs a task that Ctrl-C aborts cleanly: a backup leaves no files, and a restore is rolled back.
+ * Runs a task that Ctrl-C aborts cleanly: a backup leaves no files, and a restore of PostgreSQL is
+ * rolled back. An etcd data directory that is already restored stays.
  */
 function untilInterrupted<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const stop = new AbortController();

@@ -19,7 +19,7 @@ import { hashOf } from "./payments/words.ts";
  */
 const ATTEMPTS_DEFAULT = 1_000;
 
-/** The text for each stage. Each begins with the stage's name, which `quorate deposit` uses too. */
+/** The text for each stage. Each begins with the stage's name. */
 const WORDS: Readonly<Record<LogReport["stage"], string>> = {
   new: "new: not checked yet",
   unrecorded: "unrecorded: the trustees' observers must vote on it first",

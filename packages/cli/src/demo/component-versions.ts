@@ -29,7 +29,7 @@ const LIBRARIES = {
 type Versions = Readonly<Record<string, string>>;
 
 /**
- * The versions of all servers and libraries that the demo uses.
+ * The versions of the servers and the main libraries that the demo uses.
  * @param servers the versions that the servers' binaries report
  */
 export function componentVersions(servers: Versions): Versions {

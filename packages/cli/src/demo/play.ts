@@ -162,7 +162,7 @@ async function perform(
   // A busy node may answer too late, so a failed read is just retried at the next poll.
   const isInLedger = () => isCertified(place, lastEntry).catch(() => false);
   if (place.awaitsLedger) await until("the ledger", isInLedger);
-  // Every scenario begins with a vote, so `zeroMs` is the time of the first vote.
+  // The voting scenarios begin with a vote, so for them `zeroMs` is the time of the first vote.
   return Math.round(endMs - zeroMs);
 }
 

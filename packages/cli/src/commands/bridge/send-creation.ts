@@ -3,10 +3,7 @@ import { ChainError } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { CliError } from "../../failure.ts";
 
-/**
- * The number of the payer's recent nonces that are searched for a deployment which the file does
- * not record.
- */
+/** The number of the payer's recent nonces that are searched for an earlier deployment. */
 export const NONCES_SEARCHED = 32;
 
 /** Sends the deployment, and resolves once the endpoints agree that the contract exists. */

@@ -122,8 +122,8 @@ function describePause({ by, hasSent }: Paused): string {
 }
 
 /**
- * Prints all routes' pause calls in one document, since an observer's routes share one destination
- * chain.
+ * Prints all routes' pause calls in one document. This assumes that the routes share one
+ * destination chain.
  */
 async function printPauses(given: Given, out: Output): Promise<number> {
   const routes = severalRoutesOf(given) ?? [given.route];
