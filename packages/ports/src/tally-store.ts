@@ -169,13 +169,13 @@ export type Change =
   | { readonly kind: "config" }
   /**
    * A key under the cluster's prefix that can't be decoded, because it is forged or from a newer
-   * version.
+   * version. A key of shared proofs that was overwritten or deleted too early is also reported.
    */
   | {
       readonly kind: "unreadable";
       readonly key: string;
       readonly problem: string;
-      /** Set if the key was deleted: the number of votes whose proofs it held. */
+      /** Set if a key of shared proofs was deleted: how many votes are known to still need it. */
       readonly lostVotes?: number;
     };
 
@@ -283,7 +283,7 @@ export interface SignatureAnswers {
     signature: Signature,
     options?: AbortOptions,
   ): Promise<void>;
-  /** All batches that wait for signatures, oldest first. */
+  /** The batches that wait for signatures, oldest first. A store may limit their number. */
   asked(options?: AbortOptions): Promise<readonly AskedBatch[]>;
 }
 

@@ -1,4 +1,4 @@
-/** A permanent error of the relay. The message says what to change. */
+/** An error that the relay does not retry. The message is meant for the operator. */
 export class RelayError extends Error {
   override readonly name = "RelayError";
   readonly code = "RELAY";

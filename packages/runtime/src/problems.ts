@@ -37,8 +37,8 @@ interface Found extends Problem {
 }
 
 /**
- * A job is reported once it has failed for this long, in ms. That is long enough to ignore a
- * server's restart.
+ * The `jobs` check reports a job once it has failed for this long, in ms. That is long enough to
+ * ignore a server's restart.
  */
 const LASTING_MS = 10_000;
 

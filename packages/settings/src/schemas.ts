@@ -227,7 +227,7 @@ const common = {
 const kindOfSigner = <Kind extends string>(kind: Kind) =>
   z.literal(kind).meta({ help: "where the key is: keyFile, keystore or remote" });
 
-/** Where an EVM key is kept. Its files must be readable only by their owner. */
+/** Where an EVM key is kept. Files with secrets must be readable only by their owner. */
 const signer = z.discriminatedUnion(
   "kind",
   [

@@ -110,8 +110,8 @@ class Credential {
 }
 
 /**
- * Refuses an empty or truncated PEM file, because the errors of TLS libraries would not name the
- * file.
+ * Refuses a PEM file that is empty or ends inside its first block, because the errors of TLS
+ * libraries would not name the file.
  */
 function refuseIfCut(pem: string, name: string): void {
   const isCut = pem.includes("-----BEGIN") && !/-----END [\w ]+-----/.test(pem);

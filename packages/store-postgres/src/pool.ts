@@ -196,8 +196,8 @@ function failureAt({ host, port }: Host, error: unknown, isTransient: boolean): 
   const cause = toStoreError(error, where);
   const text = error instanceof StoreError ? `${where}: ${cause.message}` : cause.message;
   const code = isTransient && !cause.retryable ? "UNAVAILABLE" : cause.code;
-  // An error without a diagnosis comes from pg itself, such as a missing password, so report it as
-  // a setup problem.
+  // An error without a diagnosis is reported as a setup problem. An example is pg's own error for a
+  // missing password.
   const diagnosis = cause.diagnosis === undefined ? "postgres-setup" : undefined;
   const retryable = isTransient || cause.retryable;
   return new StoreError(code, text, { retryable, server: "postgres", diagnosis, cause });

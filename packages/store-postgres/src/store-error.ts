@@ -15,8 +15,8 @@ const mean = (meaning: Meaning, ...keys: readonly string[]) =>
  * code, or the message for the few errors to which pg gives no code.
  */
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
-  // Transient: the connection broke, or the server is stopping, starting, overloaded or a standby.
-  // A retry may succeed.
+  // Transient errors, such as a broken connection, a deadlock, or a server that is stopping,
+  // starting, overloaded or a standby. A retry may succeed.
   ...mean(UNAVAILABLE, "08", "25006", "40", "53", "57P01", "57P02", "57P03", "57P05", "58"),
   ...mean(TIMEOUT, "25P03", "25P04", "55P03", "57014"),
   // The schema was not created, or is of another version.
@@ -113,7 +113,7 @@ export function toStoreError(error: unknown, doing: string): StoreError {
   const meaning = meaningOf(first) ?? REFUSED;
   return new StoreError(meaning.code, `${doing}: ${words}`, {
     retryable: meaning.retryable,
-    // Blame the server only for transient errors. A permanent one is the request's fault.
+    // Blame the server only for transient errors. A permanent one may be the request's fault.
     server: meaning.retryable ? "postgres" : null,
     diagnosis: lookUp(DIAGNOSES, first) ?? diagnoseOutage(meaning),
     cause: error,

@@ -5,7 +5,7 @@ import type { OldTrustees } from "../source/trustees.ts";
 
 /**
  * How the first charter differs from the old cluster, one sentence per difference. A proven ban is
- * not a difference.
+ * not a difference. The list also reports stored evidence that failed verification.
  */
 export function changedTerms(
   charter: Charter,

@@ -93,8 +93,8 @@ export const readOldSubmitter = (file: string, env: Environment): OldSubmitter =
   read(submitter, "submitter", file, env);
 
 /**
- * Reads an old configuration. Environment variables override the file, as they did for the old
- * processes.
+ * Reads an old configuration. For the settings in `schema`, environment variables override the
+ * file, as they did for the old processes.
  */
 function read<T>(
   schema: z.ZodType<T>,

@@ -136,7 +136,7 @@ function* unrecordedIn(ids: CollectedIds): Generator<readonly OldId[]> {
 const LOG_REMEDY =
   "name endpoints that keep all logs with --rpc, and check the first block (chain.deployedAtBlock, or --from-block)";
 
-/** Runs `task`, and adds the endpoint's host to any failure. */
+/** Runs `task`, and wraps any error but a MigrationError in one that names the endpoint's host. */
 async function reading(rpcUrl: string, task: () => Promise<void>): Promise<void> {
   try {
     await task();

@@ -79,7 +79,7 @@ export interface CollectedIds {
   contradicted(): Iterable<Pick<OldId, "key" | "txId">>;
 }
 
-/** Finds every id in the copied sources, with its outcome. Call it only once per history. */
+/** Finds the used ids in the copied sources, with their outcomes. Call it only once per history. */
 export function collectIds(history: History, clusterId: ClusterId): CollectedIds {
   const { database } = history;
   database.exec(`

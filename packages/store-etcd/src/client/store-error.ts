@@ -50,8 +50,8 @@ const OLD_LOGIN = ["revision of auth store is old", "invalid auth token"];
 const WITHOUT_USERS = "authentication is not enabled";
 
 /**
- * The only place that interprets etcd's error text. The first match wins, and an unmatched error is
- * UNAVAILABLE.
+ * Classifies the errors of etcd and gRPC by their text or class. The first match wins, and an
+ * unmatched error is UNAVAILABLE.
  */
 const TABLE: readonly Row[] = [
   [says("required revision has been compacted"), "CORRUPT", false],

@@ -30,8 +30,8 @@ export type Keys = Readonly<ReturnType<typeof keysOf>>;
 export const dataKeysOf = (keys: Keys): readonly string[] => [keys.dataVersion, keys.epoch];
 
 /**
- * Builds every key of the cluster. No other file spells out a key. A name that ends with "/" is a
- * range. No id contains "/", so a key can be split at its slashes.
+ * Builds every key of the cluster. A name that ends with "/" is a range. No id contains "/", so a
+ * key can be split at its slashes.
  */
 export function keysOf(clusterId: ClusterId) {
   const root = `/quorate/${clusterId}/`;

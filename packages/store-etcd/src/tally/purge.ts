@@ -115,7 +115,7 @@ function purgeOp(keys: Keys, { txId, level, status, decision }: Found): IRequest
  * a late vote once there is room, and that vote is later purged with the record.
  */
 async function free({ hosts, keys }: Etcd, found: Found, options?: AbortOptions) {
-  // Without a decision key, the votes are the only evidence that the id is settled, so keep them.
+  // Keep the votes of an id that has no decision key, because a full etcd can't write that key.
   if (!found.hasVotes || !found.hasDecision) return "kept";
   for (const range of votesOf(keys, found.txId).map(op.below))
     await hosts.once("purge", (client, call) => client.kv.deleteRange(range, call), options);

@@ -18,9 +18,8 @@ const LOCK_SENDER = `
 /** Adds database transactions that run only if the caller's fencing token is still current. */
 export class Calls extends Database {
   /**
-   * Runs `body` in a transaction that holds the sender's row lock. Every write that changes a nonce
-   * goes through here. If the lease belongs to a deposed leader, `body` does not run and the result
-   * is "fenced".
+   * Runs `body` in a transaction that holds the sender's row lock. If the lease belongs to a
+   * deposed leader, `body` does not run and the result is "fenced".
    */
   underLease<T>(
     lease: SenderLease,

@@ -15,7 +15,7 @@ import { certifiedIn } from "./rows.ts";
 const INSERT = `
   INSERT INTO certificate (id, body) VALUES ($1, $2) ON CONFLICT (id) DO NOTHING`;
 
-// Locks rows in id order, like every statement that locks several submissions, to avoid deadlocks.
+// Locks rows in id order, to avoid deadlocks with other statements that lock them in that order.
 const CERTIFY_RESULTS = `
   WITH certified AS (
     SELECT s.tx_id FROM submission s

@@ -25,7 +25,7 @@ const COUNT_UNMINED = `
   SELECT count(*) AS unmined FROM slot
   WHERE chain_id = $1 AND sender = $2 AND state IN ('RESERVED', 'SIGNED')`;
 
-// Locks rows in id order, like every statement that locks several submissions, to avoid deadlocks.
+// Locks rows in id order, to avoid deadlocks with other statements that lock them in that order.
 const CLAIM = `
   SELECT tx_id FROM submission
   WHERE chain_id = $1 AND certificate = $2 AND state = 'CERTIFIED'

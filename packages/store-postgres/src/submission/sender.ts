@@ -15,7 +15,7 @@ const BECOME_LEADER = `
     WHERE excluded.next_nonce <= sender.next_nonce + $4::numeric
   RETURNING epoch`;
 
-// Locks rows in id order, like every statement that locks several submissions, to avoid deadlocks.
+// Locks rows in id order, to avoid deadlocks with other statements that lock them in that order.
 const TAKE_OVER = `
   WITH others AS (
     SELECT tx_id FROM submission
