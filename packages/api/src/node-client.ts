@@ -119,7 +119,8 @@ export function createNodeClient(access: ApiAccess) {
     url,
     token: access.token,
     /**
-     * Casts the node's own vote, and retries until it is recorded. Idempotent for the same value.
+     * Casts the node's own vote, and retries until it is recorded or `retryMs` has passed.
+     * Idempotent for the same value.
      * @example
      * ```ts
      * import { createNodeClient } from "quorate/client";

@@ -13,8 +13,8 @@ export interface Route {
   /** The role that a token needs. Any role may `read`. */
   readonly access: "open" | "read" | "vote" | "operate";
   /**
-   * Applies a lower rate limit. Set for routes that read much of a store, or that carry out an
-   * operator's command.
+   * Applies a lower rate limit. Set for expensive routes, such as those that read much of a store,
+   * and for an operator's commands.
    */
   readonly costly?: true;
   readonly params?: z.ZodObject;

@@ -20,10 +20,7 @@ const UNPAID_WORDS: Readonly<Record<string, string>> = {
 
 export const shortHex = (hex: string): string => `${hex.slice(0, 6)}…${hex.slice(-4)}`;
 
-/**
- * A bridge's name, or its shortened consumer address. A configuration with a single route has no
- * name.
- */
+/** A bridge's name, or its shortened consumer address if its route has no name. */
 export const bridgeName = ({ name, consumer }: Pick<TrackedBridge, "name" | "consumer">): string =>
   name ?? shortHex(consumer);
 

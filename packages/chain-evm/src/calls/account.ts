@@ -15,8 +15,8 @@ export interface AccountOptions extends AgreedChainOptions {
   /** The highest max fee that is ever offered, in wei per gas. */
   readonly feeCapWei: bigint;
   /**
-   * The fee cap to use if only one of several endpoints reports a gas price. If omitted, nothing is
-   * sent in that case.
+   * The fee cap to use if only one of several endpoints reports a gas price, and no earlier price
+   * came from two. If omitted, reading the fees fails in that case.
    */
   readonly loneCapWei?: bigint;
 }
@@ -71,7 +71,7 @@ export class Account {
     return this.chain.balanceWei(this.address, options);
   }
 
-  /** What a rollup charges for this call in addition to its gas. */
+  /** What a rollup may charge for this call in addition to its gas, with headroom. */
   dataFeeWei(call: Call | null, options: AbortOptions): Promise<bigint> {
     return dataFeeWei(this.pool, call === null ? 0 : (call.data.length - 2) / 2, options);
   }

@@ -210,7 +210,7 @@ export async function estimateGas(
 ): Promise<bigint> {
   try {
     // Omit the block parameter, which some endpoints refuse. Endpoints then default to their newest
-    // block.
+    // or their pending block.
     return readQuantity(await call("eth_estimateGas", [transaction]), "gas");
   } catch (error) {
     if (!isRefusal(error)) throw error;

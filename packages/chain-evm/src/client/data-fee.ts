@@ -17,8 +17,8 @@ const ORACLE_ABI = parseAbi(["function getL1Fee(bytes transaction) view returns 
 const ENVELOPE_BYTES = 64;
 
 /**
- * The L1 data fee that a rollup charges on top of gas for a transaction with `dataBytes` of call
- * data, in wei.
+ * Twice the L1 data fee that an OP Stack rollup charges on top of gas for a transaction with
+ * `dataBytes` of call data, in wei.
  */
 export async function dataFeeWei(
   pool: EndpointPool,

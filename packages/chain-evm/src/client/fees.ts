@@ -32,8 +32,8 @@ const ASKED_PRICES_MAX = 10n;
 const ASKED_TIP_WEI = 50_000_000_000n;
 
 /**
- * The highest gas price that is accepted from a single endpoint if no fee cap is configured: 100
- * gwei.
+ * The default fee cap of a command or an anchor if only one of several endpoints reports a gas
+ * price: 100 gwei.
  */
 export const LONE_CAP_WEI = 100_000_000_000n;
 
@@ -47,7 +47,7 @@ const PRICE_WEI_MAX = 10n ** 18n;
 
 /** A chain's current gas prices, in wei per gas. */
 export interface Market {
-  /** The next block's base fee. */
+  /** The next block's base fee or, as a fallback, the newest block's. */
   readonly baseFeeWei: bigint;
   /** The typical tip in recent blocks. If there is none, the tip that the endpoint suggests. */
   readonly tipWei: bigint;

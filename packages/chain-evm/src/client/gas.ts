@@ -16,7 +16,7 @@ import {
 import { estimateResultGas } from "./result-gas.ts";
 
 // Headroom above a gas estimate, because the state may change before the transaction is mined.
-// Unused gas is not charged.
+// Most chains do not charge for unused gas.
 const GAS_HEADROOM_PERCENT = 120n;
 const GAS_HEADROOM_CONSTANT = 20_000n;
 

@@ -8,7 +8,7 @@ const FIRST_TIP_WEI = 1_000_000n;
 
 /**
  * Remembers the minimum tip that endpoints accept, learnt from their refusals. It is not persisted,
- * because learning it again costs only one refused transaction.
+ * because learning it again costs only refused transactions, which pay no fee.
  */
 export class TipMemory {
   readonly #clock: Clock;

@@ -107,7 +107,7 @@ export async function readLogState(guard: ContractAt, log: ObservedLog): Promise
   return { state, heldUntil: heldUntil === 0n ? null : Number(heldUntil), isPaused };
 }
 
-/** The source that a consumer was deployed for. Only a guard also stores the event's topic. */
+/** The source that a consumer was deployed for. Guards and adapters also give the event's topic. */
 export interface ConsumerSource {
   readonly sourceChainId: number | string;
   readonly source: string;

@@ -22,7 +22,7 @@ export interface ConsumerLook {
   /** What a `QuorateGuard` was deployed with, in addition to `views`. */
   readonly guard?: { readonly firstSourceBlock: string; readonly sourceEvent: string };
   /**
-   * Only for a bridge adapter: the number of confirmations that it tells the bridge the observers
+   * Only for a `QuorateDvn`: the number of confirmations that it tells LayerZero the observers
    * have waited for.
    */
   readonly confirmationsMax?: string;

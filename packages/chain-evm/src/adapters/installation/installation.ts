@@ -1,6 +1,5 @@
 // Checks that an application requires Quorate's bridge adapter. The adapter protects nothing
-// otherwise, and the application's owner can change that at any time. Used by `bridge check`,
-// `doctor` and the observer.
+// otherwise, and the application's owner can change that at any time.
 
 import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
 import { toEventSelector } from "viem";
