@@ -56,8 +56,9 @@ export interface AuditIndex {
    */
   readonly keys: Table<string, TxId>;
   /**
-   * Ids that the contract has recorded, and whether the ledger names the right chain transaction.
-   * Used only during the comparison with the chain.
+   * Ids that the contract has recorded, and whether the ledger lists each as final with the right
+   * chain transaction. Decided ids that are not final yet are left out. Used only during the
+   * comparison with the chain.
    */
   readonly delivered: Table<TxId, boolean>;
 }

@@ -76,7 +76,8 @@ const seqsOf = (facts: readonly Fact[]): number[] => facts.map(({ seq }) => seq)
 const opened = new WeakMap<FramePart, readonly SignedVote[]>();
 
 /**
- * Expands a vote's own Merkle proof lazily, because only an id with dissent or an abort needs it.
+ * Expands a vote's own Merkle proof lazily, because the fast path (`unopposedCharter`) does not
+ * need it.
  */
 function signedOf({ part, at }: Cast): SignedVote | undefined {
   if (!opened.has(part)) opened.set(part, votesOfPart(part));

@@ -408,7 +408,7 @@ export class Libp2pGossip implements Gossip {
       connection.abort(new Error("the peer is not admitted, or has too many connections"));
   }
 
-  /** Dials the admitted peers, and disconnects all others. */
+  /** Dials the admitted trustees and the direct link's peers, and disconnects all others. */
   #refreshPeers(): void {
     const self = this.localPeerId;
     const others = [...this.#authors].filter((peer) => peer !== self && this.#admits(peer));

@@ -40,8 +40,8 @@ export const GOSSIP_LIMITS = {
    */
   handshakeBytesMax: 4_096,
   /**
-   * Maximum concurrent inbound handshakes. All outsiders share one rate limit, which lets them
-   * start at most 300 within `handshakeMs`, so they cannot take every slot.
+   * Maximum concurrent inbound handshakes. All unknown hosts share one rate limit, which lets them
+   * start about 300 within `handshakeMs`, so they cannot take every slot.
    */
   handshakesMax: 2_000,
   /** Backoff before a disconnected trustee is dialled again. It doubles after each failure. */
@@ -196,7 +196,7 @@ export function dhtProtocol(clusterId: ClusterId): string {
   return `/quorate/${clusterId}/kad/1.0.0`;
 }
 
-/** A call that the gossip adapter refused. Retrying the same call never helps. */
+/** A call that the gossip adapter refused. It is never marked as retryable. */
 export class GossipError extends Error {
   override readonly name = "GossipError";
   readonly code: "CONFIG_INVALID" | "NOT_RUNNING" | "STOPPED" | "FRAME_TOO_LARGE" | "FRAME_EMPTY";

@@ -13,8 +13,8 @@ import { beginJournal } from "./journals/outcome-journal.ts";
 
 /**
  * Creates a new trustee's outcome journal, and repairs the files that can be repaired safely. It
- * runs before the node contacts any server, so a damaged file, or one from a newer release, fails
- * the start immediately.
+ * runs before the node contacts any server, so a file that prevents the start, such as one from a
+ * newer release, is reported immediately.
  */
 export async function prepareKeptFiles(settings: NodeSettings, logger: Logger): Promise<void> {
   const { outcomesFile, accusationsFile, charter: cluster } = settings;

@@ -114,13 +114,13 @@ export const WATCH_LIMITS = {
    */
   marksMax: 1_024,
   /**
-   * How long the watch waits for a pause to be mined, in ms, before checking that the pause is
-   * still needed.
+   * How long the watch waits for a pause or an approval to be mined, in ms, before checking that it
+   * is still needed. Three request timeouts are added to this time.
    */
   pauseWaitMs: 15_000,
   /**
-   * Maximum backoff before a failed call to pause the guard is retried, in ms. No approvals are
-   * sent during this time.
+   * For this many ms after a call to pause the guard was not mined, the guardian's account sends no
+   * approvals, so that it stays free for the next try.
    */
   pauseRetryMsMax: 60_000,
   /**
@@ -149,7 +149,7 @@ export const WATCH_LIMITS = {
   behindMsMax: 900_000,
   /**
    * Maximum age of the endpoints' newest block, in ms, before they are considered stalled. It does
-   * not apply with `watch.quiet`.
+   * not apply with `watch.quiet`. If they are known to be behind, `lapseMs` applies instead.
    */
   newestAgeMsMax: 600_000,
   /**

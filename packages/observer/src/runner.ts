@@ -2,7 +2,7 @@ import type { Check } from "@quorate/api";
 
 /** A part of the process that fails and restarts independently: a route, or a route's watch. */
 export interface Runner {
-  /** Null if the process has a single, unnamed route. */
+  /** Null for the process's single, unnamed route. A watch always has a name. */
   readonly name: string | null;
   /** Why the runner is closed, or null while it is open. */
   readonly fault: unknown;

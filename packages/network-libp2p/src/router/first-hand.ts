@@ -79,7 +79,7 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
     });
 
   // GossipSub announces only to peers outside the mesh, so add the mesh peers. With many peers,
-  // groups take turns, and GossipSub picks at most six from a group.
+  // groups take turns. GossipSub picks six peers from a group, or a quarter of it if that is more.
   const announce = router.emitGossip.bind(router);
   let heartbeats = 0;
   router.emitGossip = (peers) => {

@@ -160,8 +160,8 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
           meshMessageDeliveriesActivation: 60 * SECOND_MS,
           meshFailurePenaltyWeight: 0,
           meshFailurePenaltyDecay: 0.5,
-          // The penalty grows with the square of a peer's rejected messages. Five within half a
-          // minute get the peer graylisted.
+          // The penalty grows with the square of a peer's rejected messages. Five in quick
+          // succession get the peer graylisted.
           invalidMessageDeliveriesWeight: -10,
           invalidMessageDeliveriesDecay: 0.98,
         },

@@ -124,7 +124,7 @@ function formerGuardiansOf(guard: ObservedGuard): Problem[] {
 function lackOfWatches(guard: ObservedGuard, self: string): Problem[] {
   const { watches } = guard;
   const speaking = watches.filter(({ state }) => state !== "no report");
-  // A guard that only one other trustee reports may be a mistake or a lie, so it raises no problem.
+  // Skip a guard that only one other trustee reports, which may be a mistake or a lie.
   const isKnown = speaking.length > 1 || speaking[0]?.nodeId === self;
   if (!isKnown || watches.some(({ state }) => state === "counts")) return [];
   // A guardian that has paused the guard can't pause it again until it is re-armed. So this problem

@@ -72,8 +72,8 @@ export function watchReportOf(
 }
 
 /**
- * The full text of the calls that the guard's owner has announced. Only the trustee's own node
- * receives it, in the funds report.
+ * The full text of the calls that the guard's owner has announced, for the funds report to the
+ * trustee's own node. The watch report, which other trustees receive, has a lower length limit.
  */
 export function wholeAnnouncementsOf(
   { announcements }: WatchState,

@@ -7,8 +7,8 @@ import { RouteHistory } from "./route-history.ts";
 
 /**
  * Finds every route that an observer has voted on, from the route history in each state file's
- * directory. Releases up to 0.4.0 wrote no history, so all state files in those directories are
- * read too, including those of removed routes.
+ * directory. Releases up to 0.4.0 wrote no history, so the given state files are read too, as are
+ * the other `observer*.db` files beside them, which may belong to removed routes.
  */
 export function findServedRoutes(stateFiles: readonly string[]): Map<string, Coverage> {
   const directories = [...new Set(stateFiles.map((file) => dirname(file)))];

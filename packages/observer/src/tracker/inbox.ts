@@ -59,8 +59,8 @@ export class Inbox {
   }
 
   /**
-   * Returns the guard's payments and holds since the last call, and whether it was paused or
-   * resumed.
+   * Takes the next batch of the guard's new payments and holds, and tells whether the guard was
+   * paused or resumed since the last call.
    */
   takeNews(): { readonly payments: readonly Payment[]; readonly hasPauseChanged: boolean } {
     const payments = this.#news.splice(0, TRACKER_LIMITS.importRows);

@@ -1,6 +1,6 @@
 /** The deposit tracker's limits and intervals. Times are in ms. */
 export const TRACKER_LIMITS = {
-  /** The pause between two rounds. A round without due deposits sends no request. */
+  /** The usual pause between two rounds. */
   roundMs: 1_000,
   /** The pause between two rounds while events or due deposits are left. */
   busyPauseMs: 50,
@@ -31,8 +31,8 @@ export const TRACKER_LIMITS = {
   /** The maximum pause between two reads of a deposit's state in the voter's file. */
   votingLookMsMax: 30_000,
   /**
-   * A deposit that is still being voted on is checked on the destination chain only once it is this
-   * many ms old.
+   * A deposit that is still being voted on is checked on the destination chain once it is this many
+   * ms old, or earlier if the guard has paid or held it.
    */
   votingMs: 1_800_000,
   /**

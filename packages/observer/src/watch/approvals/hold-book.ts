@@ -30,7 +30,7 @@ export type HoldCheck =
 
 export interface KeptHold extends Hold {
   readonly stage: "new" | HoldCheck["stage"];
-  /** How many checks in a row have ended in this stage. */
+  /** How many checks have repeated this stage or were postponed since the hold entered it. */
   readonly checks: number;
   /**
    * Incremented when an event or an approval arrives, so that the result of a check in progress is
