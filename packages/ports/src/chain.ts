@@ -287,8 +287,8 @@ export interface Chain extends Lifecycle {
     options?: AbortOptions,
   ): Promise<{ readonly gasLimit: bigint; readonly isNew?: boolean }>;
   /**
-   * The chain's gas estimate for a zero-value transfer from the account to itself. Never below
-   * 21,000.
+   * The gas limit for a zero-value transfer from the account to itself, based on the chain's
+   * estimate. Never below 21,000.
    */
   emptyTransferGas(address: EvmAddress, options?: AbortOptions): Promise<bigint>;
   /**

@@ -1,6 +1,6 @@
 import type { AbortOptions } from "./lifecycle.ts";
 
-/** The only source of time, so that tests can substitute a simulated clock. */
+/** A source of time and timers, which tests can replace with a simulated clock. */
 export interface Clock {
   /** Wall clock, in ms since the Unix epoch. May jump. */
   nowMs(): number;

@@ -12,7 +12,10 @@ export class StoreError extends Error {
    */
   readonly code: "UNAVAILABLE" | "TIMEOUT" | "REFUSED" | "CORRUPT" | "SCHEMA" | "NO_SPACE";
   readonly retryable: boolean;
-  /** The server that failed. Null if the problem is in the request or in the returned data. */
+  /**
+   * The server that failed. Null if the problem is in the request, the returned data or a local
+   * store.
+   */
   readonly server: "etcd" | "postgres" | null;
   /**
    * A code for the failure's cause, if the adapter knows it. The code selects the advice that an

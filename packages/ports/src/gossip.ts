@@ -2,7 +2,7 @@ import type { PeerId } from "@quorate/core";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 
 /**
- * ACCEPT: the message is valid, and is forwarded. IGNORE: it is dropped without a penalty
+ * ACCEPT: the message is valid, and may be forwarded. IGNORE: it is dropped without a penalty
  * (duplicate, stale, unknown author). REJECT: it is certainly invalid, so it is dropped and the
  * peer that delivered it loses score in the mesh.
  */
@@ -93,9 +93,9 @@ export interface Gossip extends Lifecycle {
   /** Replaces the validator. Until one is set every message is ignored. */
   setValidator(validator: GossipValidator): void;
   /**
-   * Sets the trustees whose messages are accepted. Call it before `start` and at each change.
-   * Connections with all other peers are closed and refused, and their messages are dropped before
-   * any signature check.
+   * Sets the trustees whose messages are accepted. Call it before `start` and at each change. Other
+   * peers' messages are dropped before any signature check. Their connections are closed and
+   * refused, unless `PeerLink.setPeers` lists them.
    */
   setAuthors(authors: readonly PeerId[]): void;
   /**
@@ -111,8 +111,9 @@ export interface Gossip extends Lifecycle {
    */
   publish(data: Uint8Array, options?: AbortOptions): Promise<{ readonly recipients: number }>;
   /**
-   * Bans a peer: its connections are closed, new ones are refused, and its messages are dropped.
-   * The ban applies on return, while the connections close in the background. Idempotent.
+   * Bans a peer: its gossip messages are dropped. Its connections are closed and new ones are
+   * refused, unless `PeerLink.setPeers` lists it. The ban applies on return, while the connections
+   * close in the background. Idempotent.
    */
   ban(peer: PeerId): void;
   /** Lifts a peer's ban. Idempotent. */

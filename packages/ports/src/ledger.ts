@@ -50,7 +50,10 @@ export interface LedgerAppend {
   readonly finalized: readonly TxId[];
 }
 
-/** A process's own copy of the ledger. A write is durable once its call has resolved. */
+/**
+ * A process's own copy of the ledger. A write is durable once its call has resolved, except in BFT
+ * mode, where the ledger can be rebuilt from the blocks.
+ */
 export interface LedgerStore extends LedgerFiles {
   /** The ledger's current head. Null while the ledger is empty. */
   head(options?: AbortOptions): Promise<LedgerHead | null>;

@@ -1,4 +1,4 @@
-/** The only source of randomness, so that tests can substitute a seeded generator. */
+/** A source of random numbers, which tests can replace with a seeded generator. */
 export interface Random {
   /** A float in [0, 1). */
   next(): number;

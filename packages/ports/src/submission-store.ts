@@ -61,7 +61,10 @@ export interface Submission extends NewSubmission {
   readonly nonce: bigint | null;
   readonly txHash: Hex | null;
   readonly blockNumber: bigint | null;
-  /** How many times the result was requeued because its transaction failed on the chain. */
+  /**
+   * How many times the result was requeued because its transaction failed on the chain. Failures
+   * that the batch's results did not cause are not counted.
+   */
   readonly tries: number;
   readonly queuedAtMs: number;
   readonly finalizedAtMs: number | null;
@@ -73,10 +76,10 @@ export interface Submission extends NewSubmission {
   readonly archivedAtMs: number | null;
 }
 
-/** One submission with all its nonces and their signed transactions, for an operator to inspect. */
+/** One submission with its nonces and their signed transactions, for an operator to inspect. */
 export interface SubmissionDetail {
   readonly submission: Submission;
-  /** The submission's nonces, oldest first, including final ones. */
+  /** The submission's nonces, oldest first, including final ones that are not pruned yet. */
   readonly slots: readonly Slot[];
   readonly history: readonly SlotTransition[];
 }
@@ -148,7 +151,10 @@ export type EnqueueOutcome =
   | { readonly kind: "aborted" }
   /** The id was submitted long ago and is archived, so it is refused whatever its value. */
   | { readonly kind: "archived"; readonly storedValue: Value }
-  /** The id is already stored with another value. The row is quarantined, and needs an operator. */
+  /**
+   * The id is already stored with another value. If its submission is still open, it is
+   * quarantined, and needs an operator.
+   */
   | { readonly kind: "conflict"; readonly storedValue: Value };
 
 /** The outcome of an operator's request to requeue a quarantined submission. */
@@ -402,7 +408,7 @@ export interface OwnSenderStore extends SenderStore {
 export interface SubmissionStore extends SenderStore {
   /**
    * The certificate for this id's result or abort, even if it is archived. Null until trustees have
-   * signed.
+   * signed, and after the certificate is pruned.
    */
   certificateOf(txId: TxId, options?: AbortOptions): Promise<Certificate | null>;
   /**

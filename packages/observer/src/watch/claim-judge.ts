@@ -47,8 +47,8 @@ interface Round {
 }
 
 /**
- * Consecutive rounds in which some payment or hold could not be checked. Its times use the
- * monotonic clock.
+ * A series of failures to check a payment or hold, which ends after `WATCH_LIMITS.lapseMs` without
+ * a failure. Its times use the monotonic clock.
  */
 interface Hindrance {
   readonly sinceMs: number;

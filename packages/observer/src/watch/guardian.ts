@@ -47,7 +47,10 @@ export interface Guardian {
    * resumes the same transaction.
    */
   pause(signal: AbortSignal): Promise<PauseOutcome>;
-  /** Why the guardian can't pay for or sign a pause, or null if it can. */
+  /**
+   * Why the guardian can't sign, pay for or send a pause, or why the check itself failed. Null if
+   * no problem was found.
+   */
   probe(signal: AbortSignal): Promise<string | null>;
 }
 
@@ -63,8 +66,8 @@ export interface ApprovingGuardian extends Guardian {
    */
   approve(logHashes: readonly Hex[], signal: AbortSignal): Promise<ApprovalOutcome>;
   /**
-   * Why the guardian can't pay for one approval and still keep its reserve for pausing, or null if
-   * it can.
+   * Why the guardian can't send one approval, or null if it can. For example, the approval would
+   * spend the reserve for pausing, gas costs more than the fee cap, or the check itself failed.
    */
   probeApproval(signal: AbortSignal): Promise<string | null>;
 }

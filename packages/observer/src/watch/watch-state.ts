@@ -83,7 +83,7 @@ export interface Fitness {
 }
 
 export interface WatchState extends Fitness {
-  /** The guardian's address. Null until its key is loaded. */
+  /** The guardian's address. Null until its key is loaded, and once the watch has stopped. */
   readonly guardian: Hex | null;
   /** Null until the guard is read. */
   readonly isPaused: boolean | null;

@@ -140,8 +140,8 @@ export class TallyState {
   }
 
   /**
-   * The violation and ban that the evidence proves. Null if it proves nothing, or the offender is
-   * already permanently banned.
+   * The violation and ban that the evidence proves. Null if it proves neither a double vote nor an
+   * invalid signature, or if the offender is already permanently banned.
    */
   offenceOf(evidence: Evidence, timeMs: number): StandaloneViolation | null {
     if (evidence.type !== "DOUBLE_VOTING" && evidence.type !== "INVALID_SIGNATURE") return null;

@@ -65,7 +65,8 @@ const TICK_MS = 2_000;
 const WATCH_MS = 60_000;
 const ASKS_MAX = 10;
 /**
- * Delay before retrying an anchor, in ms. It is long because a failed attempt may have cost gas.
+ * Delay before retrying an anchor, in ms, unless `anchorMs` is shorter. It is long because a failed
+ * attempt may have cost gas.
  */
 const RETRY_MS = 60_000;
 

@@ -26,7 +26,10 @@ export interface AccusationJournal {
    * @throws if the write fails
    */
   append(accusation: Accusation): void;
-  /** Deletes all accusations. Called once they are all recorded in the tally. */
+  /**
+   * Deletes all accusations, unless the journal is damaged. Called once they are all recorded in
+   * the tally.
+   */
   clear(): Promise<void>;
   close(): Promise<void>;
 }

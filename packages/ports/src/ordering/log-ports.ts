@@ -12,7 +12,7 @@ export interface OrderedTally extends TallyReader, NodeFeed, NodeReports, Partia
 export interface BatchListener {
   onAsked(id: Bytes32, batch: Batch): void;
   onWithdrawn(id: Bytes32): void;
-  /** Called with another trustee's signature on a requested batch. */
+  /** Called with a trustee's signature on a requested batch. */
   onSignature(id: Bytes32, signer: EvmAddress, signature: Signature): void;
 }
 

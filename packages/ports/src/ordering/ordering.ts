@@ -55,7 +55,7 @@ export interface Ordering {
    * in the tally.
    */
   undeliveredResults?(): number;
-  /** The ordering's readiness checks. Available once `load` has been called. */
+  /** The ordering's readiness checks. Available once `load` has succeeded. */
   checks(): readonly Check[];
 }
 

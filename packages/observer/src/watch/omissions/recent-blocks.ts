@@ -95,8 +95,8 @@ export class RecentBlocks {
   }
 
   /**
-   * Queries recent blocks' logs for the third time, when that is due. Each block waits one to two
-   * periods, so it is queried within half of the guard's delay.
+   * Queries recent blocks' logs for the third time, when that is due. Each block waits about one to
+   * two periods. A period is a quarter of the guard's delay, within fixed bounds.
    */
   #relistIfDue(progress: Progress, delayMs: number): void {
     const { recheckMs, thirdListingMsMax } = WATCH_LIMITS;
