@@ -6,8 +6,8 @@ import { HTTP_LIMITS } from "./limits.ts";
 
 /**
  * What a token permits. Every role may read. `vote` may also cast the trustee's votes, and
- * `operate` may also retry, freeze and unfreeze at the submitter. Neither of those two includes the
- * other.
+ * `operate` may also send commands to the submitter, such as retry and freeze. Neither of those two
+ * includes the other.
  */
 export const API_ROLES = ["read", "vote", "operate"] as const;
 export type ApiRole = (typeof API_ROLES)[number];

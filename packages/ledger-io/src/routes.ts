@@ -29,8 +29,8 @@ const RECEIPTS_MAX = 10_000;
 const LISTENERS_MAX = 20;
 const POLL_MS = 250;
 /**
- * Maximum concurrent store reads for callers without a token. The submitter's other work shares the
- * same database connections.
+ * Maximum concurrent store reads for the ledger's files, which need no token. The submitter's other
+ * work shares the same database connections.
  */
 const READS_MAX = 3;
 /**

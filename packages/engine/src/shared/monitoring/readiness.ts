@@ -5,7 +5,7 @@ import { describeMembership, type Membership } from "./membership.ts";
 
 export { type Check, checkOf };
 
-/** The names of a node's readiness checks. */
+/** The names of a node's main readiness checks. Some components add others, such as `ledger`. */
 export const NODE_CHECKS = [
   "etcd",
   "log",

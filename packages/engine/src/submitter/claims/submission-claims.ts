@@ -512,8 +512,8 @@ export class SubmissionClaims {
       const found = done ? await submissions.get(row.txId, options) : null;
       if (found !== null) finalBefore.push(found);
     }
-    // These results are already final in the database, so etcd was restored from an older snapshot.
-    // Confirm them again.
+    // These results are already final in the database, for example because etcd was restored from
+    // an older snapshot. Confirm them again.
     this.#paid.note(finalBefore);
     this.#deps.onQueued(rows.map((r) => r.txId));
   }

@@ -48,8 +48,8 @@ const WATCHERS_GRACE_MS = 15_000;
  */
 const NOSPACE_GRACE_MS = 1_000;
 /**
- * Minimum share of free space for defragmenting etcd's file. Less is not worth taking a member
- * offline.
+ * Minimum share of free space for defragmenting etcd's file while it is within its quota. Less is
+ * not worth taking a member offline.
  */
 const FREE_SHARE_MIN = 0.2;
 

@@ -233,8 +233,8 @@ export class GarbageCollector {
   }
 
   /**
-   * On an alarm, waits a random time so that only one collector defragments, since a member is
-   * unavailable meanwhile. The others then find the alarm cleared.
+   * On an alarm, waits a random time so that normally only one collector defragments, since a
+   * member is unavailable meanwhile. The others then find the alarm cleared.
    */
   async #awaitTurn(options: AbortOptions): Promise<TallyStorage> {
     const { store, clock, random } = this.#deps;

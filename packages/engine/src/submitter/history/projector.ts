@@ -84,7 +84,7 @@ const WAITING_BYTES_MAX = 16_000_000;
  * transactions history would fall behind the results.
  */
 const ROWS_MAX = 6_000;
-/** Minimum time before bans that did not verify are checked again, in ms. */
+/** Minimum time between two rechecks of the bans that did not verify, in ms. */
 const REJUDGE_MS = 10_000;
 
 /**

@@ -124,8 +124,8 @@ export class TrusteeBoard {
   }
 
   /**
-   * Updates the clock offset from a vote that came directly from its trustee. Both times are ms
-   * since the Unix epoch.
+   * Updates the clock offset from a vote that its trustee published itself. Both times are ms since
+   * the Unix epoch.
    */
   heard(nodeId: NodeId, issuedAtMs: number, nowMs: number): void {
     if (!this.#known.has(nodeId)) return;

@@ -77,7 +77,10 @@ export interface CosignerDependencies
   readonly spentValue?: (txId: TxId) => Value | undefined;
   /** Whether the cluster used an id before its migration. */
   readonly isOld?: (txId: TxId) => boolean;
-  /** Called after a batch is signed, with those of its results that were new to the journal. */
+  /**
+   * Called after a batch is signed, with those of its results that this trustee had not signed
+   * before, or only under an older charter.
+   */
   readonly onSigned?: (txIds: readonly TxId[]) => void;
 }
 

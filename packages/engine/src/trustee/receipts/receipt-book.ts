@@ -33,7 +33,8 @@ export const RECEIPT_BOUNDS = {
    */
   peersMax: 1_024,
   /**
-   * Maximum per-peer aggregated receipts in one window. Each costs a signature and a permanent row.
+   * Maximum aggregated receipts in one window that are kept separate by peer, counted across all
+   * peers. Each costs a signature and a database row, which is permanent by default.
    */
   namedPerWindow: 64,
   /** How long refusals are counted into one aggregated receipt, in ms. */

@@ -232,7 +232,8 @@ export class RecordReview implements Running {
     this.#noteRestartsAndLapse();
     const mark = (await this.#deps.etcd?.readRetiredThrough(options)) ?? null;
     // Records of results that were removed from etcd are not checked. etcd's marker of that block
-    // range may be forged, so cap it at the last reviewed block, or it could exempt future records.
+    // range may be forged, so cap it at the block of the last unchecked record, or it could exempt
+    // future records.
     if (mark !== null)
       this.#raiseFloor(min(mark, lastBlock), "their results may have been removed from etcd");
     this.#searchedThrough = lastBlock;
