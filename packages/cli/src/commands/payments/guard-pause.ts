@@ -122,27 +122,39 @@ function describePause({ by, hasSent }: Paused): string {
 }
 
 /**
- * Prints all routes' pause calls in one document. This assumes that the routes share one
- * destination chain.
+ * Prints all routes' pause calls in one document. A document and a Safe's batch are for one chain,
+ * so a guard on another chain gets a warning, and the command fails.
  */
 async function printPauses(given: Given, out: Output): Promise<number> {
   const routes = severalRoutesOf(given) ?? [given.route];
   const opened = await Promise.allSettled(routes.map((route) => openAnyhow({ ...given, route })));
-  const guards: GuardAccess[] = [];
+  const guards: (GuardAccess & { readonly name: string | undefined })[] = [];
   for (const [i, one] of opened.entries()) {
-    if (one.status === "fulfilled") guards.push(one.value);
+    if (one.status === "fulfilled") guards.push({ ...one.value, name: routes[i] });
     else if (routes.length === 1) throw one.reason;
     else out.warn(`there is no call for the route ${routes[i]}: ${messageOf(one.reason)}`);
   }
-  // Leave out guards that are already paused. Their call would revert, and fail a Safe's whole
-  // batch.
+  // A second pause of a guard would revert, and fail a Safe's whole batch. So leave out guards that
+  // are already paused, and list a guard of two routes once.
   const paying = guards.filter(({ status }) => !status.isPaused);
   const chosen = paying.length > 0 ? paying : guards;
   for (const { status, destination } of guards)
     if (status.isPaused) out.warn(`${destination.consumer} is paused already`);
-  const calls = chosen.map((access) => atOnce(access, guardCalls.pause()));
-  if (chosen[0] !== undefined) printCalls(chosen[0], calls, out, given.safe);
-  return exitCodeIf(guards.length === routes.length);
+  const [first] = chosen;
+  if (first === undefined) return exitCodeIf(false);
+  const isOnFirstChain = ({ destination }: GuardAccess): boolean =>
+    destination.chainId === first.destination.chainId;
+  const elsewhere = paying.filter((guard) => !isOnFirstChain(guard));
+  for (const { name, destination } of elsewhere)
+    out.warn(
+      `${destination.consumer} is NOT paused by these calls, because it is on chain ${destination.chainId}. Run this command again with --route ${name}, and another file if you use --safe`,
+    );
+  const byAddress = new Map(
+    chosen.filter(isOnFirstChain).map((guard) => [guard.destination.consumer, guard]),
+  );
+  const calls = [...byAddress.values()].map((guard) => atOnce(guard, guardCalls.pause()));
+  printCalls(first, calls, out, given.safe);
+  return exitCodeIf(guards.length === routes.length && elsewhere.length === 0);
 }
 
 /**

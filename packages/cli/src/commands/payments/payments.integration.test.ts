@@ -301,6 +301,31 @@ describe("quorate guard", () => {
     expect(await routesOf("status")).toMatchObject([1, failed, { paused: true }, { paused: true }]);
   });
 
+  test("prints the pauses of one chain only, and says how to get the others", async () => {
+    const [a, b] = [await stage(), await stage()];
+    const other = await serveChanged((method) =>
+      method === "eth_chainId" ? { result: "0x309" } : undefined,
+    );
+    const rpcUrls = [other];
+    const keyFile = save("guardian.key", guardians[0].privateKey);
+    const routes = [
+      { name: "a", ...a.config, watch: { rpcUrls: [destination.rpcUrl], startBlock: 0, keyFile } },
+      {
+        name: "b",
+        ...b.config,
+        destination: { ...b.config.destination, chainId: 777 },
+        watch: { rpcUrls, startBlock: 0, keyFile },
+      },
+    ];
+    routes.push({ ...routes[0], name: "same-guard" });
+    const words = ["guard", "pause", "--print", "--json", "--config", save("two.json", { routes })];
+    const both = await quorate(...words);
+    expect([both.code, JSON.parse(both.stdout).calls.length]).toEqual([1, 1]);
+    expect(both.stderr).toMatch(/NOT paused.* chain 777.* --route b/);
+    const second = await quorate(...words, "--route", "b");
+    expect([second.code, JSON.parse(second.stdout).chainId]).toEqual([0, 777]);
+  });
+
   const isPausedView = (method, params) => method === "eth_call" && params[0].data === "0x5c975abb";
   /** The other endpoint is healthy, and comes second. @returns what the command warns of */
   const pauseBeside = async (faultOf) => {
