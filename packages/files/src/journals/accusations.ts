@@ -16,6 +16,8 @@ export interface SavedAccusations {
   readonly damagedLines: readonly number[];
   /** True if the file ends within a line, as after a crash in the middle of an append. */
   readonly isTorn: boolean;
+  /** The byte offset of a torn last line that was dropped. Absent if no line was dropped. */
+  readonly droppedFrom?: number;
 }
 
 /**
@@ -30,7 +32,8 @@ export function readAccusations(path: string): SavedAccusations {
     const remedy = bytes.error.kind === "too-large" ? `: ${ACCUSATIONS_REMEDY}` : "";
     throw new Error(`${name} ${bytes.error.why}${remedy}`);
   }
-  const lines = (bytes.ok ? bytes.value.toString() : "").split("\n");
+  const content = bytes.ok ? bytes.value : Buffer.alloc(0);
+  const lines = content.toString().split("\n");
   const accusations: Accusation[] = [];
   const damagedLines: number[] = [];
   for (const [index, line] of lines.entries()) {
@@ -44,6 +47,13 @@ export function readAccusations(path: string): SavedAccusations {
     const isTornLine = index === lines.length - 1 && !line.includes("\0");
     if (isAccusation(json)) accusations.push(json);
     else if (!isTornLine) damagedLines.push(index + 1);
+    else
+      return {
+        accusations,
+        damagedLines,
+        isTorn: true,
+        droppedFrom: content.lastIndexOf("\n") + 1,
+      };
   }
   return { accusations, damagedLines, isTorn: lines.at(-1) !== "" };
 }

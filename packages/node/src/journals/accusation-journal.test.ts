@@ -64,6 +64,15 @@ test("a line torn by a crash is dropped, and the next is not glued to it", async
   expect(await next.load()).toEqual([conflict]);
   next.append(violation);
   expect(await open().load()).toEqual([conflict, violation]);
+  expect(damaged).toEqual([]);
+});
+
+test("a whole last line that lacks only its newline is kept", async () => {
+  await writeFile(path, JSON.stringify(conflict));
+  const journal = open();
+  await journal.load();
+  journal.append(violation);
+  expect(await open().load()).toEqual([conflict, violation]);
 });
 
 test("a damaged line is left out and told of, and the others count", async () => {

@@ -20,12 +20,14 @@ export function createAccusationJournal(
   let damaged = false;
   return {
     load: async () => {
-      const { accusations, damagedLines, isTorn } = readAccusations(path);
+      const { accusations, damagedLines, isTorn, droppedFrom } = readAccusations(path);
       damaged = damagedLines.length > 0;
       for (const line of damagedLines) onDamage(line);
       fd = openSync(path, "a", 0o600);
-      // End a line that a crash left incomplete, so that the next entry starts on its own line.
-      if (isTorn) writeSync(fd, "\n");
+      // The next entry must start on its own line. Remove a dropped line, which the next start would
+      // otherwise report as damage.
+      if (droppedFrom !== undefined) ftruncateSync(fd, droppedFrom);
+      else if (isTorn) writeSync(fd, "\n");
       return accusations;
     },
     append: (accusation) => {
