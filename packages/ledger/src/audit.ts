@@ -208,7 +208,8 @@ class Audit {
       );
     if (!isManifestVerified)
       this.remarks.add("the manifest was not verified: it is missing, or names no certified entry");
-    const known = await this.#compare().catch(blameEarlierCopy);
+    const earlier = await this.#compare().catch(blameEarlierCopy);
+    const known = earlier?.year === head.year ? earlier.size : 0;
     const timeMs = this.#verifySignatures(note, { year: head.year, entry: known });
     this.checkpoint = { year: head.year, size: head.size, root: toBase64(head.root), timeMs };
     this.#verifyFinality(timeMs);
@@ -392,11 +393,11 @@ class Audit {
 
   /**
    * Verifies that the ledger extends the earlier copy, `since`.
-   * @returns the index of the first entry of the newest shard that the copy lacks
+   * @returns the copy's newest shard and its size, or null without a copy
    */
-  async #compare(): Promise<number> {
+  async #compare(): Promise<{ readonly year: number; readonly size: number } | null> {
     const { since } = this.#options;
-    if (since === undefined) return 0;
+    if (since === undefined) return null;
     const old = headIn((await readText(since, "checkpoint", this.#options)) ?? "");
     if (old === null) throw new Error(`${since.name} has no checkpoint of a ledger`);
     for (const theirs of await shardsOf(since, old, this.#options)) {
@@ -418,7 +419,7 @@ class Audit {
           : `${since.name} has this entry, so the audited checkpoint is the older one`;
       throw new LedgerError({ invariant: "S1", message }, { year, entry: same });
     }
-    return old.year === this.fold.state.shard.year ? old.size : 0;
+    return old;
   }
 
   /**

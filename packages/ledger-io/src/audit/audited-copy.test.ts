@@ -141,6 +141,16 @@ test("another history fails at its first other entry, also for a copy without an
   expect(await resume(await ours.certify())).toEqual(await inFull(await ours.certify()));
 });
 
+test("a history that extends an earlier copy, but not the index, fails", async () => {
+  const [ours, theirs, common] = [await begin(), await begin(), await begin()];
+  ours.cast("a", [7, 7, 7]);
+  theirs.cast("a", [7, 8, 7, 7]);
+  await resume(await ours.certify());
+  rmSync(join(directory, "checkpoint"));
+  const { problem } = await resume(await theirs.certify(), { since: await common.certify() });
+  expect(problem).toMatch(/does not extend .* that passed an earlier audit/);
+});
+
 test("the first charter and the manifest are verified again", async () => {
   const files = await (await begin()).certify();
   await resume(files);
