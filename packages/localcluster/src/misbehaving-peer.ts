@@ -31,7 +31,7 @@ export async function startMisbehavingPeer(
   const node = nodes.find((candidate) => candidate.nodeId === nodeId);
   if (node === undefined) throw new LocalClusterError(`${nodeId} is not in ${clusterId}`);
   if (node.running)
-    throw new LocalClusterError(`${nodeId} is still running, and two peers can't share a key`);
+    throw new LocalClusterError(`${nodeId} runs, and two peers can't share a key: stop it first`);
   const key = await readFile(join(dirname(node.configFile), "node.key"), "utf8");
   const privateKeySeed = hexToBytes(key.trim());
   const signer = createVoteSigner(privateKeySeed);

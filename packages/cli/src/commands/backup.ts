@@ -172,7 +172,7 @@ QUORATE_PG_BIN. etcd needs etcdutl (etcdctl for 3.4), on PATH or named by QUORAT
 A forged dump runs as SQL: restore only files that you kept safe.
 PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.`,
   run: ({ directory, url, schema, replace = false, clusterId, dataDir, ...own }, out) =>
-    untilInterrupted(async (signal) => {
+    untilInterrupted(async (signal, keep) => {
       if (url === undefined && dataDir === undefined)
         throw usageError("say what to restore: --postgres <url>, --etcd-data-dir <dir>, or both");
       const manifest = await goodBackup(directory, { clusterId, signal });
@@ -185,6 +185,8 @@ PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _K
           : await restoreEtcd({ directory, token, members, dataDir, signal }, name, out);
       if (url === undefined)
         return out.answer({ clusterId: manifest.clusterId, postgres: null, etcd }, null);
+      if (etcd?.restored)
+        keep("after etcd was restored. Repeat the command without --etcd-data-dir for PostgreSQL");
       const security = securityOf(accessOfEnvironment("postgres"));
       const env = await postgresClientEnvironment();
       const overrideReadOnly = overridesReadOnly();
@@ -242,12 +244,18 @@ async function restoreEtcd(
 
 /**
  * Runs a task that Ctrl-C aborts cleanly: a backup leaves no files, and a restore of PostgreSQL is
- * rolled back. An etcd data directory that is already restored stays.
+ * rolled back. The task calls `keep` to name a finished change that an abort does not undo.
  */
-function untilInterrupted<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
+function untilInterrupted<T>(
+  task: (signal: AbortSignal, keep: (change: string) => void) => Promise<T>,
+): Promise<T> {
   const stop = new AbortController();
-  const abort = (): void => stop.abort(new CliError("interrupted, nothing was changed"));
-  return handlingSignals(abort, () => task(stop.signal));
+  let outcome = "nothing was changed";
+  const keep = (change: string): void => {
+    outcome = change;
+  };
+  const abort = (): void => stop.abort(new CliError(`interrupted, ${outcome}`));
+  return handlingSignals(abort, () => task(stop.signal, keep));
 }
 
 /**
