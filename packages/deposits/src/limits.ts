@@ -16,7 +16,7 @@ export const SCAN_LIMITS = {
   /**
    * A range at least this many blocks behind the final block may be pruned, so the endpoint is
    * probed for its receipts. A client that keeps fewer blocks, such as `reth --minimal`, is
-   * unsuitable, and `doctor` reports it.
+   * unsuitable. `doctor` reports it if it can't serve the final block or `source.startBlock`.
    */
   unprunedBlocks: 128,
   /**

@@ -51,8 +51,8 @@ export function watchDisks(
   const full = new Map<string, string>();
   const { free, size } = diskMetrics(metrics);
   const watch = async (volume: string, file: string): Promise<void> => {
-    // Report an unknown size as NaN, because 0 would fire an alert. `bavail` excludes space
-    // reserved for root.
+    // Report unknown values as NaN, because 0 free bytes would look like a full disk. `bavail`
+    // excludes space reserved for root.
     const show = (space: DiskSpace | null): void => {
       free.set({ volume }, space === null ? Number.NaN : space.bavail * space.bsize);
       size.set({ volume }, space === null ? Number.NaN : space.blocks * space.bsize);

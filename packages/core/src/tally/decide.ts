@@ -289,7 +289,8 @@ function winningValue({ snapshot, set }: Draft, effective: readonly SignedVote[]
 }
 
 /**
- * Accuses each trustee that voted against a value with t votes, whichever vote came first.
+ * If t is a majority, accuses each trustee that voted against the value with t votes, whichever
+ * vote came first.
  * @returns whether some dissenters are left for the next commit
  */
 function judgeMinority(draft: Draft, effective: readonly SignedVote[], winner: Winner): boolean {

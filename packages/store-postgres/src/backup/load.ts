@@ -21,8 +21,8 @@ export interface LoadParameters extends ProgramParameters {
   readonly archive: string;
   readonly facts: DumpFacts;
   /**
-   * Describes this restore, in at most 200 characters. It appears as the reason why etcd's changes
-   * are copied into the history again.
+   * Describes this restore. It replaces the stored etcd cluster id, so the submitter copies etcd's
+   * changes into the history again, and quotes this text when it logs why.
    */
   readonly reason: string;
   /**

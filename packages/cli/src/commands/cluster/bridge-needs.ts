@@ -1,5 +1,5 @@
-// Warnings about cluster settings that do not suit a bridge. They are shown early, while recreating
-// the cluster still costs nothing.
+// Warnings about cluster settings that do not suit a bridge. `cluster create` shows them while
+// recreating the cluster costs nothing, and `bridge deploy` repeats the one about the deadline.
 
 import { type Charter, valueBitsOf } from "@quorate/core";
 import { formatDuration } from "@quorate/settings/duration";
