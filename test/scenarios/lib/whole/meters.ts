@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { cpuMsOf, familyCpuMsOf, sum } from "../bench/usage.ts";
 import { rowsOf } from "../check/ledger.ts";
 import { type Cluster, preloading } from "../cluster/cluster.ts";
-import { metricOf } from "../cluster/metrics.ts";
+import { samplesOf } from "../cluster/metrics.ts";
 
 /** Anvil logs each call's method on a line of its own. A proxy that counted would hold calls up whenever this process is busy. */
 const RPC_CALL = /^eth_\w+$/gm;
@@ -59,11 +59,14 @@ export class Meters {
       hashes: sum(readdirSync(directory).map(hashesIn)),
     };
     if (servers.order !== "etcd") return ofBoth;
-    const etcd = places.etcd.map((url) => ({ url }));
+    const members = await Promise.all(places.etcd.map((url) => samplesOf({ url })));
+    // A total is unknown if a member has not answered. Counting it as zero would give a negative cost.
+    const totalOf = (name: string): number =>
+      sum(members.map((samples) => samples.find((one) => one.name === name)?.value ?? Number.NaN));
     return {
       ...ofBoth,
-      "etcd events": await metricOf(etcd, "etcd_debugging_mvcc_events_total"),
-      "etcd bytes sent": await metricOf(etcd, "etcd_network_client_grpc_sent_bytes_total"),
+      "etcd events": totalOf("etcd_debugging_mvcc_events_total"),
+      "etcd bytes sent": totalOf("etcd_network_client_grpc_sent_bytes_total"),
       "SQL rows written": Number((await rowsOf<"rows">(places, WRITTEN_ROWS))[0].rows),
     };
   }
