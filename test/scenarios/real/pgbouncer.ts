@@ -82,9 +82,10 @@ async function failOver(scene: Scene, pair: PostgresPair): Promise<void> {
   await pair.promote();
   scene.say("the primary is killed, and the standby is promoted");
 
-  const promotedMs = performance.now();
+  let restartedMs = Number.POSITIVE_INFINITY;
   let restarts = 0;
-  // A supervisor restarts a submitter that exits, and does nothing else.
+  // A supervisor restarts a submitter that exits, and does nothing else. The submitter may deliver
+  // results for some seconds before it notices the loss, so only those after its restart count.
   const hasRecovered = async (): Promise<boolean> => {
     if (!submitter.running) {
       restarts++;
@@ -92,8 +93,9 @@ async function failOver(scene: Scene, pair: PostgresPair): Promise<void> {
       scene.expect(log.includes("has lost commits"), `the submitter names another cause: ${log}`);
       await scene.diesAsMeant(submitter);
       await submitter.start();
+      restartedMs = performance.now();
     }
-    const later = scene.offeredBetween(promotedMs, Number.POSITIVE_INFINITY);
+    const later = scene.offeredBetween(restartedMs, Number.POSITIVE_INFINITY);
     const confirmed = later.filter(({ txId }) => scene.progress.courses.get(txId)?.confirmed);
     return confirmed.length >= LOST_RESULTS;
   };
