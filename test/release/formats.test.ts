@@ -82,8 +82,10 @@ test("the fixtures have no SQLite file that the registry lacks", async () => {
     ),
   );
   const names = STORED.filter(({ mark }) => mark === SQLITE).map(({ file }) => basename(file));
-  // A route's file is an observer.db.
-  const found = files.map((file) => basename(file).replace("observer-vault.db", "observer.db"));
+  // A route's files are named after it.
+  const found = files.map((file) =>
+    basename(file).replace(/^observer-vault(?=(\.deposits)?\.db$)/, "observer"),
+  );
   expect(new Set(found)).toEqual(new Set(names));
 });
 

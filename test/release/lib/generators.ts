@@ -7,7 +7,7 @@ import { storedBy } from "../formats.ts";
 import { buildPackages, declarationsOf } from "./declarations.ts";
 import { fixturesOf, readFixture, writeGzipped } from "./fixtures.ts";
 import { compileTestsOf } from "./old-tests.ts";
-import { playEndedRoute, playPayments } from "./payments.ts";
+import { playApprovals, playEndedRoute, playPayments } from "./payments.ts";
 import { productOf } from "./product.ts";
 import { fileReadersOf } from "./readers.ts";
 import { recordBlocks } from "./record-blocks.ts";
@@ -63,6 +63,7 @@ async function writeData(tag: Tag, old: Release, { directory, signal }: Run): Pr
     writeFileSync(join(data, "payments", "ready.json"), JSON.stringify(checks, null, 2));
   }
   if (has(tag, "route-end")) await playEndedRoute(old, join(data, "ended"));
+  if (has(tag, "approvals")) await playApprovals(old, join(data, "approvals"));
   for (const file of globSync(join(data, "*", "{*.log,anvil-*}"))) rmSync(file);
   const scenarios = (["etcd", "trustees"] as const).map((order) => ({
     group: "fixtures",

@@ -14,6 +14,11 @@ const CLUSTER_ID = "fixture";
 const RECIPIENT = `0xd0${"1".repeat(38)}`;
 const ALLOWANCE_WEI = 1_000n;
 const POLL_MS = 100;
+const ABSENT_GUARDIAN = `0xd0${"3".repeat(38)}`;
+
+interface Approvals {
+  readonly approvalsRequired: number;
+}
 
 /**
  * Runs a release's relay and watch in a folder. The relay pays one deposit, the guard holds one, and
@@ -80,12 +85,39 @@ export async function playEndedRoute(release: Release, folder: string): Promise<
     await until(`${metric} to be 1`, async () => (await metricOf(observer, metric)) === 1);
 }
 
-/** Starts a chain, and deploys a guarded bridge on it. `until` mines blocks while it waits. */
-async function prepareRoute(release: Release, folder: string, started: AsyncDisposableStack) {
+/**
+ * Runs a release's relay and watch on an approval guard that needs two guardians. The watch approves
+ * a hold, and the other guardian does not.
+ */
+export async function playApprovals(release: Release, folder: string): Promise<void> {
+  await using started = new AsyncDisposableStack();
+  const { bridge, record, files, until } = await prepareRoute(release, folder, started, {
+    approvalsRequired: 2,
+  });
+  const { observer, relay } = await startProcesses(release, folder, files, started);
+  await record(await bridge.deposit(RECIPIENT, 2n * ALLOWANCE_WEI));
+  await until("the approval", async () => {
+    return (await metricOf(observer, "observer_watch_approvals_total")) === 1;
+  });
+  await until("the relay to see the hold", async () => {
+    return (await metricOf(relay, "relay_open_logs", { stage: "held" })) === 1;
+  });
+}
+
+/**
+ * Starts a chain, and deploys a guarded bridge on it. `until` mines blocks while it waits.
+ * @param approvals makes it an approval guard
+ */
+async function prepareRoute(
+  release: Release,
+  folder: string,
+  started: AsyncDisposableStack,
+  approvals?: Approvals,
+) {
   await mkdir(folder, { recursive: true });
   const anvil = await startAnvil({ logFile: join(folder, "chain.log") });
   started.defer(() => anvil.stop());
-  const { bridge, record } = await deploy(release, anvil);
+  const { bridge, record } = await deploy(release, anvil, approvals);
   const files = await filesOf(bridge.route, anvil, await startAbsentNode(started));
   const until = (what: string, holds: () => Promise<boolean>) =>
     waitUntil(() => jsonRpc(anvil.rpcUrl, "evm_mine", []).then(holds), {
@@ -118,7 +150,7 @@ async function startProcesses(
   return { observer, relay };
 }
 
-async function deploy({ load }: Release, { rpcUrl, accounts }) {
+async function deploy({ load }: Release, { rpcUrl, accounts }, approvals?: Approvals) {
   const kit = await load("chain-evm/src/internal.ts");
   const [owner, depositor, presenter, guardian] = accounts;
   const send = async (call) => {
@@ -136,7 +168,8 @@ async function deploy({ load }: Release, { rpcUrl, accounts }) {
     clusterId: CLUSTER_ID,
     fundsWei: 10n ** 18n,
     owner: owner.address,
-    guardians: [guardian.address],
+    guardians: [guardian.address, ...(approvals ? [ABSENT_GUARDIAN] : [])],
+    ...approvals,
     delaySeconds: 86_400,
     allowanceWei: ALLOWANCE_WEI,
     refillSeconds: 86_400,

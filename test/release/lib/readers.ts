@@ -1,3 +1,4 @@
+import { APPROVAL_READERS } from "./approval-readers.ts";
 import { BRIDGE_READERS } from "./bridge-file.ts";
 import { ENDED_ROUTE_READERS } from "./ended-route-readers.ts";
 import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
@@ -6,7 +7,7 @@ import { PAYMENT_READERS } from "./payment-readers.ts";
 import { has, isSince, type Release, type Tag } from "./releases.ts";
 import { DEPOSIT_READERS } from "./deposit-book.ts";
 import { HISTORY_READERS } from "./route-history.ts";
-import { WIRE_READERS } from "./wire-readers.ts";
+import { APPROVAL_WIRE_READERS, WIRE_READERS } from "./wire-readers.ts";
 
 /** The readers of a release's files, by name. */
 export const fileReadersOf = (release: Tag | Release) => ({
@@ -18,4 +19,5 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(isSince(release, "0.4.0") && WIRE_READERS),
   ...(isSince(release, "0.5.0") && HISTORY_READERS),
   ...(isSince(release, "0.5.0") && DEPOSIT_READERS),
+  ...(has(release, "approvals") && { ...APPROVAL_READERS, ...APPROVAL_WIRE_READERS }),
 });

@@ -48,18 +48,19 @@ const WATCH = {
   announcements: { count: 1, first: [{ call: "setDelay(3600)", readyAt: 1_700_086_400 }] },
 };
 
-export const WIRE_READERS: Readonly<Record<string, Reader>> = {
-  "notices of routes/1 and watches/1": async (release) => {
-    const { desk, hear, sent, watches } = await openDesk(release);
-    hear(Buffer.from(JSON.stringify({ routes: [ROUTE] })));
-    watches.hear(Buffer.from(JSON.stringify({ watches: [WATCH] })));
-    desk.start(AbortSignal.timeout(0));
-    const heard = desk.guards().flatMap((guard) => guard.watches);
-    return {
-      routes: { heard: desk.view(), sent },
-      watches: { heard: heard.map(({ state, report }) => ({ state, report })), sent: watches.sent },
-    };
+/** The fields that 0.5.0 adds to what nodes send each other. */
+const LATER_ROUTE = { ...ROUTE, reorgedBlock: 6 };
+const LATER_WATCH = {
+  ...WATCH,
+  announcements: {
+    count: 1,
+    first: [{ call: "withdraw(...)", readyAt: 1_700_086_400, whole: "withdraw 5 USD to 0xd0" }],
   },
+  approvals: { required: 5, guardians: 6, canApprove: true },
+};
+
+export const WIRE_READERS: Readonly<Record<string, Reader>> = {
+  "notices of routes/1 and watches/1": (release) => passOn(release, ROUTE, WATCH),
 
   "the request headers that a node understands": async (release) => {
     await using node = await startOverloadedNode(release);
@@ -96,6 +97,24 @@ export const WIRE_READERS: Readonly<Record<string, Reader>> = {
     return { authorization: authorization.replace(node.token, "TOKEN"), prefer, contentType };
   },
 };
+
+export const APPROVAL_WIRE_READERS: Readonly<Record<string, Reader>> = {
+  "notices with approvals, a whole announcement and a reorg": (release) =>
+    passOn(release, LATER_ROUTE, LATER_WATCH),
+};
+
+/** What a release's node understands of these reports, and what it sends on. */
+async function passOn(release: Release, route: object, watch: object) {
+  const { desk, hear, sent, watches } = await openDesk(release);
+  hear(Buffer.from(JSON.stringify({ routes: [route] })));
+  watches.hear(Buffer.from(JSON.stringify({ watches: [watch] })));
+  desk.start(AbortSignal.timeout(0));
+  const heard = desk.guards().flatMap((guard) => guard.watches);
+  return {
+    routes: { heard: desk.view(), sent },
+    watches: { heard: heard.map(({ state, report }) => ({ state, report })), sent: watches.sent },
+  };
+}
 
 /** A release's HTTP server and routes, in front of an engine that can only park votes. */
 async function startOverloadedNode({ load }: Release) {
