@@ -1,3 +1,4 @@
+import { realpathSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { pathToFileURL } from "node:url";
 import { findModule, type Release } from "./releases.ts";
@@ -7,7 +8,8 @@ import { findModule, type Release } from "./releases.ts";
  * so a second instance of the module is loaded with one appended.
  */
 export async function privateConstantOf(release: Release, path: string, name: string) {
-  const url = `${pathToFileURL(findModule(release.root, path)).href}?${name}`;
+  // The hook gets URLs whose symbolic links are resolved.
+  const url = `${pathToFileURL(realpathSync(findModule(release.root, path))).href}?${name}`;
   // This loads the module's imports first, so that they do not pass through the hook.
   await release.load(path);
   const hooks = registerHooks({
