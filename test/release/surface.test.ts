@@ -5,7 +5,7 @@ import { contractsOf } from "./lib/contracts.ts";
 import { fixturesOf } from "./lib/fixtures.ts";
 import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
 import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
-import { CURRENT, LATEST, RELEASED, type Tag } from "./lib/releases.ts";
+import { CURRENT, isSince, LATEST, RELEASED, type Tag } from "./lib/releases.ts";
 import { breakingChanges, newExports, surfaceOf } from "./lib/surface.ts";
 import { SOLIDITY_EXCEPTIONS, SURFACE_EXCEPTIONS } from "./surface-exceptions.ts";
 
@@ -27,6 +27,20 @@ test.each(RELEASED)(
       .flat()
       .filter((one) => one.startsWith(`${tag.version} `));
     expect(changes.toSorted()).toEqual(accepted.toSorted());
+  },
+);
+
+const settingsIn = (surface: readonly string[]) =>
+  new Set(surface.flatMap((line) => /^setting \w+ (\S+)/.exec(line)?.[1] ?? []));
+
+test.each(RELEASED.filter((tag) => isSince(tag, "0.4.0")))(
+  "the rollback to $version names each setting that the next release adds",
+  (tag) => {
+    const next = RELEASED[RELEASED.indexOf(tag) + 1];
+    const added = settingsIn(next ? offeredBy(next) : today).difference(settingsIn(offeredBy(tag)));
+    const page = readFileSync(join(CURRENT.root, "docs/operate/upgrade.md"), "utf8");
+    const paragraph = page.split("\n\n").find((one) => one.startsWith(`**To ${tag.version}**`));
+    expect([...added].filter((name) => !paragraph?.includes(`\`${name}\``))).toEqual([]);
   },
 );
 
