@@ -8,6 +8,7 @@ import { startApp } from "@quorate/localcluster";
 import { encodeFunctionData, getContractAddress } from "viem";
 import { metricOf } from "../../scenarios/lib/cluster/metrics.ts";
 import { jsonRpc } from "../../scenarios/lib/json-rpc.ts";
+import { APPROVALS_REQUIRED } from "./approval-readers.ts";
 import type { Release } from "./releases.ts";
 
 const CLUSTER_ID = "fixture";
@@ -90,9 +91,10 @@ export async function playEndedRoute(release: Release, folder: string): Promise<
  * a hold, and the other guardian does not.
  */
 export async function playApprovals(release: Release, folder: string): Promise<void> {
+  const { APPROVAL_LIMITS } = await release.load("observer/src/watch/approvals/limits.ts");
   await using started = new AsyncDisposableStack();
   const { bridge, record, files, until } = await prepareRoute(release, folder, started, {
-    approvalsRequired: 2,
+    approvalsRequired: APPROVALS_REQUIRED,
   });
   const { observer, relay } = await startProcesses(release, folder, files, started);
   await record(await bridge.deposit(RECIPIENT, 2n * ALLOWANCE_WEI));
@@ -102,6 +104,9 @@ export async function playApprovals(release: Release, folder: string): Promise<v
   await until("the relay to see the hold", async () => {
     return (await metricOf(relay, "relay_open_logs", { stage: "held" })) === 1;
   });
+  // The watch stores the approvers when it reads them from the chain, which no metric shows.
+  const readBackAtMs = Date.now() + 2 * APPROVAL_LIMITS.readBackMs;
+  await until("the watch to read its approval", async () => Date.now() > readBackAtMs);
 }
 
 /**

@@ -1,5 +1,6 @@
 // These readers give a release's code fixed messages, and record what it understands and sends.
 
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { get } from "node:http";
 import { memoryLogger } from "@quorate/testkit";
@@ -49,8 +50,8 @@ const WATCH = {
 };
 
 /** The fields that 0.5.0 adds to what nodes send each other. */
-const LATER_ROUTE = { ...ROUTE, reorgedBlock: 6 };
-const LATER_WATCH = {
+const ROUTE_WITH_REORG = { ...ROUTE, reorgedBlock: 6 };
+const WATCH_WITH_APPROVALS = {
   ...WATCH,
   announcements: {
     count: 1,
@@ -100,7 +101,7 @@ export const WIRE_READERS: Readonly<Record<string, Reader>> = {
 
 export const APPROVAL_WIRE_READERS: Readonly<Record<string, Reader>> = {
   "notices with approvals, a whole announcement and a reorg": (release) =>
-    passOn(release, LATER_ROUTE, LATER_WATCH),
+    passOn(release, ROUTE_WITH_REORG, WATCH_WITH_APPROVALS),
 };
 
 /** What a release's node understands of these reports, and what it sends on. */
@@ -110,6 +111,7 @@ async function passOn(release: Release, route: object, watch: object) {
   watches.hear(Buffer.from(JSON.stringify({ watches: [watch] })));
   desk.start(AbortSignal.timeout(0));
   const heard = desk.guards().flatMap((guard) => guard.watches);
+  assert(sent.length > 0 && watches.sent.length > 0, "the node accepts both reports");
   return {
     routes: { heard: desk.view(), sent },
     watches: { heard: heard.map(({ state, report }) => ({ state, report })), sent: watches.sent },
