@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
+import { isSince } from "../../../release/lib/releases.ts";
 import {
   ABORTED,
   attemptAudit,
@@ -90,7 +91,9 @@ export async function useOldCommandLine(drill: OldCluster, txId: string): Promis
   await stage.vote(txId, others, "42");
   assert.match(await ask("vote", txId, "42", "--wait"), /CONFIRMED/);
   assert.match(await ask("tx", RESULT.txId), new RegExp(RESULT.value));
-  assert.match(await ask("status"), /trustee-4/);
+  // Since 0.5.0, `status` lists healthy trustees only with this flag.
+  const everything = isSince(old, "0.5.0") ? ["--all"] : [];
+  assert.match(await ask("status", ...everything), /trustee-4/);
   assert.match(await ask("bans"), new RegExp(OFFENDER));
   assert.match(await ask("receipts"), /already_voted/);
   assert.match(await ask("evidence", "list"), /DOUBLE_VOTING/);
