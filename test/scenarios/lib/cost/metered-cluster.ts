@@ -4,7 +4,7 @@ import { startLocalServers } from "@quorate/localcluster";
 import {
   buildRelease,
   CURRENT,
-  LATEST,
+  PREDECESSOR,
   type Release,
   releaseOf,
 } from "../../../release/lib/releases.ts";
@@ -42,7 +42,7 @@ export async function plansOf(
   if (options.release !== undefined)
     releases.push(await buildRelease(releaseOf(options.release), say));
   else if (options.alone) releases.push(CURRENT);
-  else releases.push(await buildRelease(LATEST, say), CURRENT);
+  else releases.push(await buildRelease(PREDECESSOR, say), CURRENT);
   const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
   return orders.flatMap((order) => releases.map((release) => ({ order, release })));
 }

@@ -1,4 +1,4 @@
-import { buildRelease, CURRENT, LATEST } from "../../../release/lib/releases.ts";
+import { buildRelease, CURRENT, PREDECESSOR } from "../../../release/lib/releases.ts";
 import { type Part, rounded, table } from "../bench/part.ts";
 import { quantile } from "../load/quantile.ts";
 import { measureBareSender } from "./bare-sender.ts";
@@ -34,7 +34,7 @@ export const whole: Part = {
     const columns = alone
       ? [current]
       : [
-          { release: await buildRelease(LATEST, context.say), delayMs: 0 },
+          { release: await buildRelease(PREDECESSOR, context.say), delayMs: 0 },
           current,
           ...(delay ? [{ release: CURRENT, delayMs: DELAY_MS }] : []),
         ];
