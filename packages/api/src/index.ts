@@ -19,6 +19,7 @@ export { LEDGER_API } from "./ledger-api.ts";
 export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type ExactNodeClient, type NodeClient } from "./node-client.ts";
 export { openApiDocument } from "./openapi.ts";
+export type { OutcomeEntry, OutcomePage } from "./outcomes.ts";
 export {
   type AlertName,
   oneLine,

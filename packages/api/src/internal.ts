@@ -26,3 +26,4 @@ export type {
   TrackedDeposit,
 } from "./observers/tracked-deposits.ts";
 export { describeTrustees, type Verdict, verdictOf } from "./observers/verdict.ts";
+export { OUTCOME_PAGE } from "./outcomes.ts";

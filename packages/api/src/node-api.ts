@@ -21,6 +21,7 @@ import {
   installationLook,
   routesReport,
 } from "./observers/observed-routes.ts";
+import { OUTCOMES_ROUTE } from "./outcomes.ts";
 import { BAN_QUERY, LIFT_ROUTE } from "./precharter.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
@@ -231,6 +232,7 @@ export const NODE_API = {
       answer: submissionDetail,
       refusals: ["NO_SUBMITTER", "NEVER_QUEUED", "SUBMITTER_UNAVAILABLE"],
     },
+    outcomes: OUTCOMES_ROUTE,
     events: {
       ...READ,
       path: "/v1/events",

@@ -143,6 +143,25 @@ const NODE = {
   SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),
 } as const satisfies Record<string, Row>;
 
+const FEED = {
+  CURSOR_INVALID: {
+    status: 400,
+    message:
+      "`after` is not a cursor of the outcome feed: pass an entry's `cursor` unchanged, or omit `after` to read from the start",
+  },
+  CURSOR_FOREIGN: {
+    status: 409,
+    message:
+      "this cursor belongs to another node's feed: ask that node, or read from the start and skip the outcomes whose key and kind you have stored",
+  },
+  CURSOR_OUTDATED: {
+    status: 410,
+    message:
+      "this node's feed was rebuilt or restored after it gave out this cursor: read from the start, and skip the outcomes whose key and kind you have stored",
+  },
+  FEED_UNAVAILABLE: detailed(503, "the node can't read the file of its outcome feed"),
+} as const satisfies Record<string, Row>;
+
 const SUBMITTER = {
   NEVER_QUEUED: {
     status: 404,
@@ -193,7 +212,7 @@ const LEDGER = {
   LEDGER_DAMAGED: { status: 500, message: "this copy of the ledger is damaged at entry {entry}" },
 } as const;
 
-const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...SUBMITTER, ...POSTGRES, ...LEDGER };
+const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...FEED, ...SUBMITTER, ...POSTGRES, ...LEDGER };
 export type RefusalName = keyof typeof TABLE;
 
 /**

@@ -1,0 +1,79 @@
+import { z } from "zod";
+import { decimal, flag, type Json, limit, text, txId, value, WAIT_MS_MAX } from "./fields.ts";
+import type { Route } from "./route.ts";
+
+/** The sizes of a page. An entry takes up to 600 bytes, so a slow reader holds at most 600 kB. */
+export const OUTCOME_PAGE = { usual: 100, max: 1_000 } as const;
+
+const WAIT_RANGE = `must be a whole number from 0 to ${WAIT_MS_MAX}`;
+const digits = (input: unknown): unknown =>
+  /^(0|[1-9][0-9]*)$/.test(String(input)) ? Number(input) : input;
+
+export const outcomeQuery = z.object({
+  // The node checks the cursor's form, so that a malformed one gets its own error code.
+  after: text
+    .optional()
+    .describe(
+      "The `cursor` of the last entry that you have stored. Omit it to read from the start.",
+    ),
+  limit: limit(OUTCOME_PAGE.usual, OUTCOME_PAGE.max).describe("The maximum number of entries."),
+  waitMs: z
+    .preprocess(digits, z.int(WAIT_RANGE).min(0, WAIT_RANGE).max(WAIT_MS_MAX, WAIT_RANGE))
+    .default(0)
+    .describe("How long to wait for an entry, if none follows `after` yet."),
+});
+
+export const outcomeEntry = z.object({
+  cursor: text.describe(
+    "Pass it as `after` to continue behind this entry. Only this node knows it.",
+  ),
+  kind: z.enum(["result", "abort"]),
+  key: text
+    .regex(/^0x[0-9a-f]{64}$/)
+    .describe(
+      "The id's key in the contract, the same at all nodes. Store outcomes by key and kind.",
+    ),
+  txId: txId.nullable().describe("Null for a result whose id this node could not find."),
+  value: value.nullable().describe("The recorded value. Null for an abort."),
+  chain: z
+    .object({ txHash: text.nullable(), blockNumber: decimal })
+    .nullable()
+    .describe("Where the result was recorded. Null for an abort."),
+  reason: text
+    .nullable()
+    .describe("Why the id was aborted. Null for a result, and if the tally no longer says."),
+  singleEndpoint: flag.describe(
+    "The node has only one chain endpoint, and trusted it. Otherwise two endpoints agreed.",
+  ),
+  forged: flag.describe(
+    "The id has both a record and a final abort, which proves that trustees' keys were misused. The later of its two entries has this flag. Do not act on that entry.",
+  ),
+});
+/** A final result or a final abort, as a node's outcome feed lists it. */
+export type OutcomeEntry = Json<typeof outcomeEntry>;
+
+export const outcomePage = z.object({
+  outcomes: z.array(outcomeEntry).describe("Oldest first."),
+  next: text.describe("The `after` of the next request. An empty page has one too."),
+  caughtUp: flag.describe(
+    "No entry follows this page, and the node has listed every final outcome that it knows of, through a recent final block.",
+  ),
+  problem: text
+    .nullable()
+    .describe("Why the node can't advance the feed. The entries that it has listed remain valid."),
+});
+/** One answer of `GET /v1/outcomes`. */
+export type OutcomePage = Json<typeof outcomePage>;
+
+export const OUTCOMES_ROUTE = {
+  method: "GET",
+  access: "read",
+  path: "/v1/outcomes",
+  summary: "Every final result and final abort, each once",
+  description:
+    "The order never changes at this node, and survives its restarts. Store each entry together with its cursor, and pass the last stored cursor as `after`.",
+  costly: true,
+  query: outcomeQuery,
+  answer: outcomePage,
+  refusals: ["CURSOR_INVALID", "CURSOR_FOREIGN", "CURSOR_OUTDATED", "FEED_UNAVAILABLE"],
+} as const satisfies Route;
