@@ -165,15 +165,30 @@ describe("the state of an old block", () => {
   const pruned = { eth_getTransactionCount: gone, eth_call: gone };
   const PRUNED = { code: "STATE_PRUNED", retryable: false } as const;
 
-  test.each([false, true])("that no endpoint has is pruned (agreed: %s)", async (agreed) => {
-    const chain = await chainOf([pruned, pruned]);
-    await failure(chain.transactionCount(CONTRACT, 1n, { agreed }), PRUNED);
-    await failure(chain.recordsOf([TX], 1n, { agreed }), PRUNED);
+  const internal = { eth_getTransactionCount: "0x0", eth_call: refusal("Internal error", -32_603) };
+  const CLIENTS = [
+    ["geth", pruned],
+    ["Besu", { ...internal, eth_getCode: null }],
+  ] as const;
+
+  test.each(CLIENTS)("that no endpoint has is pruned: %s", async (_client, script) => {
+    const chain = await chainOf([script, script]);
+    for (const agreed of [false, true]) {
+      await failure(chain.transactionCount(CONTRACT, 1n, { agreed }), PRUNED);
+      await failure(chain.recordsOf([TX], 1n, { agreed }), PRUNED);
+      await failure(chain.charterInForce(1n, { agreed }), PRUNED);
+    }
   });
 
-  test("is read from another endpoint that has it", async () => {
+  test("is not called pruned for an unused account or another internal error", async () => {
+    const chain = await chainOf([{ ...internal, eth_getCode: "0x" }]);
+    expect(await chain.transactionCount(CONTRACT, 1n)).toBe(0n);
+    await failure(chain.recordsOf([TX], 1n), NONSENSE);
+  });
+
+  test.each(CLIENTS)("is read from another endpoint that has it: %s", async (_client, script) => {
     const kept = { eth_getTransactionCount: "0x7", eth_call: on.recordsAnswer(null) };
-    const chain = await chainOf([pruned, kept]);
+    const chain = await chainOf([script, kept]);
     expect(await chain.transactionCount(CONTRACT, 1n)).toBe(7n);
     expect(await chain.recordsOf([TX], 1n)).toEqual([null]);
     // One alone can't agree with itself.

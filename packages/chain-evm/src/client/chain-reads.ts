@@ -11,6 +11,7 @@ import { isRefusal, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.
 import {
   isBlockMissing,
   isGasCapped,
+  isInternalError,
   isPruned,
   isRateLimited,
   isRevert,
@@ -85,24 +86,48 @@ export async function finalBlock(call: RpcCall, mode: FinalityMode): Promise<Blo
 }
 
 /**
- * Wraps a read of the state at a block, and reports pruned state as its own error.
+ * Wraps a read of an account's state at a block, and reports pruned state as its own error.
  * @param at the block. The state of "latest" and "pending" is never pruned
  * @throws ChainError STATE_PRUNED
  */
-export function keptBy<T>(work: Work<T>, at: "latest" | "pending" | bigint): Work<T> {
+export function keptBy<T>(
+  work: Work<T>,
+  address: string,
+  at: "latest" | "pending" | bigint,
+): Work<T> {
   if (typeof at !== "bigint") return work;
   return async (call, label) => {
-    try {
-      return await work(call, label);
-    } catch (error) {
-      if (!isRefusal(error) || !isPruned(error.words)) throw error;
-      throw lasting(
+    const pruned = (detail: string, cause?: unknown): ChainError =>
+      lasting(
         "STATE_PRUNED",
-        `endpoint ${label} no longer has the requested state of block ${at}, which only an archive node keeps: ${error.message}`,
-        error,
+        `endpoint ${label} no longer has the requested state of block ${at}, which only an archive node keeps: ${detail}`,
+        cause,
       );
-    }
+    const value = await work(call, label).catch(async (error: unknown) => {
+      if (!isRefusal(error)) throw error;
+      const isUnexplained = isInternalError(error.words);
+      if (isPruned(error.words) || (isUnexplained && (await lacksState(call, address, at))))
+        throw pruned(error.message, error);
+      throw error;
+    });
+    if (value === 0n && (await lacksState(call, address, at)))
+      throw pruned("it answers eth_getCode with null");
+    return value;
   };
+}
+
+/**
+ * Besu does not say that it has pruned a state. It answers a call with "Internal error", and a
+ * transaction count with 0. Only eth_getCode tells, with null instead of "0x".
+ */
+function lacksState(call: RpcCall, address: string, block: bigint): Promise<boolean> {
+  return call("eth_getCode", [address, quantity(block)]).then(
+    (code) => code === null,
+    (error: unknown) => {
+      if (isRefusal(error) && !isRateLimited(error.words)) return isPruned(error.words);
+      throw error;
+    },
+  );
 }
 
 /**

@@ -136,7 +136,7 @@ export function createEvmChain(
       await checkNotSyncing(call);
       throw reads.noContract(label, contract);
     };
-    return read(what, reads.keptBy(work, at), how);
+    return read(what, reads.keptBy(work, contract, at), how);
   };
 
   return {
@@ -206,7 +206,7 @@ export function createEvmChain(
 
     transactionCount: (address, at, how) => {
       const work: Work<bigint> = (call) => reads.transactionCountAt(call, address, at);
-      return read("transaction count", reads.keptBy(work, at), how);
+      return read("transaction count", reads.keptBy(work, address, at), how);
     },
 
     nonceFloor: async (address, how) => {

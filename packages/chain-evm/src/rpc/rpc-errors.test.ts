@@ -87,6 +87,7 @@ const SAID: Readonly<Record<SendErrorClass, readonly string[]>> = {
     "Intrinsic gas exceeds gas limit", // besu
     "intrinsic gas too low", // anvil, nitro
     "IntrinsicGas", // erigon
+    "insufficient gas for floor data gas cost: gas 30000, minimum needed 40000", // geth
     "Not enough gas for transaction validation", // zksync
     "Transaction gas limit provided '9' is insufficient of intrinsic gas required '10'", // hedera
     "Gas limit too low", // monad
@@ -95,6 +96,7 @@ const SAID: Readonly<Record<SendErrorClass, readonly string[]>> = {
   "gas-too-high": [
     "exceeds block gas limit", // geth
     "GasLimitExceeded, Gas limit: 1", // nethermind
+    "transaction invalid, TxGasLimitCapExceeded: Gas limit 20000000 exceeded cap of 16777216.", // nethermind
     "TxGasLimitCapExceeded: Gas limit 20000000 exceeed cap of 16777216.", // nethermind
     "transaction gas limit too high (cap: 16777216, tx: 20000000)", // geth
     "exceeds max transaction gas limit", // reth
@@ -222,6 +224,8 @@ describe("text of a failed read", () => {
     "unsupported block number 528206457",
     "requested block is above the latest consensus block 0x6307b79",
     "request beyond head block: requested 9, head 8",
+    "block range extends beyond current head block",
+    "block range extends beyond current head block: requested 100, head 99",
     "requested block number after last accepted block",
     "cannot query unfinalized data",
   ])("%j means that there is no such block, not that one was dropped", (words) => {

@@ -73,11 +73,11 @@ const SEND_RULES: readonly Rule[] = [
     /fee cap exceeded/, // besu
   ],
   ["gas-too-high", /intrinsic gas too high/], // reth, anvil
-  ["gas-too-low", /intrinsic ?gas\b/], // geth, reth, erigon, anvil, besu, nitro, hedera
+  ["gas-too-low", /intrinsic ?gas\b|insufficient gas for floor data gas/], // geth, reth, erigon, anvil, besu, nitro, hedera
   [
     "gas-too-high",
     /(?:exceeds|exceeded|greater than|beyond|above) (?:the )?(?:current |max(?:imum)? )?(?:block |transaction |tx )?gas limit/, // geth, reth, besu, anvil, hedera, parity, cosmos chains
-    /^(?:gaslimit|txgaslimitcap)exceeded\b|gas limit (?:is )?too high|gas limit (?:reached|cap exceeded)|gas is beyond limit/m, // nethermind, erigon, geth, besu, parity
+    /\b(?:gaslimit|txgaslimitcap)exceeded\b|gas limit (?:is )?too high|gas limit (?:reached|cap exceeded)|gas is beyond limit/, // nethermind, erigon, geth, besu, parity
   ],
   [
     "gas-too-low",
@@ -148,11 +148,16 @@ export function isPruned(words: string): boolean {
   );
 }
 
+/** Whether an error gives only JSON-RPC's standard text for a failure of the server. */
+export function isInternalError(words: string): boolean {
+  return /^internal error$/m.test(words);
+}
+
 /** Whether an endpoint says that it has no such block (yet), rather than that something failed or was dropped. */
 export function isBlockMissing(words: string): boolean {
   return (
     !isPruned(words) &&
-    /(?:unknown|no such|could not find|unsupported) block|(?:block|header)\b.{0,80}\b(?:not found|not available|out of range|doesn't exist|does not exist)|(?:above|beyond|after) (?:the )?(?:latest|head|last accepted)|unfinalized data/.test(
+    /(?:unknown|no such|could not find|unsupported) block|(?:block|header)\b.{0,80}\b(?:not found|not available|out of range|doesn't exist|does not exist)|(?:above|beyond|after) (?:the )?(?:current )?(?:latest|head|last accepted)|unfinalized data/.test(
       words,
     )
   );

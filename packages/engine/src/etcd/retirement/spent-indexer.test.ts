@@ -1,4 +1,5 @@
 import { recordKeyOf } from "@quorate/core";
+import { ChainError } from "@quorate/ports";
 import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { CLUSTER } from "../../testing/fixtures.ts";
@@ -8,11 +9,12 @@ import { SpentIndexer } from "./spent-indexer.ts";
 const EMPTY = { keys: [], hasDeployment: false };
 
 /** A contract of block 1,500, behind a provider that may spoil each true answer. */
-function setUp(provider) {
+function setUp(provider, overrides = {}) {
   const clock = new SimClock();
   const chain = new MemoryChain({ cluster: CLUSTER }, { clock });
   chain.mine(3_000);
   const endpoints = overriding(chain, {
+    ...overrides,
     recordedIn: async (from, to, options) => {
       const { keys } = await chain.recordedIn(from, to, options);
       return provider({ keys, hasDeployment: from <= 1_500n && 1_500n <= to }, from, to);
@@ -124,3 +126,16 @@ test("a long backfill slows to a step a second, until the index is complete", as
   await step(400);
   expect([indexer.covers(3_000n), indexer.catchUpPauseMs]).toEqual([true, 50]);
 });
+
+test.each(["STATE_PRUNED", "RPC_ERROR", "RPC_DISAGREE"] as const)(
+  "an index is built although the final block's state is refused with %s",
+  async (code) => {
+    const refusal = new ChainError(code, "Internal error", { retryable: true });
+    const { chain, indexer, step, indexed } = setUp((read) => read, {
+      charterInForce: () => Promise.reject(refusal),
+    });
+    chain.plant("old", 7n);
+    await step(10);
+    expect([indexed("old"), indexer.covers(3_000n)]).toEqual([7n, true]);
+  },
+);

@@ -45,6 +45,9 @@ const KEYS_OF_A_BUSY_READ = 100;
  */
 const PACE = { burstReads: 1_000, burstMs: 50, steadyMs: 1_000 } as const;
 
+/** The errors that a read can have if some endpoint answers it with a refusal. */
+const REFUSALS: readonly ChainError["code"][] = ["STATE_PRUNED", "RPC_ERROR", "RPC_DISAGREE"];
+
 type Direction = "newer" | "older";
 
 /**
@@ -157,7 +160,8 @@ export class SpentIndexer {
 
   /**
    * Returns the initial block range of a new index. If the contract was deployed after the final
-   * block, there are no older events to search for.
+   * block, there are no older events to search for. An endpoint may refuse a pruned state in any
+   * words, so every refusal counts as "deployed". If that is wrong, it only costs a longer search.
    */
   async #begin(final: bigint, options: Options): Promise<SpentCoverage> {
     const isDeployed = await this.#deps.chain
@@ -165,7 +169,7 @@ export class SpentIndexer {
       .then(
         (charter) => charter !== null,
         (error: unknown) => {
-          if (error instanceof ChainError && error.code === "STATE_PRUNED") return true;
+          if (error instanceof ChainError && REFUSALS.includes(error.code)) return true;
           throw error;
         },
       );
