@@ -36,7 +36,7 @@ type Dependencies = Omit<ClaimsDependencies, "lease" | "certifier" | "onQueued">
 export type SubmitterParts = ReturnType<typeof wireSubmitter>;
 
 /**
- * Connects the parts that carry a decided value to the chain. `SubmitterService` runs them while it leads.
+ * Connects the parts that carry a decided value to the chain. `SubmitterDelivery` runs them while it leads.
  *
  *     threshold → claims ─┐
  *                         ├→ certifier → sender → chain

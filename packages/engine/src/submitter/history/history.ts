@@ -1,0 +1,34 @@
+import type { ChangeSet, Check, ClusterConfig } from "@quorate/ports";
+
+/**
+ * The submitter's history, as the rest of the process sees it: the projector, the ledger's writer
+ * and the garbage collector. Only plain data crosses this interface, history never calls back, and
+ * no call except `stop` waits for its work.
+ */
+export interface History {
+  /**
+   * Starts the background work. `onConfig` must have been called.
+   * @param revision the revision after which the process's watch began
+   */
+  start(revision: bigint): void;
+  /** Resolves when all background work has ended. */
+  stop(): Promise<void>;
+  /** Call with each configuration that the process adopts. */
+  onConfig(config: ClusterConfig): void;
+  /** Call with each revision of the process's watch, in order. */
+  onChanges(set: ChangeSet): void;
+  status(): HistoryStatus;
+  /** Returns a tile of the ledger that was committed recently. Null means read the database. */
+  recentTile(path: string): Uint8Array | null;
+  /** Call when the ledger's files are damaged. Nothing more is signed until a restart. */
+  noteDamage(reason: string): void;
+}
+
+export interface HistoryStatus {
+  /** The last etcd revision that this process knows to be in PostgreSQL, or null if none. */
+  readonly position: bigint | null;
+  /** Whether this process is copying a long backlog, which can stall etcd and end its leases. */
+  readonly isCatchingUp: boolean;
+  /** History's readiness checks. */
+  readonly checks: readonly Check[];
+}
