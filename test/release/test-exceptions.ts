@@ -17,4 +17,10 @@ export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly st
         "packages/node/src/http/api-description.test.ts > the node serves the routes of its contract and no others, and tells that contract",
       ],
   },
+  "0.5.0": {
+    "A projector that loses the race for PostgreSQL's position used to end its process. It now continues, because a full etcd grants no lease, and several projectors may then run.":
+      [
+        "packages/engine/src/submitter/history/projector.test.ts > a second projector is refused as stale and ends, having recorded nothing twice",
+      ],
+  },
 };

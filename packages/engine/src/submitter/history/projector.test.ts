@@ -150,13 +150,36 @@ test("a failover that lost commits is named, and the next projector fills the ga
   await expectCaughtUp(21);
 });
 
-test("a second projector is refused as stale and ends, having recorded nothing twice", async () => {
-  const [one, two] = [await start(), await start()];
+test("of two projectors the loser continues, and nothing is recorded twice", async () => {
+  const onOvertaken = vi.fn();
+  const ledger = { onWatch() {}, onChanges() {}, onOvertaken, prepare: async () => null };
+  const [one, two] = [await start({ ledger }), await start({ ledger })];
   await makeHistory("a");
-  await world.pass(100);
-  const error = await Promise.race([one.ended, two.ended]);
-  expect(String(error)).toContain("another projector moved the position");
-  await expectCaughtUp(7);
+  await world.pass(2_000);
+  expect(onOvertaken).toHaveBeenCalled();
+  await one.stop();
+  await makeHistory("b");
+  await world.pass(2_000);
+  await expectCaughtUp(14);
+  expect(two.projector.position).toBe(world.shared.revision);
+  const clean = createMemoryAuditLog();
+  await start({ audit: clean });
+  expect(await audit.reputations()).toEqual(await clean.reputations());
+});
+
+test("two projectors that both record the present state of a compacted etcd both continue", async () => {
+  await projected("old");
+  await makeHistory("a");
+  compactAll();
+  const append = audit.append.bind(audit);
+  audit.append = (...call) => world.clock.sleep(100).then(() => append(...call));
+  const both = [await start(), await start()];
+  await world.pass(3_000);
+  await expectCaughtUp(14);
+  expect(await audit.lineage()).toMatchObject({ restarts: 1 });
+  expect(both.map(({ projector }) => projector.position)).toEqual(
+    Array(2).fill(world.shared.revision),
+  );
 });
 
 test("bans with their evidence and receipts come into history as they were, and a forged ban does not", async () => {

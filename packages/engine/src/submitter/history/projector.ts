@@ -46,6 +46,11 @@ export interface LedgerFollower {
   onWatch(after: bigint): void;
   onChanges(set: ChangeSet): void;
   /**
+   * Called when another projector has written first. The entries from the last `prepare` were not
+   * stored, and the database may hold others.
+   */
+  onOvertaken?(): void;
+  /**
    * Returns the ledger entries to commit together with the history rows up to a revision. Rejects
    * only when aborted.
    */
@@ -86,12 +91,23 @@ const WAITING_BYTES_MAX = 16_000_000;
 const ROWS_MAX = 6_000;
 /** Minimum time between two rechecks of the bans that did not verify, in ms. */
 const REJUDGE_MS = 10_000;
+/**
+ * How long a projector pauses after another one has written first, in ms. Without the pause, both
+ * would keep reopening their watches at past revisions, which is expensive for etcd.
+ */
+const OVERTAKEN_PAUSE_MS = 1_000;
+
+/** Another projector has moved PostgreSQL's position, or has extended the ledger. */
+class OvertakenError extends Error {
+  override readonly name = "OvertakenError";
+}
 
 /**
  * Copies etcd's history into PostgreSQL: each revision once and in order, with the position in the
  * same database transaction as the rows. During a PostgreSQL outage it waits, and etcd keeps the
- * history, because compaction stays behind the position. One elected projector runs per cluster,
- * and a second would be refused as stale.
+ * history, because compaction stays behind the position. Normally one elected projector runs per
+ * cluster. If two run, PostgreSQL refuses the later write, and its projector reads the position
+ * again and continues.
  *
  * If etcd has been replaced (a snapshot was restored), history is copied again from the oldest
  * available revision. Rows that already exist are ignored, and no decision is undone.
@@ -142,6 +158,21 @@ export class Projector {
    * they were copied are skipped, and an error is logged.
    */
   async run(options: { readonly signal: AbortSignal }): Promise<void> {
+    const { clock, logger } = this.#deps;
+    while (!options.signal.aborted) {
+      try {
+        return await this.#copy(options);
+      } catch (error) {
+        if (!(error instanceof OvertakenError)) throw error;
+        logger.warn("another projector wrote to PostgreSQL first, so the position is read again");
+      }
+      this.#deps.ledger?.onOvertaken?.();
+      await clock.sleep(OVERTAKEN_PAUSE_MS, options);
+    }
+  }
+
+  /** Copies from the stored position on. */
+  async #copy(options: { readonly signal: AbortSignal }): Promise<void> {
     await this.#retrying(() => this.#settleLineage(options), options);
     try {
       await this.#follow(options);
@@ -227,15 +258,10 @@ export class Projector {
     for await (const changes of presentState(store, options)) {
       const rows = await this.#rowsOf([{ revision, changes }], options);
       const outcome = await audit.append(null, { revision, rows, partial: true }, options);
-      if (outcome === "stale")
-        throw new Error("another submitter's projector is already recording etcd's present state");
+      if (outcome === "stale") throw new OvertakenError();
     }
-    const outcome = await audit.append(null, { revision, rows: [] }, options);
-    const position = outcome === "stale" ? await audit.position(options) : revision;
-    if (position !== revision)
-      throw new Error(
-        "another projector moved the position up to which history is copied to PostgreSQL",
-      );
+    if ((await audit.append(null, { revision, rows: [] }, options)) === "stale")
+      throw new OvertakenError();
     this.#position = revision;
     logger.warn(
       "the beginning of etcd's history is compacted away: its present state was recorded",
@@ -281,34 +307,9 @@ export class Projector {
       rest.begin();
       const waiting = this.#waiting.length;
       const { batch, taken } = await this.#nextBatch(options);
-      let staged = await this.#deps.ledger?.prepare(batch.revision, options);
-      const expected = this.#position;
-      let attempts = 0;
-      const outcome = await this.#retrying(async () => {
-        const { audit } = this.#deps;
-        attempts++;
-        if (!staged) return await audit.append(expected, batch, options);
-        try {
-          return await audit.append(expected, { ...batch, ledger: staged.append }, options);
-        } catch (error) {
-          // If the database permanently refuses the ledger's entries, commit history without them.
-          if (!(error instanceof StoreError) || error.retryable) throw error;
-          staged.refused(error);
-          staged = null;
-          return await audit.append(expected, batch, options);
-        }
-      }, options);
-      if (outcome === "stale") {
-        const position = await this.#retrying(() => this.#deps.audit.position(options), options);
-        // If an earlier attempt's reply was lost, the batch is already stored. Any other mismatch
-        // ends this projector.
-        if (attempts === 1 || position !== batch.revision || position === expected)
-          throw await this.#explainStale(position, options);
-      }
+      await this.#store(batch, options);
       if (taken >= waiting && !this.#isFull) rest.end();
       for (const set of this.#waiting.splice(0, taken)) this.#waitingBytes -= bytesOfSet(set);
-      this.#position = batch.revision;
-      staged?.stored();
       this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));
       const lacking = Number((this.#deps.newestRevision?.() ?? 0n) - batch.revision);
       this.#deps.metrics.projectorLag.set({}, Math.max(this.#waiting.length, lacking));
@@ -316,23 +317,50 @@ export class Projector {
     }
   }
 
+  /** Commits a batch together with the ledger's entries, and moves the position. */
+  async #store(batch: AuditBatch, options: { readonly signal: AbortSignal }): Promise<void> {
+    const { audit, ledger } = this.#deps;
+    let staged = await ledger?.prepare(batch.revision, options);
+    const expected = this.#position;
+    let attempts = 0;
+    const outcome = await this.#retrying(async () => {
+      attempts++;
+      if (!staged) return await audit.append(expected, batch, options);
+      try {
+        return await audit.append(expected, { ...batch, ledger: staged.append }, options);
+      } catch (error) {
+        // If the database permanently refuses the ledger's entries, commit history without them.
+        if (!(error instanceof StoreError) || error.retryable) throw error;
+        staged.refused(error);
+        staged = null;
+        return await audit.append(expected, batch, options);
+      }
+    }, options);
+    if (outcome === "stale") {
+      const position = await this.#retrying(() => audit.position(options), options);
+      const mayBeOwn = attempts > 1 && position === batch.revision && position !== expected;
+      if (!mayBeOwn) throw await this.#explainStale(position, options);
+      // An earlier attempt's reply was lost, or another projector has copied the same revisions.
+      // The ledger's entries are stored only in the first case, so append them again.
+      const entries = { revision: batch.revision, rows: [], ledger: staged?.append };
+      const repeat = () => audit.append(position, entries, options);
+      if (staged && (await this.#retrying(repeat, options)) === "stale") throw new OvertakenError();
+    }
+    this.#position = batch.revision;
+    staged?.stored();
+  }
+
   /**
-   * Builds the error for when PostgreSQL's stored position (the last copied revision) is not the
-   * expected one. Another projector would have raised the position or restarted history, so a plain
-   * decrease means that PostgreSQL has lost commits.
+   * Builds the error for when PostgreSQL refuses a batch as stale. Another projector never lowers
+   * the position without restarting history, so a plain decrease means that PostgreSQL has lost
+   * commits.
    */
   async #explainStale(position: bigint | null, options: AbortOptions): Promise<Error> {
     const { restarts } = await this.#retrying(() => this.#deps.audit.lineage(options), options);
     const [own, stored] = [this.#position ?? 0n, position ?? 0n];
     if (restarts < this.#restarts || (restarts === this.#restarts && stored < own))
       return new LostCommitsError(`its history went back from revision ${own} to ${stored}`);
-    if (restarts === this.#restarts && stored === own)
-      return new Error(
-        "the ledger in PostgreSQL is not as this process left it: PostgreSQL has lost commits in a failover, or another projector wrote to it. Restart this submitter",
-      );
-    return new Error(
-      `another projector moved the position of the copied history to ${String(position)}`,
-    );
+    return new OvertakenError();
   }
 
   /**
@@ -443,6 +471,7 @@ export class Projector {
         return result;
       } catch (error) {
         if (options.signal?.aborted === true || !(error instanceof Error)) throw error;
+        if (error instanceof OvertakenError) throw error;
         problems.noteTask(TASK, error);
         await clock.sleep(backoffMs(attempt, 100, 5_000), options);
       }
