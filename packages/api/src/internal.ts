@@ -26,4 +26,5 @@ export type {
   TrackedDeposit,
 } from "./observers/tracked-deposits.ts";
 export { describeTrustees, type Verdict, verdictOf } from "./observers/verdict.ts";
+export { namedOpenApiDocument } from "./openapi.ts";
 export { OUTCOME_PAGE } from "./outcomes.ts";

@@ -50,6 +50,14 @@ const batch = z.object(
   { error: "must have votes" },
 );
 
+const prefer = z.object({
+  Prefer: text.meta({
+    description:
+      "With `respond-async` an overloaded node parks the vote instead of refusing it. A parked vote may be cast after you have given up.",
+    examples: ["respond-async"],
+  }),
+});
+
 const VOTE = { method: "POST", access: "vote" } as const;
 const READ = { method: "GET", access: "read" } as const;
 const ONE_VIOLATION = {
@@ -71,6 +79,7 @@ export const NODE_API = {
       summary: "Cast this trustee's vote",
       description:
         "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt. TX_ABORTED has none: that vote is recorded, without effect. With the header `Prefer: respond-async` an overloaded node parks the vote instead of refusing it.",
+      headers: prefer,
       body: vote,
       answer: answers.voteTaken,
       otherAnswers: { 202: answers.voteTaken },
@@ -82,6 +91,7 @@ export const NODE_API = {
       summary: "Cast many votes",
       description:
         "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. `Prefer: respond-async` applies to all votes. An answer with a parked vote or OVERLOADED anywhere has the header Retry-After.",
+      headers: prefer,
       body: batch,
       // Large enough for a full batch: 256 votes with the longest ids take under 50 KiB.
       bodyBytesMax: 65_536,
@@ -240,7 +250,9 @@ export const NODE_API = {
       description:
         "First `{type: hello, position, resumed}`, then `{type: revision, position, events}`. When `resumed` is false, nothing is replayed: read the present state.",
       query: z.object({ after: text.optional().describe("The last message's `position`.") }),
-      answer: text,
+      answer: text.meta({
+        examples: ['data: {"type":"hello","position":"P","revision":"7","resumed":false}\n\n'],
+      }),
       mediaType: EVENT_STREAM,
       refusals: ["TOO_MANY_LISTENERS"],
     },

@@ -3,8 +3,11 @@ import type { CastVote, FeedMessage, TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
 import type { fundsReport, watchReport } from "./observers/observed-guards.ts";
 import type { routesReport } from "./observers/observed-routes.ts";
+import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
+import type { OutcomeEntry } from "./outcomes.ts";
 import { RETRY_AFTER_SECONDS } from "./refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
+import { RETRY_MS, sleep } from "./retry.ts";
 import type { Answer } from "./route.ts";
 import type { BridgeExchange, DepositCheckRequest } from "./observers/tracked-deposits.ts";
 import { type Ballot, type BatchAnswer, VoteBatcher } from "./vote-batcher.ts";
@@ -13,11 +16,6 @@ const { routes } = NODE_API;
 
 /** The request timeout. It exceeds the 10 s that a node may wait for a vote to be recorded. */
 const TIMEOUT_MS = 15_000;
-/**
- * How long to retry a vote by default, in ms. It is four times the default voting deadline, because
- * a trustee that gives up before the others may miss the vote.
- */
-const RETRY_MS = 120_000;
 /**
  * An event stream is reopened after this many ms, because a dead connection is indistinguishable
  * from a quiet one.
@@ -49,7 +47,8 @@ type LaterMethod =
   | "installation"
   | "reportBridge"
   | "checkDeposits"
-  | "deposits";
+  | "deposits"
+  | "outcomes";
 
 interface WaitOptions extends CallOptions {
   /**
@@ -157,6 +156,23 @@ export function createNodeClient(access: ApiAccess) {
      * ```
      */
     voteBatch,
+    /**
+     * Yields each final result and each final abort once, in the order of this node's feed, and
+     * retries as needed. It rejects if the node refuses the cursor, or if the node stays
+     * unreachable or its feed stalled for `retryMs`.
+     * @example
+     * ```ts
+     * import { createNodeClient } from "quorate/client";
+     *
+     * const node = createNodeClient({ url: "http://127.0.0.1:7701", token: process.env.TOKEN });
+     * for await (const outcome of node.outcomes({ after: process.env.STORED_CURSOR })) {
+     *   // Store the outcome by its key and kind, in one transaction with its cursor.
+     *   console.log(outcome.kind, outcome.txId, outcome.value, outcome.cursor);
+     * }
+     * ```
+     */
+    outcomes: (options: OutcomeOptions = {}): AsyncGenerator<OutcomeEntry, void> =>
+      readOutcomes(server, options),
     /**
      * Yields each committed change once and in order, and reconnects as needed. A `hello` message
      * means that earlier changes are not replayed, so read the current state when you get one.
@@ -275,22 +291,6 @@ export function createNodeClient(access: ApiAccess) {
     receipts: (query: Query<typeof routes.receipts> = {}, options?: CallOptions) =>
       ask(routes.receipts, { ...options, query }),
   };
-}
-
-/**
- * Sleeps, but resolves early when the signal aborts. The caller's next request then rejects with
- * the signal's reason.
- */
-function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = setTimeout(end, signal?.aborted ? 0 : ms);
-    signal?.addEventListener("abort", end);
-  });
 }
 
 /** The data of server-sent events, until the stream ends or breaks. */

@@ -2,14 +2,18 @@ import { createConfig, lintFromString } from "@redocly/openapi-core";
 import { describe, expect, it } from "vitest";
 import { LEDGER_API } from "./ledger-api.ts";
 import { NODE_API } from "./node-api.ts";
-import { openApiDocument } from "./openapi.ts";
+import { SCHEMA_NAMES } from "./openapi-names.ts";
+import { namedOpenApiDocument, openApiDocument } from "./openapi.ts";
 import { codeOf, REFUSALS, type RefusalName } from "./refusals.ts";
 import { SUBMITTER_API } from "./submitter-api.ts";
 
 const DOCUMENTS = [
-  ["openapi.json", `${JSON.stringify(openApiDocument(NODE_API, "1"), null, 2)}\n`],
-  ["openapi-submitter.json", `${JSON.stringify(openApiDocument(SUBMITTER_API, "1"), null, 2)}\n`],
-  ["openapi-ledger.json", `${JSON.stringify(openApiDocument(LEDGER_API, "1"), null, 2)}\n`],
+  ["openapi.json", `${JSON.stringify(namedOpenApiDocument(NODE_API, "1"), null, 2)}\n`],
+  [
+    "openapi-submitter.json",
+    `${JSON.stringify(namedOpenApiDocument(SUBMITTER_API, "1"), null, 2)}\n`,
+  ],
+  ["openapi-ledger.json", `${JSON.stringify(namedOpenApiDocument(LEDGER_API, "1"), null, 2)}\n`],
 ] as const;
 
 describe.each(DOCUMENTS)("docs/%s", (file, source) => {
@@ -30,4 +34,24 @@ it("every refusal is described in a document, with its status", () => {
     return !DOCUMENTS.some(([, source]) => source.includes(line));
   });
   expect(missing).toEqual([]);
+});
+
+it("every named schema is a component, and accepts its examples", () => {
+  const { schemas } = JSON.parse(DOCUMENTS[0][1]).components;
+  for (const [schema, { title, examples = [] }] of SCHEMA_NAMES) {
+    expect(schemas).toHaveProperty(title);
+    for (const example of examples) expect(schema.parse(example), title).toEqual(example);
+  }
+});
+
+// The guard of released routes reads the document without names.
+it("names change nothing else in the document", () => {
+  const source = DOCUMENTS[0][1];
+  const { schemas } = JSON.parse(source).components;
+  const writtenOut = (_key, value) => {
+    const name = /^#\/components\/schemas\/(?!Refusal$)(\w+)$/.exec(value?.$ref)?.[1];
+    return name === undefined ? value : schemas[name];
+  };
+  const { paths } = JSON.parse(JSON.stringify(JSON.parse(source), writtenOut));
+  expect(paths).toEqual(openApiDocument(NODE_API, "1").paths);
 });

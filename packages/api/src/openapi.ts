@@ -1,8 +1,30 @@
 import { z } from "zod";
+import { SCHEMA_NAMES } from "./openapi-names.ts";
 import { ANY_ROUTE_REFUSALS, codeOf, errorBody, REFUSALS, type RefusalName } from "./refusals.ts";
 import type { Api, Route } from "./route.ts";
 
-/** The OpenAPI 3.1 document of an API. */
+/**
+ * The document that a process serves. Each schema with a name stands once among the components, so
+ * that a generated client has readable types.
+ */
+export function namedOpenApiDocument(api: Api, version: string): object {
+  const names = new Set(Array.from(SCHEMA_NAMES.values(), ({ title }) => title));
+  const schemas: Record<string, object> = {};
+  const withReferences = (json: unknown): unknown => {
+    if (typeof json !== "object" || json === null) return json;
+    if (Array.isArray(json)) return json.map(withReferences);
+    const entries = Object.entries(json).map(([key, value]) => [key, withReferences(value)]);
+    const copy = Object.fromEntries(entries);
+    if (!names.has(copy.title)) return copy;
+    schemas[copy.title] = copy;
+    return { $ref: `#/components/schemas/${copy.title}` };
+  };
+  const document = Object(withReferences(openApiDocument(api, version)));
+  Object.assign(document.components.schemas, schemas);
+  return document;
+}
+
+/** The OpenAPI 3.1 document of an API, with each schema written out where it is used. */
 export function openApiDocument({ title, description, routes }: Api, version: string): object {
   const paths: Record<string, object> = {};
   for (const [operationId, route] of Object.entries(routes)) {
@@ -35,7 +57,7 @@ export function openApiDocument({ title, description, routes }: Api, version: st
 }
 
 function operation(operationId: string, route: Route): object {
-  const { summary, description, access, params, query, body } = route;
+  const { summary, description, access, params, query, headers, body } = route;
   const responses: Record<string, object> = {};
   for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
     responses[status] = { description: summary, content: content(schema, route.mediaType) };
@@ -50,13 +72,20 @@ function operation(operationId: string, route: Route): object {
     description,
     tags: [/\/v1\/(\w+)/.exec(route.path)?.[1] ?? "process"],
     security: access === "open" ? [] : [{ token: [access] }],
-    parameters: [...parameters("path", params), ...parameters("query", query)],
+    parameters: [
+      ...parameters("path", params),
+      ...parameters("query", query),
+      ...parameters("header", headers),
+    ],
     requestBody: body && { required: true, content: content(body) },
     responses,
   };
 }
 
-function parameters(place: "path" | "query", fields: z.ZodObject | undefined): readonly object[] {
+function parameters(
+  place: "path" | "query" | "header",
+  fields: z.ZodObject | undefined,
+): readonly object[] {
   return Object.entries(fields?.shape ?? {}).map(([name, field]) => {
     const { description, ...schema } = jsonSchema(field);
     return { name, in: place, required: place === "path", description, schema };
@@ -80,8 +109,9 @@ function jsonSchema(schema: z.ZodType): Readonly<Record<string, unknown>> {
   const { $schema: _dialect, ...json } = z.toJSONSchema(schema, {
     // Input schemas allow unknown fields, so a later version can add fields.
     io: "input",
-    // zod adds JavaScript's safe-integer bounds to every integer, which is only noise.
-    override: ({ jsonSchema: part }) => {
+    override: ({ zodSchema, jsonSchema: part }) => {
+      Object.assign(part, SCHEMA_NAMES.get(zodSchema));
+      // zod adds JavaScript's safe-integer bounds to every integer, which is only noise.
       if (part.minimum === Number.MIN_SAFE_INTEGER) delete part.minimum;
       if (part.maximum === Number.MAX_SAFE_INTEGER) delete part.maximum;
     },

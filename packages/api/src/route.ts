@@ -19,6 +19,8 @@ export interface Route {
   readonly costly?: true;
   readonly params?: z.ZodObject;
   readonly query?: z.ZodObject;
+  /** Optional request headers. They are only documented, and not checked. */
+  readonly headers?: z.ZodObject;
   readonly body?: z.ZodType;
   /** Overrides the server's default limit on the body's size. */
   readonly bodyBytesMax?: number;

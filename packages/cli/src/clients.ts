@@ -3,7 +3,7 @@ import {
   type ApiAccess,
   createNodeClient,
   createSubmitterClient,
-  type NodeClient,
+  type ExactNodeClient,
   type SubmitterClient,
 } from "@quorate/api";
 import { roleOfToken } from "@quorate/http/api-tokens";
@@ -26,7 +26,7 @@ const ROLES = { node: "vote", submitter: "operate" } as const;
  * token.
  * @throws CliError if the token file is unusable
  */
-export function nodeClientFrom(flag: string | undefined): NodeClient {
+export function nodeClientFrom(flag: string | undefined): ExactNodeClient {
   return createNodeClient(accessTo("node", flag ?? configuredUrl("node"), environment()));
 }
 

@@ -66,6 +66,9 @@ const GROUPS = {
     words(() => import("./commands/result.ts"), {
       result: "read the value of an id from the chain alone",
     }),
+    words(() => import("./commands/outcomes.ts"), {
+      outcomes: "list or follow each final result and abort, once, from a cursor",
+    }),
     words(() => import("./export/export.ts"), {
       export: "print all final results as CSV or JSON Lines",
     }),

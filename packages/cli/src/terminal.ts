@@ -21,6 +21,11 @@ export interface Terminal {
   readonly isInteractive?: boolean;
   /** Whether the reader of stdout has closed it. A command that only prints may then stop early. */
   readonly isClosed?: () => boolean;
+  /**
+   * Resolves when stdout has taken all data, or is closed. A command with unbounded output awaits
+   * it, so that a slow reader costs no memory.
+   */
+  readonly flush?: () => Promise<void>;
   /** Colours for `note`. Plain text if stderr is not a terminal, or NO_COLOR is set. */
   readonly style: Style;
   /** Colours for `data`. */
@@ -72,6 +77,8 @@ export function processTerminal(): Terminal {
   return {
     isInteractive,
     isClosed: () => isClosed,
+    // A failed write is reported only after its callback, so wait one more turn.
+    flush: () => new Promise((resolve) => process.stdout.write("", () => setImmediate(resolve))),
     data: (text) => writeData(`${printable(text)}\n`),
     note: (text) => void process.stderr.write(`${printable(text)}\n`),
     confirm: async (question) => {

@@ -127,6 +127,20 @@ test("the client votes, parks, follows events and is cancelled", async () => {
   expect(printed.split("\n")).toEqual(["RECORDED", "RECORDED", "hello", "cancelled"]);
 });
 
+test("the client retries a stalled outcome feed, and is cancelled", async () => {
+  const page = { outcomes: [], next: "c", caughtUp: false, problem: "why" };
+  const server = createServer((_request, response) => response.end(JSON.stringify(page)));
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const printed = await evaluate(`
+    import { createNodeClient } from "./client/index.js";
+    const node = createNodeClient({ url: "http://127.0.0.1:${server.address().port}", token: "x" });
+    const controller = new AbortController();
+    const onRetry = (error) => controller.abort(error.code);
+    await node.outcomes({ signal: controller.signal, onRetry }).next().catch(console.log);`);
+  expect(printed).toBe("FEED_STALLED");
+});
+
 test("the consumer kit reads a result", async () => {
   // The ABI encoding of a list with one record: the value 42, set in block 7.
   const words = [32, 1, 42, 7, 1].map((word) => word.toString(16).padStart(64, "0"));

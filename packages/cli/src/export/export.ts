@@ -28,6 +28,7 @@ const exportResults = command({
     "quorate export --submitter http://127.0.0.1:7600",
   ],
   notes: `It reads a node's ledger, or the submitter's history, and trusts that process.
+To keep an application up to date, use "quorate outcomes", which also lists aborts.
 Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
   run: async (given, out) => {
     if (out.json && given.format !== undefined)

@@ -1,4 +1,5 @@
-import { NODE_API, openApiDocument } from "@quorate/api";
+import { NODE_API } from "@quorate/api";
+import { namedOpenApiDocument } from "@quorate/api/internal";
 import { addEventRoute, type EventFeed } from "@quorate/http";
 import { expect, it } from "vitest";
 import { addCertificateRoute } from "./certificate-route.ts";
@@ -24,7 +25,7 @@ it("the node serves the routes of its contract and no others, and tells that con
     addProblemRoute({ app, problems: () => [] }, async () => []);
   });
   const document = await server.app.inject({ url: "/v1/openapi.json", headers: server.headers });
-  expect(document.json()).toEqual(openApiDocument(NODE_API, "0"));
+  expect(document.json()).toEqual(namedOpenApiDocument(NODE_API, "0"));
   const described = Object.values(NODE_API.routes).map(({ method, path }) => `${method} ${path}`);
   expect(served.sort()).toEqual([...described, "GET /v1/openapi.json"].sort());
 });

@@ -1,0 +1,101 @@
+import type { z } from "zod";
+import { NODE_API } from "./node-api.ts";
+import { outcomeEntry, outcomePage } from "./outcomes.ts";
+
+const { routes } = NODE_API;
+
+interface SchemaName {
+  readonly title: string;
+  readonly examples?: readonly unknown[];
+}
+
+function named<Schema extends z.ZodType>(
+  title: string,
+  schema: Schema,
+  ...examples: readonly z.input<Schema>[]
+): [Schema, SchemaName] {
+  return [schema, { title, ...(examples.length > 0 && { examples }) }];
+}
+
+const VOTE = { txId: "invoice-17", value: "42" };
+const RECORDED = { ...VOTE, outcome: "RECORDED", status: "COLLECTING" } as const;
+const CHAIN = { txHash: `0x${"5e".repeat(32)}`, blockNumber: "1204" };
+
+const RESULT = {
+  cursor: "CURSOR-OF-THIS-ENTRY",
+  kind: "result",
+  key: `0x${"a1".repeat(32)}`,
+  ...VOTE,
+  chain: CHAIN,
+  reason: null,
+  singleEndpoint: false,
+  forged: false,
+} as const;
+
+const ABORT = {
+  ...RESULT,
+  kind: "abort",
+  key: `0x${"b2".repeat(32)}`,
+  txId: "invoice-18",
+  value: null,
+  chain: null,
+  reason: "SPLIT_VOTE",
+} as const;
+
+const [batchVote, batchRefusal] = routes.voteBatch.answer.shape.results.element.options;
+const { votes, violations } = routes.transaction.answer.shape;
+
+/**
+ * The names and examples of schemas in the OpenAPI documents. A generated client takes its types'
+ * names from here, so a released name must stay.
+ */
+export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, SchemaName>([
+  named("Vote", routes.vote.body, VOTE),
+  named("VoteAnswer", routes.vote.answer, { ...RECORDED, nodeId: "ada" }),
+  named("VoteBatch", routes.voteBatch.body, { votes: [VOTE, { txId: "invoice-18", value: "7" }] }),
+  named("VoteBatchAnswer", routes.voteBatch.answer, {
+    nodeId: "ada",
+    results: [
+      { ...RECORDED, httpStatus: 200 },
+      {
+        error: { code: "ALREADY_VOTED", message: "this trustee has voted 8 for invoice-18" },
+        httpStatus: 409,
+      },
+    ],
+  }),
+  named("BatchVoteTaken", batchVote),
+  named("BatchVoteRefused", batchRefusal),
+  named("Outcome", outcomeEntry, RESULT, ABORT),
+  named("OutcomePage", outcomePage, {
+    outcomes: [RESULT],
+    next: RESULT.cursor,
+    caughtUp: true,
+    problem: null,
+  }),
+  named("Transaction", routes.transaction.answer, {
+    ...VOTE,
+    status: "CONFIRMED",
+    settled: true,
+    final: true,
+    archived: false,
+    reason: null,
+    epoch: 1,
+    openedAt: "2027-01-04T09:30:00.000Z",
+    deadlineAt: "2027-01-04T09:30:30.000Z",
+    unanimous: true,
+    offenders: [],
+    absent: [],
+    votes: [
+      { nodeId: "ada", value: "42", issuedAt: "2027-01-04T09:30:00.000Z" },
+      { nodeId: "bob", value: "42", issuedAt: "2027-01-04T09:30:00.120Z" },
+    ],
+    violations: [],
+    chain: CHAIN,
+  }),
+  named("TransactionVote", votes.element),
+  named("TransactionViolation", violations.element),
+  named("TransactionPage", routes.transactions.answer),
+  named("NodeStatus", routes.status.answer),
+  named("BanList", routes.bans.answer),
+  named("ReceiptList", routes.receipts.answer),
+]);
