@@ -18,5 +18,9 @@ if (major < NODE_MAJOR_MIN) {
   process.exit(1);
 }
 
+// This process stays as the parent of the programs, so it must not open a debugger either. It can't
+// import their `configureNode`, which is TypeScript.
+process.on("SIGUSR1", () => {});
+
 const { main } = await import("./lib/main.mjs");
 process.exitCode = await main(process.argv.slice(2));

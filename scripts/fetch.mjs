@@ -7,10 +7,12 @@ import { join } from "node:path";
 import { ensureFromNpm } from "../packages/devkit/src/fetch/npm.ts";
 import { ANVIL } from "../packages/devkit/src/fetch/pinned.ts";
 import { ensureServers } from "../packages/devkit/src/fetch/servers.ts";
+import { configureNode } from "../packages/settings/src/configure-node.ts";
 import { say } from "./lib/log.mjs";
 import { ROOT } from "./lib/paths.mjs";
 import { ensurePrometheus } from "./lib/prometheus.mjs";
 
+configureNode();
 const options = { onProgress: say };
 try {
   for (const name of process.argv.slice(2)) {

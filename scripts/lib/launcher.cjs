@@ -1,6 +1,8 @@
 #!/usr/bin/env node
 // Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
 "use strict";
+// The program's `configureNode` does this too, but only after the bundle has loaded.
+process.on("SIGUSR1", () => {});
 const fs = require("node:fs");
 const { constants, PerformanceObserver } = require("node:perf_hooks");
 const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = require("node:v8");

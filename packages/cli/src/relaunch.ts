@@ -2,6 +2,7 @@
 // command line on Node 24. This module must therefore use only features of Node 20.
 
 import { ensureFromNpm, NODE_RUNTIME } from "@quorate/devkit";
+import { configureNode } from "@quorate/settings/internal/configure-node";
 import { runAttached } from "./commands/app.ts";
 import { EXIT, messageOf } from "./failure.ts";
 import { interruptible } from "./signals.ts";
@@ -27,6 +28,7 @@ async function relaunch(): Promise<number> {
   return await runAttached(process.argv.slice(1), node);
 }
 
+configureNode();
 // A closed stderr must not keep the command from running.
 process.stderr.on("error", () => {});
 void relaunch().then((code) => {

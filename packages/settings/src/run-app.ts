@@ -2,6 +2,7 @@ import { hashesCompiled } from "@quorate/core/internal";
 import type { Lifecycle, Logger } from "@quorate/ports";
 import type { z } from "zod";
 import { type AppCommand, readCommandLine } from "./app-command.ts";
+import { configureNode } from "./configure-node.ts";
 import { logNodeWarnings } from "./node-warnings.ts";
 
 /** A node or a submitter that is composed but not started yet. */
@@ -18,6 +19,7 @@ export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: nu
   command: AppCommand<Schema>,
   compose: (settings: z.output<Schema>) => App | Promise<App>,
 ): Promise<never> {
+  configureNode();
   const { name } = command;
   // A closed stderr must not stop the app.
   process.stderr.on("error", () => {});

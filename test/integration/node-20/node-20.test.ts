@@ -152,14 +152,27 @@ test("the consumer kit reads a result", async () => {
   expect(printed).toBe("42n");
 });
 
-test("the launcher starts its program again on the cached Node 24", async () => {
+/** Installs `app.cjs`, which runs this bundle, and puts Node 24 into the cache. */
+function installLauncher(bundle: string): void {
   const cached = join(directory, `quorate/node-${NODE_RUNTIME.version}/bin`);
-  fs.mkdirSync(cached, { recursive: true });
-  fs.symlinkSync(process.execPath, join(cached, "node"));
+  if (fs.mkdirSync(cached, { recursive: true }))
+    fs.symlinkSync(process.execPath, join(cached, "node"));
   fs.copyFileSync(join(ROOT, "scripts/lib/launcher.cjs"), join(directory, "app.cjs"));
-  const program = "(() => console.log(process.version, process.argv[2]))";
-  fs.writeFileSync(join(directory, "app.bundle.js"), program);
+  fs.writeFileSync(join(directory, "app.bundle.js"), bundle);
+}
+
+test("the launcher starts its program again on the cached Node 24", async () => {
+  installLauncher("(() => console.log(process.version, process.argv[2]))");
   expect(await runOnOldNode("app.cjs", "word")).toBe(`${process.version} word`);
+});
+
+test("SIGUSR1 opens no debugger in the launcher that waits for Node 24", async () => {
+  const program = '(() => process.kill(process.ppid, "SIGUSR1"))';
+  installLauncher(program);
+  const env = { PATH: process.env["PATH"], XDG_CACHE_HOME: directory };
+  const words = ["--inspect-port=0", "app.cjs"];
+  const { stderr } = await promisify(execFile)(oldNode, words, { cwd: directory, env });
+  expect(stderr).toBe("");
 });
 
 test("the bootstrap script loads", async () => {

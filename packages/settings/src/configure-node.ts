@@ -1,0 +1,41 @@
+// The launcher's relaunch runs this module on Node 20, so it must use only features of that release.
+
+import inspector from "node:inspector";
+import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
+import { isMainThread } from "node:worker_threads";
+
+/**
+ * How long each address of a host name, except the last, gets to accept a connection. Node.js
+ * allows 250 ms, which is less than a round trip between some continents. One second also covers a
+ * satellite link. It can't be much longer, because Node.js tries the addresses one after another: a
+ * silent first address costs this time, and our shortest timeouts for remote servers are 3 s.
+ */
+const ATTEMPT_TIMEOUT_MS = 1_000;
+
+/**
+ * Replaces the defaults of Node.js that are unsafe for Quorate. Each program calls it before it
+ * reads a key or opens a connection, and so must each worker thread. A library must never call it,
+ * because the process belongs to its host program. An operator's own flags for Node.js still apply.
+ */
+export function configureNode(): void {
+  if (!hasNodeFlag(/^--network.family.autoselection.attempt.timeout\b/))
+    setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_TIMEOUT_MS);
+  if (isMainThread) disableDebugSignal();
+}
+
+/**
+ * On SIGUSR1, which log rotation often sends, Node.js opens a debugger that any local user can
+ * control. A listener replaces that handler on every release, while Node 20 refuses to start with
+ * `--disable-sigusr1`.
+ */
+function disableDebugSignal(): void {
+  process.on("SIGUSR1", () => {});
+  // The signal may have arrived while the program was loading.
+  const isWanted = hasNodeFlag(/^--inspect(?:.brk|.wait)?(?:=|$)/);
+  if (inspector.url() !== undefined && !isWanted) inspector.close();
+}
+
+function hasNodeFlag(pattern: RegExp): boolean {
+  const options = (process.env["NODE_OPTIONS"] ?? "").split(/[\s"]+/);
+  return [...process.execArgv, ...options].some((flag) => pattern.test(flag));
+}
