@@ -102,6 +102,10 @@ function causeAt(text: string, offset: number): string {
   if (/^(?:\/[/*]|#)/.test(rest)) return "JSON has no comments";
   if (/^['‘’“”„]/.test(rest)) return "use straight double quotes";
   if (before === "") return "remove the text before the first bracket";
+  if (/^[+-]?(?:NaN|Inf(?:inity)?)\b/i.test(rest))
+    return "JSON has no NaN or Infinity: write a number";
+  if (/^(?:True|False|None|TRUE|FALSE|NULL|undefined)\b/.test(rest))
+    return "write true, false or null, in lower case";
   if (before.endsWith("\\")) return "write a backslash twice";
   if (/^[\r\n\t]/.test(rest)) return "a text lacks its closing quote, or holds a tab";
   if (/^\s/.test(rest)) return "replace this invisible character by a space";

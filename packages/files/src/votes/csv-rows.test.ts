@@ -144,3 +144,18 @@ it("says how to go on with a doubted row, and both ways work", async () => {
 it("names a comment above JSON Lines, and asks for no header", async () => {
   expect(await read('// exported\n{"id":"a","value":1}\n')).toMatch(/^line 1: it /);
 });
+
+it.each([
+  [`id,value,note\na,1,${"x".repeat(262_145)}\n`, /^line 2: it is longer than 262144 bytes/],
+  [`id,value,note\na,1,n\nb,2,"${"x".repeat(262_145)}"\n`, /^line 3: it is longer than/],
+  [`id,value,note\na,1,"${`${"x".repeat(999)}\n`.repeat(300)}`, /^line 2: a quote is misplaced/],
+  ['```json\n{"id":"a","value":1}\n```\n', /^line 1: it is a Markdown code fence/],
+  ["```csv\nid,value\na,1\n```\n", /^line 4: it is a Markdown code fence/],
+  ['Votes\n{"id":"a","value":1}\n', /^line 2: it looks like JSON Lines/],
+  ['{"id":"a","value":NaN}\n', /^line 1: .* JSON has no NaN or Infinity/],
+  ['{"id":"a","value":Infinity}\n', /^line 1: .* JSON has no NaN or Infinity/],
+  ['{"id":"a","value": -Infinity}\n', /^line 1: .* JSON has no NaN or Infinity/],
+  ['{"id":"a","value":None}\n', /^line 1: .* write true, false or null/],
+])("a refusal names its true cause: %#", async (content, cause) => {
+  expect(await read(content)).toMatch(cause);
+});

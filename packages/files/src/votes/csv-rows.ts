@@ -9,6 +9,8 @@ import { InputError, ROW_CHARS_MAX } from "./stream.ts";
 const DELIMITERS = [",", ";", "\t", "|"];
 /** Matches the label of a spreadsheet's totals row, which would otherwise be read as a vote. */
 const TOTAL = /^(?:(?:sub|grand)?totals?|sum|summe|gesamt):?$/i;
+const FENCE = /^\s*(?:```|~~~)\w*\s*$/;
+const FENCE_PROBLEM = "it is a Markdown code fence: remove the fences above and below the votes";
 
 /**
  * Reads the rows below the header. The delimiter is detected from the header, never from the data.
@@ -68,8 +70,18 @@ export async function* csvRows(
   } catch (cause) {
     if (!(cause instanceof CsvError)) throw cause;
     const line = header.line + parsedLines + 1;
+    // An unclosed quote also makes a record too long, but over several lines.
+    if (cause.code === "CSV_MAX_RECORD_SIZE" && cause["lines"] === parsedLines + 1)
+      throw new InputError(
+        `line ${line}: it is longer than ${ROW_CHARS_MAX} bytes; shorten or remove its other columns`,
+        { cause },
+      );
+    const orLong =
+      cause.code === "CSV_MAX_RECORD_SIZE"
+        ? `, or the row is longer than ${ROW_CHARS_MAX} bytes`
+        : "";
     throw new InputError(
-      `line ${line}: a quote is misplaced or never closed; quote the whole cell, and double each quote inside it`,
+      `line ${line}: a quote is misplaced or never closed${orLong}; quote the whole cell, and double each quote inside it`,
       { cause },
     );
   }
@@ -84,6 +96,13 @@ function findHeader(head: readonly string[], wanted: ColumnNames): Header {
       if (!columns.ok) throw new InputError(`line ${at + 1}: ${columns.error}`);
       return { ...columns.value, line: at + 1, delimiter, names };
     }
+  const fence = head.findIndex((text) => FENCE.test(text));
+  if (fence !== -1) throw new InputError(`line ${fence + 1}: ${FENCE_PROBLEM}`);
+  const object = head.findIndex((text) => /^\s*\{\s*"/.test(text));
+  if (object !== -1)
+    throw new InputError(
+      `line ${object + 1}: it looks like JSON Lines, which must begin the file: remove the text above it`,
+    );
   throw new InputError(`it has no header with the columns ${wantedColumns(wanted)}`);
 }
 
@@ -128,6 +147,7 @@ function isData(cells: readonly string[], { names }: Header): boolean {
 
 function pickCells(cells: readonly string[], header: Header): Row["cells"] {
   const { names, idAt, valueAt } = header;
+  if (cells.length === 1 && FENCE.test(cells[0] ?? "")) return err(FENCE_PROBLEM);
   const id = cells[idAt] ?? "";
   const value = cells[valueAt] ?? "";
   // An unquoted 1,000 becomes two cells. It then overflows the row, or fills a nameless column.

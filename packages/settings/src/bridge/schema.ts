@@ -43,6 +43,11 @@ const allowance = z.strictObject({
   capacity: z
     .string({ error: NEEDS_UNIT })
     .trim()
+    .refine((text) => !/[^\S ]/.test(text), {
+      message:
+        "has a no-break space or a tab: put an ordinary space before the unit, and none between the digits",
+      abort: true,
+    })
     .regex(/^\d+(\.\d+)? ?(?![eE]\d)[A-Za-z][\w.-]*$/, { message: NEEDS_UNIT })
     .refine((text) => !/^[1-9]\d{0,2}\.\d{3}(?!\d)/.test(text), {
       message:

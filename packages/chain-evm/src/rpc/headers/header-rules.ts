@@ -19,8 +19,6 @@ export interface HeaderRule {
 
 const FORM = "must be a URL, a space and a header, such as https://rpc.example x-api-key: KEY";
 const LINE = /^(\S+)[ \t]+([\w!#$%&*+.^|~-]+)[ \t]*:[ \t]*(.*)$/;
-/** A later URL that a header follows. Two joined lines would send one provider's key to another. */
-const SECOND_RULE = /[\s,].*https?:\/\/\S+[ \t]+[^\s:]+[ \t]*:/i;
 /** Headers that determine where a request goes, or how it and its response are framed. */
 const RESERVED = /^(host|connection|expect|upgrade|accept-encoding|transfer-encoding|content-.*)$/;
 
@@ -47,7 +45,7 @@ function parseLine(line: string): Result<HeaderRule, string> {
     return err(
       `has a control character or a character outside ASCII in column ${stray + 1}: type or copy the line again`,
     );
-  if (SECOND_RULE.test(line))
+  if (hasSecondRule(line))
     return err("has a second URL: put each URL with its header on a separate line");
   const [, address, written, value = ""] = LINE.exec(line) ?? [];
   if (address === undefined || written === undefined) return err(FORM);
@@ -57,11 +55,36 @@ function parseLine(line: string): Result<HeaderRule, string> {
   const name = written.toLowerCase();
   if (url.username !== "" || url.password !== "")
     return err("has a user or a password in its URL: remove them");
+  // No endpoint would match such a URL, so the header would silently not be sent.
+  if (/[,;]$/.test(address) || url.pathname.endsWith(":"))
+    return err(
+      "has a comma, semicolon or colon after its URL: separate the header by a space alone",
+    );
+  if (/[^\w.:[\]~-]/.test(url.hostname))
+    return err("has punctuation or a wildcard in its URL's host: write the endpoint's exact host");
   if (RESERVED.test(name)) return err("names a header that Quorate sets itself: remove the line");
   if (value === "") return err("has no value after the header's name");
-  if (/\s#/.test(value)) return err("ends with a comment: put the comment on its own line");
+  if (hasComment(value)) return err("ends with a comment: put the comment on its own line");
   if (/^(["']).*\1$/.test(value)) return err("has its value in quotes: remove them");
   return ok({ origin: url.origin, path: pathOf(url), query: url.search, name, value });
+}
+
+/**
+ * Whether a later URL is followed by a header. Two joined lines would send one provider's key to
+ * another. It compares words, because one pattern for the whole line would take quadratic time.
+ */
+function hasSecondRule(line: string): boolean {
+  const words = line.replace(/^[^\s,]*/, "").split(/\s+/);
+  return words.some(
+    (word, at) =>
+      /https?:\/\/./i.test(word) && /^[^\s:]+ ?:/.test(words.slice(at + 1, at + 3).join(" ")),
+  );
+}
+
+function hasComment(value: string): boolean {
+  // A token in base64 can begin with two slashes, as in "Bearer //8A…".
+  if (/^[A-Za-z-]+\s+\/\/\S+$/.test(value)) return false;
+  return /\s(?:#|\/[/*])|^(?:#|\/\/)\s/.test(value);
 }
 
 const pathOf = ({ pathname }: URL): string => pathname.replace(/\/?$/, "/");

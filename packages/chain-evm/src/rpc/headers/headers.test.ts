@@ -37,6 +37,15 @@ describe("the headers file", () => {
     [`https://a.example Host: ${KEY}`, "Quorate sets itself"],
     ["https://a.example x-api-key:", "has no value"],
     [`${LINE} # mainnet`, "ends with a comment"],
+    [`${LINE} // mainnet`, "line 1 ends with a comment"],
+    [`${LINE}\t//mainnet`, "line 1 ends with a comment"],
+    [`${LINE} /* mainnet */`, "line 1 ends with a comment"],
+    [`https://a.example Authorization: Bearer ${KEY} //mainnet`, "line 1 ends with a comment"],
+    [`https://a.example x-api-key: // ${KEY}`, "line 1 ends with a comment"],
+    [`https://a.example, x-api-key: ${KEY}`, "line 1 has a comma, semicolon or colon after"],
+    [`https://a.example/v1; x-api-key: ${KEY}`, "line 1 has a comma, semicolon or colon after"],
+    [`https://a.example/v1: x-api-key: ${KEY}`, "line 1 has a comma, semicolon or colon after"],
+    [`https://*.example x-api-key: ${KEY}`, "line 1 has punctuation or a wildcard"],
     [`https://a.example x-api-key: "${KEY}"`, "in quotes"],
     // Appended to a file without a line end, folded by YAML, and written by `echo` without -e.
     [`${LINE}https://b.example x-api-key: ${KEY}`, "line 1 has a second URL"],
@@ -57,6 +66,27 @@ describe("the headers file", () => {
     const file = await open(`${url} Origin: https://app.example:8443`);
     expect(file.headersFor(url)).toEqual({ origin: "https://app.example:8443" });
   });
+
+  test.each(["//8Aa+b/c==", "Bearer //8Aa+b/c==", "a//b#c", "a=1; b=2;"])(
+    "may have the value %s",
+    async (value) => {
+      const file = await open(`http://[::1]:8545/?key=a= x-auth: ${value}`);
+      expect(file.headersFor("http://[::1]:8545/?key=a=")).toEqual({ "x-auth": value });
+    },
+  );
+
+  // A quadratic pattern needs minutes for one of these.
+  test.each(["ab ", " ", ",", "http://", "http://a ", "/", "a"])(
+    "names the cause in a line of the maximum size, made of %j",
+    async (piece) => {
+      const filler = piece.repeat(250_000 / piece.length);
+      for (const line of [`${LINE} ${filler} # main`, `https://a.example/${filler} ${KEY}`]) {
+        const { error } = (await open(`# keys\n${line}`)).content;
+        expect(error).toMatch(/: line 2 (ends with a comment|must be a URL|has a second URL)/);
+        expect(error).not.toContain(KEY);
+      }
+    },
+  );
 
   test("is refused if others can read it", async () => {
     expect((await open(LINE, 0o644)).content.error).toContain("chmod 600");
