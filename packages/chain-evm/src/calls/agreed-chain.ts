@@ -23,6 +23,8 @@ export interface AgreedChainOptions {
   readonly rank?: Rank | undefined;
   /** See `PoolOptions.needed`. */
   readonly needed?: number | undefined;
+  /** See `PoolOptions.quorumAdvice`. */
+  readonly quorumAdvice?: string | undefined;
 }
 
 const UNHEALTHY_MS = 10_000;

@@ -54,6 +54,8 @@ export interface PoolOptions {
    * endpoints are usable. Default: the quorum.
    */
   readonly needed?: number | undefined;
+  /** A sentence that is appended to the error for a missed quorum, to say what the user can do. */
+  readonly quorumAdvice?: string | undefined;
 }
 
 export interface PoolDependencies {
@@ -85,13 +87,14 @@ export class EndpointPool extends Panel<ChainEndpoint> {
 
   constructor(options: PoolOptions, dependencies: PoolDependencies, quorum: Quorum) {
     const { clock } = dependencies;
+    const advice = options.quorumAdvice === undefined ? "" : `. ${options.quorumAdvice}`;
     super(
       connect(options, dependencies, (index) => this.#isNeeded(index)),
       quorum,
       {
         clock,
         classify: (error) => classify(error, options.stopSignal),
-        errorOf: (message, replies) => noQuorumError(message, replies, this.quorum),
+        errorOf: (message, replies) => noQuorumError(message + advice, replies, this.quorum),
         onHealth: (endpoint, fault) => this.#onHealth(endpoint, fault),
       },
     );

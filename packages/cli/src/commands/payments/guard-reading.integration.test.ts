@@ -75,6 +75,46 @@ test("each command finds the events that only one of the watch's endpoints lists
     expect(await askWith(broken, 3, ...words)).toEqual(failure(1, "no 3 chain endpoints"));
 });
 
+test("without a quorum, only the status answers from two endpoints, and the others name --rpc", async () => {
+  const bridge = await stage();
+  const held = await bridge.finalDeposit(500n);
+  await bridge.recordAndPresent(held);
+  const [up, alsoUp] = [await endpoint(), await endpoint()];
+  const [down, alsoDown] = await Promise.all(
+    [1, 2].map(() => endpoint(() => refusal("out of order"))),
+  );
+  const askWith = (rpcUrls, quorum, ...words) => {
+    const watch = { rpcUrls, quorum, startBlock: 0, keyFile: "unused" };
+    return bridge.askWith(save("outage.json", { ...bridge.config, watch }), ...words, "--json");
+  };
+  for (const [rpcUrls, quorum] of [
+    [[up, alsoUp, down, alsoDown], undefined],
+    [[up, alsoUp, down], 3],
+  ]) {
+    const status = await askWith(rpcUrls, quorum, "guard", "status");
+    expect(status).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("only two endpoints"),
+    });
+    expect(JSON.parse(status.stdout)).toMatchObject({
+      hasQuorum: false,
+      holds: [{ amount: "500" }],
+    });
+    for (const words of [
+      ["guard", "check"],
+      ["guard", "export"],
+      ["deposit", held.transactionHash],
+    ]) {
+      const { code, stdout, stderr } = await askWith(rpcUrls, quorum, ...words);
+      expect([code, stdout + stderr]).toEqual([1, expect.stringContaining("endpoints with --rpc")]);
+    }
+  }
+  const withQuorum = await askWith([up, alsoUp, down], undefined, "guard", "status");
+  expect(JSON.parse(withQuorum.stdout).hasQuorum).toBe(true);
+  expect(withQuorum.stderr).not.toContain("only two endpoints");
+  expect((await askWith([up, down, alsoDown], 3, "guard", "status")).code).toBe(1);
+});
+
 describe("with --from-block", () => {
   const checkFrom = async (bridge, from, ...faults) =>
     bridge.ask("guard", "check", "--from-block", String(from), "--rpc", await endpoint(...faults));

@@ -1,15 +1,23 @@
 import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal";
 import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
-import { command } from "../../command.ts";
+import { command, type ValuesOf } from "../../command.ts";
 import { fields, table } from "../../render/table.ts";
 import type { Output, Style } from "../../terminal.ts";
 import { describeApprovals, holdApprovalsOf, readApprovalRule } from "./approvals.ts";
 import { forEachRoute } from "./each-route.ts";
 import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
-import { GUARD, type GuardAccess, openGuard, warnOfStalls } from "./route-access.ts";
+import {
+  GUARD,
+  type GuardAccess,
+  openGuardAt,
+  placeOfGuard,
+  quorumOf,
+  warnOfStalls,
+} from "./route-access.ts";
 import { assetOf, durationOf, timeOf } from "./words.ts";
 
+const PAIR = 2;
 const HOLDS_SHOWN_MAX = 20;
 const SETTLEMENTS_SHOWN_MAX = 20;
 
@@ -21,15 +29,43 @@ export const status = command({
     "quorate guard status --config observer.json",
     "quorate guard status --rpc https://… --guard 0x… --json | jq .paused",
   ],
-  notes:
-    "In JSON, amounts are in the smallest unit. The exit code is 0 whenever the chain answers.",
+  notes: `In JSON, amounts are in the smallest unit. The exit code is 0 whenever the chain answers.
+Without a quorum it answers from two endpoints that agree, and warns: in JSON "hasQuorum" is false.`,
   run: ({ fromBlock, ...given }, out) =>
     forEachRoute(given, out, async (one, own) => {
-      const found = await readStatus(await openGuard(one), fromBlock, own);
+      const found = await readDespiteOutage(one, fromBlock, own);
       own.answer(found, render(found, own.dataStyle));
       return true;
     }),
 });
+
+/**
+ * Reads through the watch's quorum, or else through two endpoints. An operator needs the status most
+ * during an outage, and unlike the other commands it decides no payment.
+ */
+async function readDespiteOutage(
+  given: ValuesOf<typeof GUARD>,
+  fromBlock: number | undefined,
+  out: Output,
+) {
+  const place = await placeOfGuard(given);
+  const quorum = quorumOf(place.destination);
+  const readWith = async (watchQuorum: number) => {
+    const destination = { ...place.destination, watchQuorum };
+    const access = await openGuardAt({ ...place, destination }, given);
+    return { ...(await readStatus(access, fromBlock, out)), hasQuorum: watchQuorum === quorum };
+  };
+  try {
+    return await readWith(quorum);
+  } catch (error) {
+    if (!(error instanceof ChainError) || quorum <= PAIR) throw error;
+    const found = await readWith(PAIR);
+    out.warn(
+      `this status rests on only two endpoints, so do not pay or resume on it: ${error.message}`,
+    );
+    return found;
+  }
+}
 
 async function readStatus(access: GuardAccess, fromBlock: number | undefined, out: Output) {
   const { destination, history, block, origin } = access;

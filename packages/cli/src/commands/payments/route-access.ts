@@ -265,7 +265,8 @@ export function openSource(
 
 /** The source chain's state and transactions. Its logs are read through `openSource`. */
 export function openSourceChain({ source }: RoutePlace): AgreedChain {
-  return new AgreedChain(source, outlastingLag(toolDependencies()), source.quorum ?? "majority");
+  const options = { ...source, quorumAdvice: "Name working endpoints with --source-rpc" };
+  return new AgreedChain(options, outlastingLag(toolDependencies()), source.quorum ?? "majority");
 }
 
 /**
@@ -316,7 +317,8 @@ export async function findRoute(given: Given): Promise<RoutePlace> {
   return access.route;
 }
 
-const quorumOf = ({ watchQuorum, rpcUrls }: Destination): number =>
+/** How many endpoints of the consumer's chain must give the same answer. */
+export const quorumOf = ({ watchQuorum, rpcUrls }: Destination): number =>
   watchQuorum ?? majorityOf(distinctEndpoints(rpcUrls).length);
 
 /**
@@ -325,7 +327,8 @@ const quorumOf = ({ watchQuorum, rpcUrls }: Destination): number =>
  */
 export function openChain(destination: Destination, rank?: "pause"): AgreedChain {
   const quorum = rank === "pause" ? "pair" : quorumOf(destination);
-  return new AgreedChain({ ...destination, rank }, outlastingLag(toolDependencies()), quorum);
+  const options = { ...destination, rank, quorumAdvice: "Name working endpoints with --rpc" };
+  return new AgreedChain(options, outlastingLag(toolDependencies()), quorum);
 }
 
 /**
@@ -334,7 +337,15 @@ export function openChain(destination: Destination, rank?: "pause"): AgreedChain
  * @throws CliError, ChainError
  */
 export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAccess> {
-  const place = await placeOfGuard(given);
+  return await openGuardAt(await placeOfGuard(given), given, rank);
+}
+
+/** Like `openGuard`, for a place that the caller has found or changed. @throws CliError, ChainError */
+export async function openGuardAt(
+  place: Place,
+  given: Given,
+  rank?: "pause",
+): Promise<GuardAccess> {
   const { destination } = place;
   const chain = openChain(destination, rank);
   const head = rank === "pause" ? await chain.head({}) : await chain.highestHead({});
