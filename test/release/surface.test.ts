@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { contractsOf } from "./lib/contracts.ts";
+import { doctorChecksOf } from "./lib/doctor-checks.ts";
 import { fixturesOf } from "./lib/fixtures.ts";
 import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
 import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
@@ -78,6 +79,15 @@ test("a contract may gain an internal hook, but not a variable or a public funct
     expect.stringContaining("QuorateRepeatableDvn has the ABI"),
   ]);
 });
+
+test.each(["file of charters", "outcome journal", "etcd certificates", "installation.origins"])(
+  "a new name for doctor's check %s is found",
+  (name) => {
+    const offered = RELEASED.flatMap(offeredBy).filter((line) => line.startsWith("doctor check "));
+    const renamed = doctorChecksOf(CURRENT.root, (text) => text.replaceAll(`"${name}"`, '"new"'));
+    expect(breakingChanges(offered, renamed)).toEqual([`removed: doctor check ${name}`]);
+  },
+);
 
 test("a public entry gains only the names that next-exports.txt lists", () => {
   const listed = linesOf(join(import.meta.dirname, "next-exports.txt"));

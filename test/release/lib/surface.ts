@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { parse } from "yaml";
 import { contractsOf } from "./contracts.ts";
+import { doctorChecksOf } from "./doctor-checks.ts";
 import { exportsOf } from "./exports.ts";
 import { jsonOutputOf } from "./json-output.ts";
 import { privateConstantOf } from "./private-constant.ts";
@@ -43,6 +44,7 @@ export async function surfaceOf(release: Release): Promise<string[]> {
     ...sqlOf(release.root),
     ...packageOf(release.root),
     ...tagsOf(release.root),
+    ...doctorChecksOf(release.root),
     ...flagDefaultsOf("command quorate", program),
   ];
   if (has(release, "relay")) {

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { systemClock } from "@quorate/telemetry";
 import { command, flag, repeated, type ValuesOf } from "../command.ts";
 import { diagnose } from "../doctor/diagnose.ts";
+import { withFormerNames } from "../doctor/former-names.ts";
 import { reportChecks } from "../doctor/report.ts";
 import { CliError, usageError } from "../failure.ts";
 import { findConfigFile, isBridgeFile } from "../find-tokens.ts";
@@ -57,7 +58,7 @@ async function run(
     for (const other of usual.filter((name) => name !== file && existsSync(name)))
       out.note(`This checks only ${file}. Repeat it with --config ${other}`);
   const checks = await diagnose({ file, set, env: process.env, kind }, systemClock());
-  return reportChecks(checks, out);
+  return reportChecks(checks, out, withFormerNames(checks));
 }
 
 export const COMMANDS = { doctor };
