@@ -34,7 +34,7 @@ in_pod() {
 # Prints the names of the node's state, each followed by a zero byte.
 state() (
   cd "$directory"
-  for name in blocks ledger charters.json old-ids.txt *.journal *.journal[.-]*; do
+  for name in blocks ledger charters.json charters.json.etcd old-ids.txt *.journal *.journal[.-]*; do
     if [ -e "$name" ]; then printf '%s\0' "$name"; fi
   done
 )

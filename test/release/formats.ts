@@ -3,6 +3,7 @@
 
 import { writeBridgeFile } from "./lib/bridge-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
+import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { LOG_NODE, NODE } from "./lib/file-readers.ts";
 import {
   after,
@@ -247,6 +248,16 @@ export const STORED: readonly StoredFormat[] = [
     mark: unmarked("charters"),
     reader: "charters.json",
     declaredAs: ["charters"],
+  },
+  {
+    name: "`charters.json.etcd`",
+    versions: { "0.6.0": 1 },
+    file: "made/charters.json.etcd",
+    mark: after("quorate-etcd-size/"),
+    reader: "charters.json.etcd",
+    declaredAs: ["etcdSize"],
+    note: "Older releases ignore it",
+    write: writeEtcdSize,
   },
   {
     name: "`state.json` of `dev up`",

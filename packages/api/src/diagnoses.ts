@@ -18,12 +18,14 @@ export const DIAGNOSED_REMEDIES = {
     "This etcd member runs, but can't reach a majority. Start the other members, or reconnect their peer ports.",
   "etcd-no-users":
     "If other members have users, replace this stray one: docs/operate/etcd.md#replace-a-member. If all have lost their data, restore a backup. If etcd is new, run quorate cluster secure-etcd DIR, or remove etcd.userName and etcd.passwordFile.",
+  "etcd-outdated-hosts":
+    "Delete the addresses of removed members from etcd.hosts. If those members still exist, start them: the one that answers is then a stray. See docs/operate/etcd.md#stray-clusters",
   "etcd-password":
     "etcd runs, but refuses the login. Check etcd.userName, and put the current password into etcd.passwordFile. A running process reads that file again.",
   "etcd-permission":
     "etcd runs, but this user lacks a permission. Run: quorate cluster secure-etcd DIR",
   "etcd-stray":
-    "Stop the stray member, and replace it, or correct etcd.hosts. If all members have lost their data, restore a backup. See docs/operate/etcd.md#stray-clusters",
+    "If you have removed members, delete their addresses from etcd.hosts. Otherwise stop the stray member, and replace it. If all members have lost their data, restore a backup. See docs/operate/etcd.md#stray-clusters",
   "etcd-unlisted":
     "List the client URL of every member in etcd.hosts, and restart the process. Start or remove a member that was added but does not run.",
   "etcd-unreachable":

@@ -48,7 +48,12 @@ export interface MakeBackupParameters extends AbortOptions {
    */
   readonly directory: string;
   readonly clusterId: ClusterId;
-  readonly etcd: { readonly hosts: readonly string[]; readonly security?: ServerSecurity };
+  readonly etcd: {
+    readonly hosts: readonly string[];
+    readonly security?: ServerSecurity;
+    /** How many members etcd had when the submitter last used it. It helps to recognize a stray. */
+    readonly storedSize?: number | null | undefined;
+  };
   /** The parameters of the PostgreSQL dump. pg_dump is looked up on the PATH of their `env`. */
   readonly postgres: Parameters<typeof dumpPostgres>[0];
   /** The Quorate release that makes the backup, as recorded in the manifest. */
@@ -219,7 +224,7 @@ export function isSnapshotOf(
  * only at the restore.
  */
 async function findSource(
-  { etcd, clusterId, signal }: MakeBackupParameters,
+  { etcd, clusterId, signal, onProgress }: MakeBackupParameters,
   dependencies: MakeBackupDependencies,
 ): Promise<Source> {
   const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
@@ -228,7 +233,10 @@ async function findSource(
     await store.start({ signal });
     await store.readConfig({ signal });
     const lineage = await store.lineage({ signal });
-    return { lineage, hosts: await store.usableHosts({ signal }) };
+    const hosts = await store.usableHosts({ signal });
+    if (2 * hosts.length < etcd.hosts.length)
+      for (const { text } of await store.memberFaults({ signal })) onProgress?.(`warning: ${text}`);
+    return { lineage, hosts };
   } catch (error) {
     if (isRetryable(error) || signal?.aborted === true) throw error;
     throw new BackupError("NO_CLUSTER", `etcd holds no cluster ${clusterId}`, { cause: error });

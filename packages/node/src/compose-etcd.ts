@@ -2,7 +2,7 @@ import { createAnchorReader } from "@quorate/chain-evm";
 import { spentIndexPathOf } from "@quorate/files/journals";
 import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import type { NodeSettings } from "@quorate/settings";
-import { rotatingSecurityOf } from "@quorate/settings/internal";
+import { keepingEtcdSize, rotatingSecurityOf } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import type { ComposedOrder, OrderParts } from "./composed-order.ts";
 import { createSpentIndex } from "./journals/spent-index.ts";
@@ -16,7 +16,8 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   const { clock, logger, metrics } = parts;
   const shared = { clock, logger, metrics };
   const security = rotatingSecurityOf(etcd, logger);
-  const store = createEtcdTallyStore({ ...etcd, security, clusterId }, shared);
+  const size = keepingEtcdSize(settings);
+  const store = createEtcdTallyStore({ ...etcd, ...size, security, clusterId }, shared);
   const sources = settings.ledger.sources.map(ledgerAt);
   const ledger =
     sources.length === 0

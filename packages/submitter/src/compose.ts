@@ -53,7 +53,7 @@ import {
   type SubmitterSettings,
   weiOfGwei,
 } from "@quorate/settings";
-import { rotatingSecurityOf } from "@quorate/settings/internal";
+import { keepingEtcdSize, rotatingSecurityOf } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
@@ -149,7 +149,7 @@ export async function composeSubmitter(
   const { signer, check: checkSigner } = await openSigner(settings.signer, shared);
   const etcd = { ...settings.etcd, security: rotatingSecurityOf(settings.etcd, logger), clusterId };
   const formats = { data: DATA_VERSIONS.newest, rules: RULES_VERSION, schema: SCHEMA_VERSION };
-  const store = createEtcdTallyStore({ ...etcd, formats }, shared);
+  const store = createEtcdTallyStore({ ...etcd, ...keepingEtcdSize(settings), formats }, shared);
   const schema = settings.postgres.schema ?? schemaOf(clusterId);
   const postgres = {
     url: settings.postgres.url,

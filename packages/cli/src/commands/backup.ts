@@ -23,6 +23,7 @@ import {
   submitterSchema,
   VERSION,
 } from "@quorate/settings";
+import { peekEtcdSize } from "@quorate/settings/internal";
 import { schemaOf } from "@quorate/store-postgres";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, group, required, toggle } from "../command.ts";
@@ -78,7 +79,11 @@ the server, on PATH or in the directory QUORATE_PG_BIN.`,
     let recorded = true;
     const parameters = {
       clusterId,
-      etcd: { hosts, security: securityOf(settings?.etcd ?? accessOfEnvironment("etcd")) },
+      etcd: {
+        hosts,
+        security: securityOf(settings?.etcd ?? accessOfEnvironment("etcd")),
+        storedSize: settings && peekEtcdSize(settings),
+      },
       postgres: {
         url,
         security: securityOf(settings?.postgres ?? accessOfEnvironment("postgres")),

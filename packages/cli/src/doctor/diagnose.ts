@@ -16,7 +16,12 @@ import {
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
-import { loadRoutes, relaySchema, rpcHeadersSchema } from "@quorate/settings/internal";
+import {
+  loadRoutes,
+  peekEtcdSize,
+  relaySchema,
+  rpcHeadersSchema,
+} from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
@@ -154,7 +159,7 @@ async function lookAtParts(settings: NodeSettings | SubmitterSettings, clock: Cl
   if ("order" in settings && settings.order === "trustees")
     return await lookAtNode(settings, null, clock);
   const tally = createEtcdTallyStore(
-    { ...etcd, security: securityOf(etcd), clusterId },
+    { ...etcd, security: securityOf(etcd), clusterId, storedSize: peekEtcdSize(settings) },
     { clock, logger: SILENT },
   );
   const checks =

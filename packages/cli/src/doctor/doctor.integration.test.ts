@@ -7,6 +7,7 @@ import { json } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { withClusterStore } from "@quorate/localcluster";
+import { readEtcdSize } from "@quorate/settings/internal";
 import { systemClock } from "@quorate/telemetry";
 import { nodeAt, testCluster } from "@quorate/testkit";
 import { expect, it, onTestFinished } from "vitest";
@@ -49,6 +50,24 @@ it("finds nothing wrong with a running node, nor with a running submitter", asyn
   expect(printed.stdout).toMatch(
     new RegExp(`signs as ${cluster.submitterAddress}[^]*, up to date with etcd`),
   );
+});
+
+it("lists a renamed check under both names in JSON, and once in the text", async () => {
+  for (const { configFile } of [node(1), submitter]) {
+    const { checks } = JSON.parse((await quorate("doctor", "-c", configFile, "--json")).stdout);
+    const [present, former] = checks.filter(({ name }) => name.includes("charters"));
+    expect(present).toMatchObject({ name: "charters file", level: "ok" });
+    expect(former).toEqual({ ...present, name: "file of charters" });
+  }
+  const { stdout } = await quorate("doctor", "-c", submitter.configFile);
+  expect(stdout.match(/^(charters file|file of charters)/gm)).toEqual(["charters file"]);
+});
+
+it("finds the number of etcd's members that a node and a submitter have stored", async () => {
+  for (const { configFile } of [node(1), submitter]) {
+    const chartersFile = join(configFile, "../charters.json");
+    await expect.poll(() => readEtcdSize({ chartersFile })).toBe(servers.etcd.endpoints.length);
+  }
 });
 
 it("names a key file that others can read", async () => {

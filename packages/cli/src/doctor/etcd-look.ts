@@ -11,6 +11,7 @@ import {
 } from "@quorate/ports";
 import type { MemberFault } from "@quorate/ports/internal";
 import { type NodeSettings, securityOf, VERSION } from "@quorate/settings";
+import { peekEtcdSize } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { type DoctorCheck, notChecked, type Probe, probe, unasked, verdicts } from "./check.ts";
 import { checkClock, readClock } from "./clock.ts";
@@ -32,7 +33,7 @@ const TIMEOUT_MS = 3_000;
  * @param self this node's peer id, which is excluded from the comparisons. Null for a submitter
  */
 export async function lookAtEtcd(
-  settings: EtcdSettings,
+  settings: EtcdSettings & { readonly chartersFile: string },
   tally: TallyStore,
   clock: Clock,
   self: PeerId | null,
@@ -40,7 +41,7 @@ export async function lookAtEtcd(
   let uninitialised = false;
   const [etcdVersions, faults, etcdClocks, config] = await Promise.all([
     checkEtcdVersions(settings.etcd),
-    findMemberFaults(settings, clock),
+    findMemberFaults(settings, clock, peekEtcdSize(settings)),
     // Over TLS, reading etcd's clock works only if `fetch` trusts its CA. The other nodes' clocks
     // are read too.
     Promise.all(
@@ -88,10 +89,14 @@ export function readClocks(others: readonly Presence[], clock: Clock) {
 }
 
 /** Queries each etcd host as a process with these settings would, and returns the faults. */
-export async function findMemberFaults({ etcd, clusterId }: EtcdSettings, clock: Clock) {
+export async function findMemberFaults(
+  { etcd, clusterId }: EtcdSettings,
+  clock: Clock,
+  storedSize: number | null = null,
+) {
   const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
   const settings = { hosts: etcd.hosts, security: securityOf(etcd), clusterId, ...limits };
-  const store = createEtcdTallyStore(settings, { clock, logger: SILENT });
+  const store = createEtcdTallyStore({ ...settings, storedSize }, { clock, logger: SILENT });
   return await store.memberFaults().finally(() => store.stop());
 }
 

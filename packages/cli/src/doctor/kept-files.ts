@@ -17,6 +17,7 @@ import {
 import { findLedgerDamage } from "@quorate/ledger-io";
 import { LogFiles } from "@quorate/ordering/internal";
 import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate/settings";
+import { readEtcdSize } from "@quorate/settings/internal";
 import { messageOf } from "../failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
 import { checkJournal, checkVoteJournal } from "./key-file.ts";
@@ -55,6 +56,7 @@ export async function checkKeptFiles(
 export function checkCharters(path: string): Promise<DoctorCheck> {
   return withContent(named("charters file", path), async () => {
     await createCharterFile(path).load();
+    readEtcdSize({ chartersFile: path });
   });
 }
 

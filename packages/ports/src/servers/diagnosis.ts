@@ -11,6 +11,7 @@ export const DIAGNOSES = [
   "etcd-full",
   "etcd-no-quorum",
   "etcd-no-users",
+  "etcd-outdated-hosts",
   "etcd-password",
   "etcd-permission",
   "etcd-stray",

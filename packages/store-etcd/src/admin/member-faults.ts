@@ -7,13 +7,14 @@ import { type HostFailure, type Survey, surveyAll } from "../client/survey.ts";
 import type { LoadBalancers } from "./load-balancers.ts";
 import { advertisedUrls } from "./members.ts";
 
-/** Lists the faults of etcd's members, the most urgent first. Read-only. */
+/** Lists the faults of etcd's members, the most urgent first. It writes nothing to etcd. */
 export async function findMemberFaults(
   hosts: EtcdHosts,
   balancers: LoadBalancers,
   { signal }: AbortOptions = {},
 ): Promise<readonly MemberFault[]> {
   const survey = await untilAborted(surveyAll(hosts.endpoints, hosts.expectation), signal);
+  await hosts.review(survey);
   const running = await untilAborted(findRunning(hosts, survey), signal);
   const [first] = survey.chosen;
   const stopsWork = first === undefined;
@@ -61,7 +62,9 @@ export async function findMemberFaults(
   const isComplete = missing.length === 0 || isBalancer.includes(true);
   const unlisted = isComplete ? [] : [unlistedFault(missing, unmatched.length)];
   const alarms = await untilAborted(readAlarms(hosts, first.url, members), signal);
-  return [...alarms, ...strays, ...failed, ...unlisted];
+  const outdated =
+    survey.doubt === undefined ? [] : [fault("etcd-outdated-hosts", `etcd ${survey.doubt}`, false)];
+  return [...alarms, ...strays, ...outdated, ...failed, ...unlisted];
 }
 
 const fault = (diagnosis: string, text: string, stopsWork: boolean): MemberFault => ({

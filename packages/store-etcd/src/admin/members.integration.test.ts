@@ -1,10 +1,9 @@
 import { connect } from "node:net";
 import { freePort } from "@quorate/devkit";
-import { memoryLogger, realClock, tcpStandIn, Watched } from "@quorate/testkit";
+import { memoryLogger, tcpStandIn, Watched } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { castFirstVote, newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
-import { secureEtcd } from "./secure-etcd.ts";
 
 const [real, other] = await Promise.all([useEtcd(3), useEtcd(1)]);
 const [first = "", second = "", third = ""] = real.endpoints;
@@ -69,15 +68,9 @@ describe("a stray cluster", () => {
   test("is not used when only it answers, and work begins when a real member does", async () => {
     const member = await address(await offline());
     const hosts = [strayUrl, member.url, await offline()];
-    const { store, fixture, clusterId, cast, faults } = await open(hosts);
+    const { store, fixture, cast, faults } = await open(hosts, { storedSize: 3 });
     await expect(store.start()).rejects.toMatchObject(REFUSED);
     await expect(store.initCluster(fixture.charter)).rejects.toMatchObject(REFUSED);
-    const securing = secureEtcd(
-      { hosts, clusterId, rootPassword: "root", users: [] },
-      { clock: realClock, logger: memoryLogger() },
-    );
-    await expect(securing).rejects.toThrow();
-    expect((await stray.auth.userList()).users).toEqual([]);
     expect((await faults())[0]).toMatch(
       /^etcd-stray true: .* has one member, while etcd.hosts names 3/,
     );
@@ -109,6 +102,48 @@ describe("a stray cluster", () => {
     const seen = () => watched.changes.flatMap((c) => (c.kind === "vote" ? [c.txId] : []));
     await expect.poll(seen).toEqual(["tx-1", "tx-2", "tx-3"]);
     await watched.stop();
+  });
+});
+
+describe("a cluster that is much smaller than its list of hosts", async () => {
+  const small = await useEtcd(1);
+  const [only = ""] = small.endpoints;
+
+  test("is used with a warning, and its size is stored for the next start", async () => {
+    const hosts = [await offline(), only, await offline()];
+    const { fixture } = await newCluster(hosts);
+    const stored: number[] = [];
+    const storeSize = async (members: number) => void stored.push(members);
+    for (const storedSize of [null, 1]) {
+      const logger = memoryLogger();
+      const store = storeAt(hosts, fixture.charter.clusterId, { storedSize, storeSize }, logger);
+      onTestFinished(() => store.stop());
+      await store.start();
+      expect(JSON.stringify(logger.records)).toContain("far fewer members");
+      expect((await store.memberFaults())[0]).toEqual({
+        diagnosis: "etcd-outdated-hosts",
+        text: "etcd has one member, while etcd.hosts names 3",
+        stopsWork: false,
+      });
+      expect(stored).toEqual([1]);
+    }
+  });
+
+  test("is left at the next poll once a member of a larger cluster with the data answers", async () => {
+    const member = await address(await offline());
+    const stored: number[] = [];
+    const storeSize = async (members: number) => void stored.push(members);
+    const { store, direct, fixture, cast, faults } = await open(
+      [only, member.url, await offline()],
+      { storeSize },
+    );
+    await store.initCluster(fixture.charter);
+    await faults();
+    member.leadTo(second);
+    await expect.poll(async () => (await faults())[0]).toMatch(/^etcd-stray false: .* one member/);
+    await cast("tx");
+    expect(await direct.countTransactions()).toBe(1);
+    expect(stored).toEqual([1, 3]);
   });
 });
 

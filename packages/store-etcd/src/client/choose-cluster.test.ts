@@ -21,9 +21,16 @@ const alone = { previous: copy[0]?.identity ?? null, needsData: true };
 test.each([
   ["an empty stray beside the majority", [...empty, ...real("bc")], {}, "bc"],
   ["an empty stray beside one real member", [...empty, ...real("b")], {}, "b"],
-  ["an empty stray alone", empty, {}, ""],
+  ["an empty stray alone", empty, { needsData: true }, ""],
+  ["an empty stray alone, after a restart", empty, { storedSize: 3 }, ""],
+  ["an empty stray beside hosts that refuse the login", empty, { isLoginRefused: true }, ""],
+  ["a new single member beside two unused addresses", empty, {}, "a"],
   ["a stray with data beside one real member", [...copy, ...real("b")], {}, "b"],
-  ["a stray with data alone", copy, {}, ""],
+  ["a stray with data alone, after a restart", copy, { storedSize: 3 }, ""],
+  ["the only member beside two removed ones, at the first start", copy, {}, "a"],
+  ["the only member beside two removed ones, after a restart", copy, { storedSize: 1 }, "a"],
+  ["a shrunken cluster, once the hosts are corrected", copy, { storedSize: 3, hostCount: 1 }, "a"],
+  ["a stray in use, once a real member answers", [...copy, ...real("b")], alone, "b"],
   [
     "a member that was forced into a new cluster",
     [...cluster("1", "a"), ...real("bc")],

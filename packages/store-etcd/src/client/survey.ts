@@ -2,7 +2,7 @@ import { assert } from "@quorate/core";
 import type { Clock, StoreError } from "@quorate/ports";
 import { type Answer, type Choice, chooseCluster, type Expectation } from "./choose-cluster.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { storeErrorOf, strayError, transient } from "./store-error.ts";
+import { needsOtherCredentials, storeErrorOf, strayError, transient } from "./store-error.ts";
 
 export interface HostFailure {
   readonly url: string;
@@ -63,7 +63,7 @@ export function surveyHosts(
   const note = (index: number, outcome: Answer | HostFailure): void => {
     if (isDone) return;
     outcomes[index] = outcome;
-    const { chosen } = soFar();
+    const { chosen, doubt } = soFar();
     const hasData = chosen.some(({ identity }) => identity.hasData);
     const isMajority = 2 * chosen.length > expected.hostCount;
     const isCertain = hasData && isMajority && outcomes[0] !== null;
@@ -71,7 +71,8 @@ export function surveyHosts(
     // Wait only half of a call's timeout, so that the caller gets the real error, such as a wrong
     // cluster or password, instead of a timeout.
     const patienceMs = requestTimeoutMs / 2;
-    if (hasData || isMajority) timers.push(clock.schedule(Math.min(GRACE_MS, patienceMs), finish));
+    const isPlausible = doubt === undefined && (hasData || isMajority);
+    if (isPlausible) timers.push(clock.schedule(Math.min(GRACE_MS, patienceMs), finish));
     else if ("identity" in outcome || !outcome.error.retryable)
       timers.push(clock.schedule(patienceMs, finish));
   };
@@ -108,5 +109,7 @@ function surveyOf(outcomes: readonly (Answer | HostFailure)[], expected: Expecta
   const distinct = [...new Map(outcomes.map((outcome) => [outcome.url, outcome])).values()];
   const answers = distinct.filter((outcome) => "identity" in outcome);
   const failures = distinct.filter((outcome) => "error" in outcome);
-  return { ...chooseCluster(answers, expected), failures, hostCount: expected.hostCount };
+  const isLoginRefused = failures.some(({ error }) => needsOtherCredentials(error));
+  const choice = chooseCluster(answers, { ...expected, isLoginRefused });
+  return { ...choice, failures, hostCount: expected.hostCount };
 }

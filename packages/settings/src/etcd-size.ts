@@ -1,0 +1,67 @@
+// Stores how many members etcd had when a process last used it. After a restart, that tells a
+// member that has split off from a cluster that has always been small.
+
+import { formatMark, isRecord, ok, parseJson, whyNewer } from "@quorate/core";
+import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { replaceFile } from "./replace-file.ts";
+import { SettingFileError } from "./setting-file.ts";
+
+/** The file lies beside the charters file, whose directory every node and submitter can write. */
+interface Place {
+  readonly chartersFile: string;
+}
+
+const pathOf = ({ chartersFile }: Place): string => `${chartersFile}.etcd`;
+
+/**
+ * The stored number of members, or null if there is none yet.
+ * @throws SettingFileError if the file is damaged or from a newer release
+ */
+export function readEtcdSize(place: Place): number | null {
+  const name = `the file ${pathOf(place)}`;
+  const damaged = (): SettingFileError =>
+    new SettingFileError(
+      `${name}, which stores etcd's number of members, is damaged. Remove it. Then start this process while etcd's members answer`,
+    );
+  const text = readText(pathOf(place), { bytesMax: FILE_BYTES_MAX.document });
+  if (!text.ok) {
+    const { kind, why } = text.error;
+    if (kind === "missing") return null;
+    throw kind === "unreadable" ? new SettingFileError(`${name} ${why}`) : damaged();
+  }
+  const json = parseJson(text.value, "its content", ok);
+  if (!json.ok || !isRecord(json.value)) throw damaged();
+  const newer = whyNewer(json.value, "etcdSize", name);
+  if (newer !== null) throw new SettingFileError(newer);
+  const { members } = json.value;
+  if (typeof members !== "number" || !Number.isSafeInteger(members) || members < 1) throw damaged();
+  return members;
+}
+
+/**
+ * The etcd store's options for a node or submitter, which keeps the file up to date.
+ * @throws SettingFileError as `readEtcdSize` does
+ */
+export function keepingEtcdSize(place: Place) {
+  return {
+    storedSize: readEtcdSize(place),
+    storeSize: (members: number): Promise<void> =>
+      replaceFile(
+        pathOf(place),
+        `${JSON.stringify({ format: formatMark("etcdSize"), members })}\n`,
+      ),
+  };
+}
+
+/**
+ * The stored number for a command, which must also work for a user who can't read the process's
+ * files. Null if there is none, or it can't be read.
+ */
+export function peekEtcdSize(place: Place): number | null {
+  try {
+    return readEtcdSize(place);
+  } catch (error) {
+    if (error instanceof SettingFileError) return null;
+    throw error;
+  }
+}
