@@ -148,6 +148,19 @@ export async function playVotes({
   // Each result has a dot in both plots of latency.
   await page.locator("#plots circle").nth(17).waitFor();
 
+  say("a split vote, the list of aborts, and the balance");
+  for (const index of [0, 1, 2, 3]) await client(index).vote("tx-split", `${index % 2}`);
+  await page.locator("[data-tx=tx-split]").getByText("split 2:").waitFor();
+  const abort = page.locator("[data-abort=tx-split]");
+  await abort.getByText("the votes are split").waitFor();
+  await abort.getByText("final", { exact: true }).waitFor();
+  await page.locator("#aborts").getByText("3 in the last two days").waitFor();
+  await page
+    .locator("#submitter .facts")
+    .getByText(/\d ether$/)
+    .waitFor();
+  await picture("4-aborts", true);
+
   say("it fits a phone and the dark");
   await inspect("4-consensus");
   for (const theme of ["light", "dark", null]) {

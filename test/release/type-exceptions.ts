@@ -17,6 +17,7 @@ export const TYPE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "0.2.0 @quorate/api AlertName gains a case",
     "0.3.0 @quorate/api AlertName gains a case",
     "0.4.0 @quorate/api AlertName gains a case",
+    "0.5.0 @quorate/api AlertName gains a case",
   ],
 
   "It takes the name of a refusal, and there are more of them.": [

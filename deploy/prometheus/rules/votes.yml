@@ -18,7 +18,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A transaction was aborted: {{ $labels.reason }}"
-          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}."
+          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. quorate status names them. See the votes: quorate tx ID. Retry under a new id only once the abort is final."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
       - alert: TransactionTimedOut
         expr: sum by (quorate_cluster) (increase(transactions_aborted_byzantine_total{reason="SILENT_FAILURE"}[5m])) > 0
@@ -37,17 +37,27 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}More than 5 trustees have a reputation below 0.5"
           description: "{{ $value }} trustees are below 0.5."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LowReputationNodes"
+      # Fewer votes alone mean less work. They suggest a partition only if the tally still records
+      # about as many as before. A node that is banned or removed is disconnected on purpose.
       - alert: NetworkPartitionSuspected
         expr: |
-          sum by (quorate_cluster, instance) (rate(votes_received_total{source="gossip"}[5m]))
-            < 0.5 * sum by (quorate_cluster, instance) (rate(votes_received_total{source="gossip"}[30m] offset 5m))
-          and sum by (quorate_cluster, instance) (rate(votes_received_total{source="gossip"}[30m] offset 5m)) > 0.05
+          (
+            max by (quorate_cluster, instance) (node_check{check="peers"}) == 0
+            or (
+              sum by (quorate_cluster, instance) (rate(votes_received_total{source="gossip"}[5m]))
+                < 0.5 * sum by (quorate_cluster, instance) (rate(votes_received_total{source="gossip"}[30m] offset 5m))
+              and sum by (quorate_cluster, instance) (rate(votes_received_total{source="gossip"}[30m] offset 5m)) > 0.05
+              and on (quorate_cluster)
+                max by (quorate_cluster) (sum by (quorate_cluster, instance) (rate(trustee_votes_total[5m])))
+                > 0.75 * max by (quorate_cluster) (sum by (quorate_cluster, instance) (rate(trustee_votes_total[30m] offset 5m)))
+            )
+          ) unless on (quorate_cluster, instance) node_check{check=~"standing|membership"} == 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} receives less than half as many votes as before"
-          description: "The rate of votes from other trustees fell by more than half, compared with the previous 30 minutes. The cause may be a network partition, or simply less work. Start the other nodes, or open their gossip ports."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} is cut off from other trustees"
+          description: "It is connected to too few trustees, or it receives less than half as many votes from them as before, although the cluster is as busy. Start the other nodes, or open their gossip ports."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NetworkPartitionSuspected"
       - alert: QuorumAtRisk
         expr: |

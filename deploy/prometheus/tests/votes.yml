@@ -20,6 +20,7 @@ tests:
       - { series: 'peer_reputation{node="t5"}', values: '0.4x60' }
       # NetworkPartitionSuspected
       - { series: 'votes_received_total{source="gossip",instance="a"}', values: '0+15x160 2400+1x80' }
+      - { series: 'trustee_votes_total{node="t1",instance="a"}', values: '0+15x240' }
       # QuorumAtRisk
       - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }
@@ -67,6 +68,23 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="ClockSkew", severity="warning"}', value: 1 }
+  - name: 'the votes end: only the node that lacks peers and is neither banned nor removed is cut off'
+    interval: 1m
+    input_series:
+      - { series: 'votes_received_total{source="gossip",instance="quiet"}', values: '0+60x40 2400x20' }
+      - { series: 'trustee_votes_total{node="t1",instance="quiet"}', values: '0+60x40 2400x20' }
+      - { series: 'node_check{check="peers",instance="quiet"}', values: '1x60' }
+      - { series: 'node_check{check="peers",instance="cut-off"}', values: '1x40 0x20' }
+      - { series: 'node_check{check="standing",instance="cut-off"}', values: '1x60' }
+      - { series: 'node_check{check="peers",instance="banned"}', values: '1x40 0x20' }
+      - { series: 'node_check{check="standing",instance="banned"}', values: '1x40 0x20' }
+      - { series: 'node_check{check="peers",instance="removed"}', values: '1x40 0x20' }
+      - { series: 'node_check{check="membership",instance="removed"}', values: '1x40 0x20' }
+    promql_expr_test:
+      - expr: min by (alertname, instance) (last_over_time(ALERTS{alertname="NetworkPartitionSuspected", alertstate="firing"}[1h]))
+        eval_time: 60m
+        exp_samples:
+          - { labels: '{alertname="NetworkPartitionSuspected", instance="cut-off"}', value: 1 }
   - name: 'fires, 2'
     interval: 15s
     input_series:
@@ -126,6 +144,7 @@ tests:
       - { series: 'peer_reputation{node="t9"}', values: '0.5x60' }
       # NetworkPartitionSuspected: a drop by 40 %
       - { series: 'votes_received_total{source="gossip",instance="a"}', values: '0+15x160 2400+9x80' }
+      - { series: 'trustee_votes_total{node="t1",instance="a"}', values: '0+15x240' }
       # QuorumAtRisk: all of four must agree anyway
       - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }

@@ -1,4 +1,10 @@
 // Exports for Quorate's own packages only. They may change in any release.
+export {
+  describeAbortFinality,
+  describeAborts,
+  reasonInWords,
+  type RecentAborts,
+} from "./aborts/abort-words.ts";
 export { DIAGNOSED_REMEDIES, remedyFor } from "./diagnoses.ts";
 export { diagnosed, withProblemsHeard } from "./problems.ts";
 export {

@@ -47,6 +47,18 @@ export const batchResults = z.object({
   ),
 });
 
+const pendingAbort = z
+  .object({
+    signed: flag.describe("This node has seen enough trustees' signatures on the abort."),
+    finalAfter: time
+      .nullable()
+      .describe(
+        "When the previous charter expires. The abort can't be final until a later block is final. Null if no previous charter is known to be valid.",
+      ),
+  })
+  .optional()
+  .describe("What an abort waits for, while it is not final. Absent before 0.6.0.");
+
 export const transaction = z.object({
   txId,
   status: txStatus,
@@ -54,6 +66,7 @@ export const transaction = z.object({
   final: flag.describe(
     "The outcome can't change any more: two endpoints show this node the value in the contract at a final block, or enough trustees have signed the abort.",
   ),
+  pendingAbort,
   archived: flag.describe("Its votes are in history only."),
   value: value.nullable(),
   reason: text.nullable().describe("Why it was aborted."),
@@ -115,6 +128,17 @@ const logStatus = z.object({
   ),
 });
 
+const recentAborts = z.object({
+  count: whole.describe("Ids that were aborted in the last two days, at most 1,000."),
+  notFinal: whole.describe("How many of those aborts are not final yet."),
+  complete: flag.describe(
+    "False if there are more than `count`, or while the node still reads the ids from before its start.",
+  ),
+  newest: z
+    .array(z.object({ txId, reason: text.nullable(), openedAt: time, final: flag, pendingAbort }))
+    .describe("At most 20, newest first."),
+});
+
 export const nodeStatus = z.object({
   clusterId: text,
   nodeId: text,
@@ -160,6 +184,14 @@ export const nodeStatus = z.object({
     .array(trackedBridge)
     .optional()
     .describe("The deposits of this trustee's own observers, by route. Absent before 0.5.0."),
+  aborts: recentAborts.optional().describe("Absent before 0.6.0."),
+  payer: z
+    .object({ address: text, balanceWei: decimal.nullable() })
+    .nullable()
+    .optional()
+    .describe(
+      "The account that pays for this node's deliveries. Null in etcd mode, and if the node does not deliver. Absent before 0.6.0.",
+    ),
   openTransactions: whole,
   pendingVotes: whole,
   ...STATUS_FIELDS,

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { DIAGNOSED_REMEDIES } from "./diagnoses.ts";
 import {
+  oneLine,
   problemOf,
   problemsHeard,
   problemsOfChecks,
@@ -52,4 +53,14 @@ test("waiting results point to the submitter's own problem, unless it does not a
   ]);
   const silent = problemOf("critical", "ProcessUnhealthy", "the submitter does not answer");
   expect(withProblemsHeard([waiting], [silent])).toEqual([silent, waiting]);
+});
+
+test("a long line ends in an ellipsis, and never in part of an address", () => {
+  const address = `0x${"7f".repeat(20)}`;
+  for (let before = 240; before < 310; before++) {
+    const line = oneLine(`${"-".repeat(before)}${address} needs funds, ${"and more ".repeat(9)}`);
+    expect(line.length).toBeLessThanOrEqual(300);
+    expect(line).toMatch(/…$/);
+    expect(line.match(/0\w*/)?.[0] ?? address).toBe(address);
+  }
 });

@@ -60,6 +60,8 @@ export const REMEDIES = {
   SubmissionsQuarantined: "See why: quorate submissions list --state QUARANTINED",
   SubmissionsStuck: "Start or unfreeze the submitter, or check it: quorate doctor --config FILE",
   SubmitterLowBalance: "Fund the account. Decided results wait.",
+  TransactionAborted:
+    "See the votes: quorate tx ID. Retry under a new id only once the abort is final.",
   TransactionTimedOut: "See who has not voted: quorate tx ID",
   TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
   TrusteeBanned:
@@ -166,11 +168,18 @@ export function diagnosed(found: Problem, diagnosis: string | undefined): Proble
   return remedy === undefined ? found : { ...found, remedy, diagnosis };
 }
 
+const LINE_CHARS_MAX = 300;
+
 /**
  * Sanitises another process's text for display: one line, without control characters, of at most
- * 300 characters.
+ * 300 characters. A longer text ends in an ellipsis, and never in part of an address or a hash.
  */
-export const oneLine = (words: string): string => words.replace(/[\p{C}\s]+/gu, " ").slice(0, 300);
+export function oneLine(words: string): string {
+  const line = words.replace(/[\p{C}\s]+/gu, " ");
+  if (line.length <= LINE_CHARS_MAX) return line;
+  // The last character gives way to the ellipsis, together with the word that it belongs to.
+  return line.slice(0, LINE_CHARS_MAX).replace(/\b\w{1,66}$|.$/u, "…");
+}
 
 const HEARD = "the submitter says: ";
 

@@ -27,6 +27,10 @@ export const submitterStatus = z.object({
   schema: text,
   counts: counts.nullable().describe("Null while PostgreSQL does not answer."),
   projectorRevision: decimal.nullable(),
+  balanceWei: decimal
+    .nullable()
+    .optional()
+    .describe("The account's balance. Null while no endpoint reports it. Absent before 0.6.0."),
   checks: z.array(check),
 });
 export type SubmitterStatusView = Json<typeof submitterStatus>;

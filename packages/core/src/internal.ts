@@ -2,6 +2,7 @@
 export { hashesCompiled } from "./bytes.ts";
 export { BlockSpan } from "./chain/block-span.ts";
 export { newerCharterError } from "./charter/newer-charter.ts";
+export { clipText } from "./clip-text.ts";
 export { beginCard } from "./governance/card.ts";
 export { conflictOf } from "./tally/conflict.ts";
 export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement.ts";

@@ -1,17 +1,24 @@
 import type { NodeStatus } from "@quorate/api";
 import { duration } from "./format.ts";
-import { checkInWords } from "./meaning.ts";
+import { balanceInWords, checkInWords } from "./meaning.ts";
 import { Facts, Section } from "./parts.tsx";
 
 /** Whether the cluster is in BFT mode, which is the only mode with a check named `log`. */
 const isOrderedByTrustees = ({ checks }: NodeStatus): boolean => checks.some(({ name }) => name === "log");
 
-const SENDER_CHECKS = [["Delivery", "delivery"], ["Endpoints", "chain endpoint"], ["Paying account", "account"]] as const;
+const SENDER_CHECKS = [["Delivery", "delivery"], ["Endpoints", "chain endpoint"], ["Funds", "account"]] as const;
 
 function logFacts(log: NonNullable<NodeStatus["log"]>) {
   return [
     ["Next block", `${log.height + 1}, led by ${log.leader} in round ${log.round}`],
     ["Connected", `${log.connected} trustees, and a block needs ${log.needed}`],
+  ] as const;
+}
+
+function payerFacts({ address, balanceWei }: NonNullable<NodeStatus["payer"]>) {
+  return [
+    ["Paying account", <code>{address}</code>],
+    ["Balance", balanceInWords(balanceWei)],
   ] as const;
 }
 
@@ -32,6 +39,7 @@ export function Cluster({ status }: { status: NodeStatus }) {
           ["Ordered by", isOrderedByTrustees(status) ? <>the trustees: {stateOf("log")}</> : "etcd"],
           ...(status.log ? logFacts(status.log) : []),
           ...(status.log ? SENDER_CHECKS.map(([label, name]) => [label, stateOf(name) ?? "–"] as const) : []),
+          ...(status.payer ? payerFacts(status.payer) : []),
           ["Ledger", stateOf("ledger") ?? "off at this node"],
         ]}
       />

@@ -1,5 +1,6 @@
 import type { NodeStatus } from "@quorate/api";
 import { useState } from "preact/hooks";
+import { Aborts } from "./aborts.tsx";
 import { Cluster } from "./cluster.tsx";
 import { outcomeOf, valueInFull } from "./meaning.ts";
 import { Tile } from "./parts.tsx";
@@ -18,6 +19,7 @@ export function Consensus({ state, status, onOpen }: { state: State; status: Nod
   return (
     <>
       <Tiles state={state} />
+      <Aborts aborts={status.aborts} onOpen={(id) => onOpen("tx", id)} />
       <Plots state={state} />
       <Trustees state={state} />
       <Routes status={status} />
@@ -48,6 +50,7 @@ export function Votes({ state, status, onOpen }: { state: State; status: NodeSta
       transactions={shown.slice(0, 50)}
       guards={guards}
       totalNodes={totalNodes}
+      isLoaded={state.hasTransactions}
       filter={filter}
       onFilter={setFilter}
       onOpen={(id) => onOpen("tx", id)}

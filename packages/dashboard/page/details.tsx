@@ -1,4 +1,5 @@
 import type { EvidenceDetail, EvidenceSummary, SubmissionDetailView, TransactionUpdate } from "@quorate/api";
+import { describeAbortFinality } from "@quorate/api/internal";
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, read } from "./api.ts";
 import { clockTime, short, words } from "./format.ts";
@@ -54,7 +55,7 @@ export function TransactionDetail(props: {
           <Facts
             facts={[
               ["Status", <Outcome tx={tx} guards={guards} />],
-              ["Record final", finalityOf(tx)],
+              ["Final", finalityOf(tx)],
               ["Deadline", deadlineOf(tx)],
               ["Value", tx.value ? <code>{valueInFull(tx.value)}</code> : "–"],
               ["Reason", outcomeOf(tx, guards).reason ?? "–"],
@@ -127,7 +128,9 @@ function OnChain(props: { tx: TransactionUpdate; way: SubmissionDetailView | nul
   );
 }
 
-function finalityOf({ final, status }: TransactionUpdate): string {
+function finalityOf(tx: TransactionUpdate): string {
+  const { final, status } = tx;
+  if (status === "ABORTED_BYZANTINE") return describeAbortFinality(tx, clockTime);
   if (final === true) return "yes";
   return status === "CONFIRMED" ? "in a final block, but no second endpoint has verified that" : "not yet";
 }

@@ -1,6 +1,7 @@
 import { bridgeRowsOf, type TrackedDeposit } from "@quorate/api/internal";
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import { Aborts } from "./aborts.tsx";
 import { type ApiError, takeLinkedToken, token } from "./api.ts";
 import { BridgeDetail, Bridges, idOfRow } from "./bridges.tsx";
 import { Consensus, Votes } from "./consensus.tsx";
@@ -73,6 +74,7 @@ function Overview({ state, onOpen }: { state: State; onOpen: (open: Open) => voi
         <Deposits rows={rows} nowMs={nowMs} onOpen={(deposit) => onOpen({ kind: "deposit", deposit })} />
       ) : (
         <>
+          <Aborts aborts={status.aborts} onOpen={(id) => onOpen({ kind: "tx", id })} />
           <Votes state={state} status={status} onOpen={(kind, id) => onOpen({ kind, id })} />
           <Trustees state={state} />
         </>

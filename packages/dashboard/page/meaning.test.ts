@@ -1,9 +1,11 @@
 import { expect, it } from "vitest";
 import {
+  balanceInWords,
   checkInWords,
   outcomeOf,
   valueInFull,
   violationsOf,
+  votesInWords,
   whyNoTransactions,
 } from "./meaning.ts";
 
@@ -55,4 +57,21 @@ it("calls a deposit's record neither confirmed nor good, and says who refutes it
     tone: "bad",
     reason: "according to b",
   });
+});
+
+it("shows a split vote as split", () => {
+  const shown = ["777", "87787", "1234"].map((values) => {
+    const votes = values.split("").map((value) => ({ nodeId: "", value, issuedAt: "" }));
+    return votesInWords({ txId: "t", status: "COLLECTING", votes }, 5);
+  });
+  expect(shown).toEqual(["3/5", "split 3:2", "split 4 ways"]);
+});
+
+it("does not say that there are no votes while it loads them", () => {
+  expect(whyNoTransactions("", false)).toBe("Loading…");
+});
+
+it("does not round a small balance to zero", () => {
+  const shown = ["0", "12346000000000", "10000499000000000000000", null].map(balanceInWords);
+  expect(shown).toEqual(["0 ether", "0.00001235 ether", "10,000 ether", "unknown"]);
 });

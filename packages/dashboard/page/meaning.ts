@@ -1,17 +1,8 @@
 import type { Check, NodeStatus, TransactionUpdate } from "@quorate/api";
+import { reasonInWords } from "@quorate/api/internal";
 import { type Tone, toneOf, words } from "./format.ts";
 
 // Translates the API's codes into plain words. Unknown codes are shown unchanged.
-
-const ABORT_REASONS: Readonly<Record<string, string>> = {
-  DOUBLE_VOTING: "a trustee voted two values",
-  MINORITY_VOTE: "a trustee voted against the others",
-  SPLIT_VOTE: "the votes are split, and no single value can win",
-  QUORUM_UNREACHABLE: "too few trustees may still vote",
-  SILENT_FAILURE: "too few matching votes by the deadline",
-};
-
-export const reasonInWords = (reason: string): string => ABORT_REASONS[reason] ?? reason;
 
 interface Outcome {
   readonly label: string;
@@ -98,6 +89,24 @@ export function violationsOf({
   return [...phrases.values()];
 }
 
+/** Counts a transaction's votes, as in "4/5". Votes for different values are shown as "split 3:2". */
+export function votesInWords({ votes }: TransactionUpdate, totalNodes: number): string {
+  const byValue = new Map<string, number>();
+  for (const { value } of votes ?? []) byValue.set(value, (byValue.get(value) ?? 0) + 1);
+  if (byValue.size < 2) return `${votes?.length ?? "?"}/${totalNodes}`;
+  // With many trustees, a count for each value would not fit a table's cell.
+  if (byValue.size > 3) return `split ${byValue.size} ways`;
+  return `split ${[...byValue.values()].toSorted((a, b) => b - a).join(":")}`;
+}
+
+/** Formats a balance in whole units of the chain's coin, with four significant digits. */
+export function balanceInWords(wei: string | null | undefined): string {
+  if (wei === null || wei === undefined) return "unknown";
+  const ether = Number(wei) / 1e18;
+  const digits = ether < 1_000 ? { maximumSignificantDigits: 4 } : { maximumFractionDigits: 0 };
+  return `${ether.toLocaleString("en", digits)} ether`;
+}
+
 export function checkInWords({ name, ok, detail }: Check): string {
   if (name === "started" && ok) return "yes";
   if (detail === "nothing is known against it") return "no known problem";
@@ -121,8 +130,10 @@ export function valueInFull(decimal: string): string {
  * The message for an empty transaction list. If the filter looks like a source transaction's hash,
  * it explains that deposits have different ids.
  */
-export function whyNoTransactions(filter: string): string {
-  if (filter === "") return "No trustee has voted yet.";
+export function whyNoTransactions(filter: string, isLoaded = true): string {
+  if (!isLoaded) return "Loading…";
+  // A node that has restarted lists only the ids that were open, or have changed since.
+  if (filter === "") return "This node has seen no votes since it started.";
   const text = filter.trim();
   const none = `No id, status or value among the recent transactions contains “${text}”.`;
   if (!/^0x[0-9a-fA-F]{64}$/.test(text)) return none;

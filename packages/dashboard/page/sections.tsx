@@ -1,6 +1,7 @@
 import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
+import { reasonInWords } from "@quorate/api/internal";
 import { ago, clockTime, short, words } from "./format.ts";
-import { type Guard, outcomeOf, reasonInWords, violationsOf, whyNoTransactions } from "./meaning.ts";
+import { balanceInWords, type Guard, outcomeOf, violationsOf, votesInWords, whyNoTransactions } from "./meaning.ts";
 import { Badge, Bar, Checks, Facts, Outcome, Section, ShortValue, Status, Table } from "./parts.tsx";
 import type { Ban, State, SubmitterView } from "./state.ts";
 
@@ -65,6 +66,7 @@ export function Transactions(props: {
   transactions: readonly TransactionUpdate[];
   guards: readonly Guard[];
   totalNodes: number;
+  isLoaded: boolean;
   filter: string;
   onFilter: (text: string) => void;
   onOpen: (txId: string) => void;
@@ -88,7 +90,7 @@ export function Transactions(props: {
       <Table
         kind="feed"
         rows={transactions}
-        empty={whyNoTransactions(filter)}
+        empty={whyNoTransactions(filter, props.isLoaded)}
         attributesOf={({ txId }) => ({
           key: txId,
           "data-tx": txId,
@@ -105,7 +107,7 @@ export function Transactions(props: {
             </>
           ),
           Value: ({ value }) => (value ? <ShortValue value={value} /> : "–"),
-          Votes: ({ votes }) => `${votes?.length ?? "?"}/${props.totalNodes}`,
+          Votes: (tx) => votesInWords(tx, props.totalNodes),
           Opened: ({ openedAt }) => clockTime(openedAt),
         }}
       />
@@ -172,6 +174,7 @@ export function Submitter({ view }: { view: SubmitterView }) {
       <Facts
         facts={[
           ["Account", <code>{status.address}</code>],
+          ["Balance", balanceInWords(status.balanceWei)],
           ["Contract", <code>{status.contractAddress}</code>],
           ["Chain", `${status.chainId}`],
           ["Next nonce", sender?.nextNonce ?? "–"],

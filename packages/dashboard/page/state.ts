@@ -35,6 +35,8 @@ export interface State {
   readonly problems: readonly Problem[] | null;
   readonly feed: FeedState;
   readonly transactions: readonly TransactionUpdate[];
+  /** False until the list of transactions has been fetched. */
+  readonly hasTransactions: boolean;
   readonly bans: readonly Ban[];
   readonly submitter: SubmitterView | null;
   readonly explorerUrl: string | null;
@@ -48,6 +50,7 @@ const EMPTY: State = {
   problems: null,
   feed: "connecting",
   transactions: [],
+  hasTransactions: false,
   bans: [],
   submitter: null,
   explorerUrl: null,
@@ -126,6 +129,11 @@ function watchNode(change: Change, signal: AbortSignal): void {
     void take<{ bans: Ban[] }>("/v1/bans", ({ bans }) => ({
       bans: bans.toSorted((a, b) => (a.bannedAt < b.bannedAt ? 1 : -1)),
     }));
+  const readTransactions = () =>
+    void take<Pick<State, "transactions">>("/v1/transactions?limit=100", ({ transactions }) => ({
+      transactions,
+      hasTransactions: true,
+    }));
   let waiting: CommittedEvent[] = [];
   const end = follow({
     onState: (feed) => change(() => ({ feed })),
@@ -133,7 +141,7 @@ function watchNode(change: Change, signal: AbortSignal): void {
       waiting = [];
       readStatus();
       readBans();
-      void take<Pick<State, "transactions">>("/v1/transactions?limit=100", (answer) => answer);
+      readTransactions();
     },
     onEvents: (events) => {
       waiting.push(...events);
@@ -143,6 +151,8 @@ function watchNode(change: Change, signal: AbortSignal): void {
     },
   });
   signal.addEventListener("abort", end);
+  // Do not wait for the event stream, because a proxy may block WebSockets.
+  readTransactions();
   every(STATUS_INTERVAL_MS, signal, readStatus);
   every(BANS_INTERVAL_MS, signal, readBans);
   every(SUBMITTER_INTERVAL_MS, signal, () =>

@@ -16,3 +16,4 @@ export { distinctEndpoints } from "./servers/distinct-endpoints.ts";
 export { currentSecurity } from "./servers/security.ts";
 export { DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
 export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
+export type { Payer } from "./ordering/courier.ts";

@@ -64,7 +64,9 @@ export class Problems {
    */
   set(kind: string, text: string | null, need?: Need, diagnosis?: Diagnosis): void {
     const name = need ?? kind;
-    this.#note(kind, text === null ? null : { name, text, diagnosis, isOutage: false });
+    // An account without funds is one problem, however many tasks notice it.
+    const isOutage = need === "account";
+    this.#note(kind, text === null ? null : { name, text, diagnosis, isOutage });
   }
 
   /**

@@ -60,6 +60,8 @@ export interface SubmitterApiContext {
   readonly clock: Clock;
   /** The same problems that `/ready` reports. */
   readonly problems: () => readonly Problem[];
+  /** The account's balance at the last poll. Null while it is unknown. */
+  readonly balanceWei?: () => bigint | null;
   readonly service: {
     readonly leading: boolean;
     readonly projectedRevision: bigint | null;
@@ -85,6 +87,7 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
     // and `checks` gives the reason.
     counts: await submissions.counts(within(PART_TIMEOUT_MS)).catch(nullWhenAway),
     projectorRevision: jsonOf(service.projectedRevision),
+    balanceWei: jsonOf(context.balanceWei?.() ?? null),
     checks: service.checks(),
   }));
   const dated = createOnsets();

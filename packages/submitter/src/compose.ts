@@ -291,6 +291,7 @@ export async function composeSubmitter(
       chain,
       service,
       clock,
+      balanceWei: () => gauges.balanceWei,
     };
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });

@@ -18,11 +18,9 @@ const UNPAID_WORDS: Readonly<Record<string, string>> = {
   displaced: "displaced by a forged payment",
 };
 
-export const shortHex = (hex: string): string => `${hex.slice(0, 6)}…${hex.slice(-4)}`;
-
-/** A bridge's name, or its shortened consumer address if its route has no name. */
+/** A bridge's name, or its consumer's address if its route has no name. */
 export const bridgeName = ({ name, consumer }: Pick<TrackedBridge, "name" | "consumer">): string =>
-  name ?? shortHex(consumer);
+  name ?? consumer;
 
 export function guardOfBridge(
   { destinationChainId, consumer }: Pick<TrackedBridge, "destinationChainId" | "consumer">,
@@ -92,7 +90,7 @@ export function describeDoubt(bridge: TrackedBridge, nowMs: number): string | nu
  */
 export function guardianName(address: string, guard: ObservedGuard | undefined): string {
   const owners = (guard?.watches ?? []).filter(({ report }) => report?.guardian === address);
-  return owners.map(({ nodeId }) => nodeId).join(" or ") || shortHex(address);
+  return owners.map(({ nodeId }) => nodeId).join(" or ") || address;
 }
 
 /**

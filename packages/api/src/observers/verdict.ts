@@ -39,13 +39,14 @@ const HEADLINES: Readonly<Record<string, string>> = {
   TrusteeBanned: "A trustee is banned",
   PostgreSQLDown: "PostgreSQL does not work",
   ChainEndpointDown: "A chain endpoint does not work",
-  SubmitterLowBalance: "The account that pays for gas is low",
+  SubmitterLowBalance: "The account that pays for gas is out of funds",
   SubmissionsStuck: "Results do not reach the chain",
   DepositsUnpaid: "Deposits are not being paid: no relay is working",
   PaymentsReverting: "Deposits are not being paid: their payments revert",
   ApprovalsMissing: "A held payment lacks approvals",
   DepositsUntracked: "It is unknown whether deposits are paid",
   GuardLowBalance: "A bridge is low on funds",
+  TransactionAborted: "Working, but ids were aborted",
 };
 
 const FAILING_STAGES = new Set(["reverts", "skipped", "displaced"]);
@@ -71,8 +72,20 @@ export function verdictOf(
   const fallback =
     tone === "bad" ? "Not working" : `Working, with ${plural(problems.length, "warning")}`;
   const detail = (status && detailOf(worst.alert, status, rows, nowMs)) || sentence(worst.cause);
-  const headline = worst.alert === "GuardPaused" ? headlineOfPause(rows) : HEADLINES[worst.alert];
-  return { tone, headline: headline ?? fallback, detail, problem: worst };
+  const headline = headlineOf(worst.alert, status, rows) ?? fallback;
+  return { tone, headline, detail, problem: worst };
+}
+
+function headlineOf(
+  alert: string,
+  status: NodeStatus | null,
+  rows: readonly BridgeRow[],
+): string | undefined {
+  if (alert === "GuardPaused") return headlineOfPause(rows);
+  const isBanned = status?.trustees.some(
+    ({ peerId, banned }) => banned && peerId === status.peerId,
+  );
+  return alert === "TrusteeBanned" && isBanned ? "This node is banned" : HEADLINES[alert];
 }
 
 /** Says how many of the bridges a pause affects. */

@@ -1,4 +1,5 @@
 import { isRecord } from "@quorate/core";
+import { clipText } from "@quorate/core/internal";
 import type { Hex } from "@quorate/ports";
 import { decodeErrorResult, parseAbi } from "viem";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
@@ -79,7 +80,7 @@ export function describeRevert(failure: Pick<RpcFailure, "message" | "data">): s
   const data = revertDataIn(failure.data);
   if (data === null) return failure.message;
   const shown = (text: string): string =>
-    text.length > SHOWN_CHARS_MAX ? `${text.slice(0, SHOWN_CHARS_MAX)}…` : text;
+    text.length > SHOWN_CHARS_MAX ? `${clipText(text, SHOWN_CHARS_MAX)}…` : text;
   try {
     const known = parseAbi(Object.keys(MEANINGS).map((signature) => `error ${signature}`));
     const error = decodeErrorResult({ abi: [...recorderAbi, ...known], data });

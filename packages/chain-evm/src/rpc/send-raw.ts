@@ -1,3 +1,4 @@
+import { clipText } from "@quorate/core/internal";
 import { type AbortOptions, type Hex, SEND_OUTCOMES, type SendOutcome } from "@quorate/ports";
 import { parseTransaction } from "viem";
 
@@ -25,7 +26,7 @@ export async function sendOnce(
 ): Promise<Said> {
   const told = (kind: SendOutcome["kind"], text: string, words = ""): Said => ({
     kind,
-    detail: `${endpoint.label}: ${text}`.slice(0, DETAIL_CHARS_MAX),
+    detail: clipText(`${endpoint.label}: ${text}`, DETAIL_CHARS_MAX),
     leastTipWei: kind === "tip-too-low" ? leastTipNamed(words) : null,
   });
   try {

@@ -1,4 +1,5 @@
 import { type EvmAddress, isRecord } from "@quorate/core";
+import { clipText } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type ChainSigner,
@@ -208,7 +209,7 @@ export function signerErrorOf(error: unknown, label: string): unknown {
  * API key does not apply to a signer.
  */
 function whyDenied({ httpStatus, words }: RpcFailure): string {
-  const said = words.split("\n", 1).join().slice(0, DENIAL_CHARS_MAX) || "access is denied";
+  const said = clipText(words.split("\n", 1).join(), DENIAL_CHARS_MAX) || "access is denied";
   const advice = isHostRefused(words) ? " Add this host's name to its --http-host-allowlist" : "";
   return `HTTP ${httpStatus}: ${said}${advice}`;
 }

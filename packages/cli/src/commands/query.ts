@@ -43,12 +43,14 @@ const tx = command({
     const health = found.final || out.json ? null : await submitterOf(client);
     out.answer(found, renderTransaction(found, out.dataStyle, health));
     if (found.status === "COLLECTING" && !out.json) await sayMissing(client, txId, out);
+    if (found.status === "ABORTED_BYZANTINE" && !found.final && !out.json)
+      out.note("Retry under a new id only once the abort is final, or both ids could be recorded.");
   },
 });
 
 const status = command({
   inputs: {
-    all: toggle("--all", "also every check, trustee, route and guard"),
+    all: toggle("--all", "also every check, trustee, route and guard, and more aborts"),
     node: NODE,
   },
   examples: [

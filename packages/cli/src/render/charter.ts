@@ -62,7 +62,14 @@ interface Warning {
  * risk.
  */
 export function warningsOf(charter: Charter, before?: Charter): readonly Warning[] {
-  return [...sizeWarnings(charter), ...(before ? abortWarnings(before, charter) : [])];
+  if (before === undefined) return sizeWarnings(charter);
+  return [...sizeWarnings(charter), ...abortWarnings(before, charter), finalityWarning(before)];
+}
+
+/** Every change delays aborts, even one that only lifts a ban. */
+function finalityWarning({ epoch }: Charter): Warning {
+  const text = `for a day after this change no new abort becomes final, because charter ${epoch} can still record results. Clients must wait that long before they retry an aborted id`;
+  return { loud: false, text };
 }
 
 /**

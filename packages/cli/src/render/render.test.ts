@@ -68,6 +68,7 @@ describe("a transaction", () => {
         "transaction  tx-1",
         "status       ABORTED_BYZANTINE",
         "reason       MINORITY_VOTE",
+        "final        not yet: it takes seconds, or up to a day after a change of charter",
         "epoch        1",
         "opened       2026-01-01T00:00:00.000Z",
         "deadline     2026-01-01T00:00:30.000Z",
@@ -82,6 +83,14 @@ describe("a transaction", () => {
         "MINORITY_VOTE  trustee-2  OPINION",
       ].join("\n"),
     );
+  });
+
+  it("that is aborted says until when it can't be final", () => {
+    const pendingAbort = { signed: true, finalAfter: "2026-01-02T00:00:00.000Z" };
+    expect(renderTransaction({ ...TX, pendingAbort }, PLAIN)).toMatch(
+      /^final +not before 2026-01-02T00:00:00.000Z, when the previous charter expires$/m,
+    );
+    expect(renderTransaction({ ...TX, final: true }, PLAIN)).not.toContain("not yet");
   });
 
   it("shows its place on the chain once it has one", () => {

@@ -1,4 +1,4 @@
-import { problemOf } from "@quorate/api";
+import { problemOf, problemsHeard, problemsOfChecks } from "@quorate/api";
 import { expect, test } from "vitest";
 import { healthOf } from "../submitter-health.ts";
 import { PLAIN } from "../testing/test-terminal.ts";
@@ -34,7 +34,7 @@ function guardOf(digit, { kind = "unpaused", pausedBy = null, awaitingApproval }
   };
 }
 
-function render(more) {
+function render(more, submitter = healthOf([])) {
   const status = {
     nodeId: "anna",
     clusterId: "prod",
@@ -51,7 +51,7 @@ function render(more) {
     problems: [],
     ...more,
   };
-  return renderStatus(status, healthOf([]), PLAIN, { all: false, nowMs: NOW_MS });
+  return renderStatus(status, submitter, PLAIN, { all: false, nowMs: NOW_MS });
 }
 
 const verdictOf = (more) => render(more).split("\n\n")[0];
@@ -85,7 +85,7 @@ test("the verdict names the bridge, and who is missing or has paused", () => {
   const awaitingApproval = { first: [{ isLate: true, missing: [addressOf(2), addressOf(9)] }] };
   const waiting = [problemOf("warning", "ApprovalsMissing", "x")];
   expect(verdictOf({ guards: [guardOf("a", { awaitingApproval })], problems: waiting })).toMatch(
-    /bridge "dollars" is waiting for approval from ben, 0x9999…9999\.$/,
+    /bridge "dollars" is waiting for approval from ben, 0x9{40}\.$/,
   );
   const paused = [guardOf("b", { kind: "paused", pausedBy: addressOf(3) })];
   const problems = [problemOf("critical", "GuardPaused", "x"), noRelay];
@@ -120,7 +120,7 @@ test.each([
 ])("the verdict does not vouch for a bridge if %s", (_, others) => {
   const verdict = verdictOf({ bridges: [bridgeOf("dollars", "a"), ...others] });
   expect(verdict).toMatch(/^Working, but this node cannot tell whether all deposits are paid\n/);
-  expect(verdict).toMatch(/\nBridge "(euros|0xbbbb…bbbb)": /);
+  expect(verdict).toMatch(/\nBridge "(euros|0xb{40})": /);
   expect(verdict).not.toContain("No deposit is waiting");
 });
 
@@ -132,4 +132,28 @@ test("many problems are cut short, but an announcement is shown whole", () => {
   });
   expect(text).toContain("and 5 more (ClockSkew): see quorate status --all");
   expect(text).toContain(call);
+});
+
+test("recent aborts are listed with their reason, and say when they become final", () => {
+  const abort = { reason: "SPLIT_VOTE", openedAt: "11:00", final: false };
+  const newest = [
+    { ...abort, txId: "c", pendingAbort: { signed: false, finalAfter: null } },
+    { ...abort, txId: "b", pendingAbort: { signed: true, finalAfter: "tomorrow" } },
+    { ...abort, txId: "a", final: true },
+  ];
+  expect(render({ aborts: { count: 9, notFinal: 2, complete: false, newest } })).toContain(`
+Aborted ids: at least 9 in the last two days, 2 not final yet. The newest 3:
+TX  OPENED  REASON      FINAL
+c   11:00   SPLIT_VOTE  not yet: it needs the trustees' signatures
+b   11:00   SPLIT_VOTE  not before tomorrow, when the previous charter expires
+a   11:00   SPLIT_VOTE  yes
+`);
+});
+
+test("an empty account is named once", () => {
+  const checks = [{ name: "account", ok: false, detail: `it holds 0 wei: fund ${addressOf(7)}` }];
+  const problems = problemsHeard(problemsOfChecks("submitter", checks));
+  const text = render({ problems }, healthOf(checks));
+  expect(text.split(addressOf(7))).toHaveLength(2);
+  expect(text).toMatch(/^submitter +not ready: see the problems above$/m);
 });

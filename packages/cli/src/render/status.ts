@@ -2,6 +2,7 @@ import type { NodeStatus, Problem, TrusteeView } from "@quorate/api";
 import { bridgeRowsOf, describeTrustees, verdictOf } from "@quorate/api/internal";
 import type { SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
+import { renderAborts } from "./aborts.ts";
 import { renderBridge, renderGuard, renderRoute } from "./observed.ts";
 import { fields, table } from "./table.ts";
 import { paintHealth } from "./transaction.ts";
@@ -24,9 +25,10 @@ type Status = NodeStatus & { readonly problems: readonly Problem[] };
  * changes are listed even beyond this number.
  */
 const PROBLEMS_MAX = 4;
+const ABORTS_MAX = 5;
 
 /**
- * The text of `quorate status`: the verdict, the problems, and each bridge.
+ * The text of `quorate status`: the verdict, the problems, recent aborts, and each bridge.
  * @param view `all` adds every check, trustee, route and guard
  */
 export function renderStatus(
@@ -42,6 +44,7 @@ export function renderStatus(
     renderVerdict(status, submitter, style, view.nowMs),
     renderProblems(status.problems, view.all ? Infinity : PROBLEMS_MAX, style),
     warnings.join("\n"),
+    renderAborts(status.aborts, view.all ? Infinity : ABORTS_MAX, style),
     ...bridgeRowsOf(status).map((row) => renderBridge(row, view.nowMs, style)),
     ...(view.all
       ? renderDetails(status, submitter, style)
@@ -80,6 +83,14 @@ function renderProblems(problems: readonly Problem[], max: number, style: Style)
 const readinessOf = ({ ready }: Status, style: Style): string =>
   ready ? style.good("ready") : style.bad("not ready");
 
+/** The health of delivery. It leaves out the cause if the list of problems gives it. */
+function deliveryOf({ problems }: Status, submitter: SubmitterHealth, style: Style): string {
+  const causes = problems.map(({ cause }) => cause).join("\n");
+  const isListed = submitter.text.split("; ").every((part) => causes.includes(part));
+  if (submitter.state !== "not ready" || !isListed) return paintHealth(submitter, style);
+  return style.bad("not ready: see the problems above");
+}
+
 function renderNode(status: Status, submitter: SubmitterHealth, style: Style): string {
   const { nodeId, clusterId, version, log } = status;
   return fields([
@@ -88,7 +99,7 @@ function renderNode(status: Status, submitter: SubmitterHealth, style: Style): s
       `${style.bold(nodeId)} of ${clusterId}, version ${version}, ${readinessOf(status, style)}`,
     ],
     ["trustees", describeTrustees(status)],
-    [log ? "delivery" : "submitter", paintHealth(submitter, style)],
+    [log ? "delivery" : "submitter", deliveryOf(status, submitter, style)],
     ["open", `${status.openTransactions} transactions, ${status.pendingVotes} pending votes`],
   ]);
 }
@@ -109,7 +120,7 @@ function renderDetails(status: Status, submitter: SubmitterHealth, style: Style)
         ? `block ${log.height}, next leader ${log.leader}; ${log.connected} trustees connected, ${log.needed} needed`
         : null,
     ],
-    [log ? "delivery" : "submitter", paintHealth(submitter, style)],
+    [log ? "delivery" : "submitter", deliveryOf(status, submitter, style)],
     ["open", `${status.openTransactions} transactions, ${status.pendingVotes} pending votes`],
   ]);
   const checks = table(

@@ -1,4 +1,5 @@
 import type { NodeStatus, TransactionView } from "@quorate/api";
+import { describeAbortFinality } from "@quorate/api/internal";
 import { formatValue, type TxStatus } from "@quorate/core";
 import { healthLine, type SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
@@ -48,12 +49,14 @@ export function renderTransaction(
   style: Style,
   submitter: SubmitterHealth | null = null,
 ): string {
+  const isPendingAbort = tx.status === "ABORTED_BYZANTINE" && !tx.final;
   const lists = tx.absent === null ? null : tx.absent.join(", ");
   const head = fields([
     ["transaction", style.bold(tx.txId)],
     ["status", `${paintStatus(tx.status, style)}${tx.final ? ", for good" : ""}`],
     ["value", tx.value && formatValue(tx.value)],
     ["reason", tx.reason],
+    ["final", isPendingAbort ? style.warn(describeAbortFinality(tx)) : null],
     ["epoch", tx.epoch === null ? null : String(tx.epoch)],
     ["opened", tx.openedAt],
     ["deadline", isLone(tx) ? "none yet: it waits for more votes" : tx.deadlineAt],

@@ -1,4 +1,6 @@
 import type { ReadStream, WriteStream } from "node:tty";
+import { stripVTControlCharacters } from "node:util";
+import { clipText } from "@quorate/core/internal";
 import { printable } from "../terminal.ts";
 
 /** The alternate screen, without cursor and without line wrapping. */
@@ -17,6 +19,12 @@ export interface Screen {
   close(): void;
 }
 
+/** Shortens a line that is too wide. The terminal itself would cut it even inside an address. */
+function fitted(line: string, columns: number): string {
+  const plain = stripVTControlCharacters(line);
+  return plain.length <= columns ? line : `${clipText(plain, columns - 1)}…`;
+}
+
 /** Takes over a terminal until `close`. */
 export function openScreen(input: ReadStream, output: WriteStream, onQuit: () => void): Screen {
   const onKeys = (keys: Buffer): void => {
@@ -28,7 +36,8 @@ export function openScreen(input: ReadStream, output: WriteStream, onQuit: () =>
     draw: (text) => {
       const lines = printable(text)
         .split("\n")
-        .slice(0, output.rows || 24);
+        .slice(0, output.rows || 24)
+        .map((line) => fitted(line, output.columns || Infinity));
       output.write(HOME + lines.join(`${CLEAR_LINE}\r\n`) + CLEAR_BELOW);
     },
     close: () => {

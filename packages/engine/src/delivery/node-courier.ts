@@ -12,6 +12,7 @@ import {
   type SignatureRequests,
   SignerError,
 } from "@quorate/ports";
+import type { Payer } from "@quorate/ports/internal";
 import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/runtime";
 import { BatchSize } from "./certifying/batch-size.ts";
 import {
@@ -116,6 +117,7 @@ export class NodeCourier implements Courier {
   /** Whether an endpoint answers and the account can pay for a delivery. */
   #canPay = false;
   #canSign = true;
+  #balanceWei: bigint | null = null;
   /** This hook and the next do nothing until the store is open and the account's nonce is known. */
   #onOutcome = (): void => {};
   #onHead = (): void => {};
@@ -175,6 +177,11 @@ export class NodeCourier implements Courier {
       const texts = byCheck.get(name)?.map(({ text }) => text);
       return { name, ok: !texts, detail: texts?.join("; ") ?? "nothing fails", advisory: true };
     });
+  }
+
+  payer(): Payer | null {
+    if (!this.#options.delivers) return null;
+    return { address: this.#deps.signer.address, balanceWei: this.#balanceWei };
   }
 
   #isIdle(): boolean {
@@ -303,6 +310,7 @@ export class NodeCourier implements Courier {
     const [leastWei] = reports
       .flatMap(({ problem, balanceWei }) => (problem === null ? (balanceWei ?? []) : []))
       .sort((a, b) => Number(a - b));
+    this.#balanceWei = leastWei ?? null;
     this.#metrics.balance.set({}, Number(leastWei) / WEI_PER_ETHER);
     const costWei = leastWei === undefined ? null : await this.#leastCost.readWei(options);
     const isKnown = leastWei !== undefined && costWei !== null;

@@ -2,6 +2,7 @@ import { memoryChainSigner } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { ADDRESS } from "../testing/fixtures.ts";
 import { ETHER, SenderWorld } from "../testing/sender-world.ts";
+import { FundsError } from "../delivery/sending/funds.ts";
 import { SubmitterGauges } from "./submitter-gauges.ts";
 
 const BACKUP = "backup_last_success_timestamp_seconds";
@@ -98,7 +99,11 @@ test("an account that can't pay at all is a problem, before there is anything to
   world.chain.fund(ADDRESS, -ETHER);
   await gauges.look();
   const text = expect.stringContaining(`fund ${ADDRESS}`);
+  expect(gauges.balanceWei).toBe(0n);
+  // A delivery that fails for the same reason is not a second problem.
+  world.problems.noteTask("sending", new FundsError("it can't pay"));
   expect(world.problems.all).toMatchObject([{ name: "account", text }]);
+  world.problems.noteTask("sending", null);
   world.chain.suggestFees = () => Promise.reject(new Error("no fee history"));
   await expectGauges({ chain_endpoints_up: 1 });
   expect(problems()).toHaveLength(1);

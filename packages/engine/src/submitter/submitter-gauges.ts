@@ -97,6 +97,7 @@ export class SubmitterGauges {
    * by the monotonic clock.
    */
   #sound: { readonly mined: bigint; readonly untilMs: number } | null = null;
+  #balanceWei: bigint | null = null;
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
     this.#finality = finality;
@@ -106,6 +107,11 @@ export class SubmitterGauges {
     // Start at NaN, because 0 would raise an alert before the first poll.
     this.#metrics.balance.set({}, Number.NaN);
     this.#metrics.lastBackup.set({}, Number.NaN);
+  }
+
+  /** The lowest balance that an endpoint reported at the last poll. Null while it is unknown. */
+  get balanceWei(): bigint | null {
+    return this.#balanceWei;
   }
 
   /**
@@ -135,6 +141,7 @@ export class SubmitterGauges {
     // Clear the gauges of a failed probe, or stale values would look current.
     if (nextNonce === null) this.#metrics.oldestPending.set({}, Number.NaN);
     if (mined === null) {
+      this.#balanceWei = null;
       this.#metrics.endpointsUp.set({}, 0);
       for (const gauge of [this.#metrics.balance, this.#metrics.headAge]) gauge.set({}, Number.NaN);
     }
@@ -180,6 +187,7 @@ export class SubmitterGauges {
     this.#metrics.headAge.set({}, Math.max(0, clock.nowMs() / MS_PER_SECOND - Math.max(...heads)));
     // Use the lowest reported balance, so that a funding alert fires early rather than late.
     const least = balances.reduce<bigint | null>((a, b) => (a === null || b < a ? b : a), null);
+    this.#balanceWei = least;
     this.#metrics.balance.set({}, least === null ? Number.NaN : Number(least) / WEI_PER_ETHER);
     const isFunded = least !== null && (await this.#checkBalance(least, options));
     if (this.#deps.slowsWhenIdle && isFunded && good.length === reports.length)

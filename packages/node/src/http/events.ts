@@ -3,6 +3,7 @@ import { isoTime, type PeerId, type TxId } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { EventFeed } from "@quorate/http";
 import type { BanEntry, ChangeSet } from "@quorate/ports";
+import { pendingAbortJson } from "./abort-views.ts";
 import { withPolicy } from "./precharter.ts";
 import { knownIn, type StatusContext, transactionJson } from "./views.ts";
 
@@ -20,16 +21,25 @@ export function helloOf({ node, clusterId, nodeId, version }: EventContext): obj
 
 /**
  * Publishes each revision to the feed as soon as it is committed and applied to the node's
- * in-memory tally cache.
+ * in-memory tally cache. An abort becomes final without a revision, so that is published under the
+ * current one.
  * @returns a function that unsubscribes
  */
 export function feedEvents({ node }: EventContext, feed: EventFeed): () => void {
-  return node.committed.subscribe((set, touched) => {
+  const publish = (set: ChangeSet, touched: ReadonlySet<TxId>): void => {
     if (!feed.isWanted()) return;
     const events = eventsOf(set, touched, node);
     if (events.length > 0)
       feed.publish({ type: "revision", revision: set.revision.toString(), events });
-  });
+  };
+  const endRevisions = node.committed.subscribe(publish);
+  const endAborts = node.aborts.subscribeToFinal((txIds) =>
+    publish({ revision: node.view.revision, changes: [] }, txIds),
+  );
+  return () => {
+    endRevisions();
+    endAborts();
+  };
 }
 
 /**
@@ -71,8 +81,10 @@ export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: Event
  * Part of an id's state. An unknown value is omitted and not sent as null, because the listener may
  * already know it.
  */
-function partOf(txId: TxId, { status, final, value }: Standing) {
-  return { txId, status, final, ...(value === null ? {} : { value: value.toString() }) };
+function partOf(txId: TxId, standing: Standing) {
+  const { status, final, value } = standing;
+  const known = value === null ? {} : { value: value.toString() };
+  return { txId, status, final, ...pendingAbortJson(standing), ...known };
 }
 
 function banEvent(peerId: PeerId, ban: BanEntry | null): CommittedEvent {

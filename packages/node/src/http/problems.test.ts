@@ -16,9 +16,15 @@ function said(
     state = "THRESHOLD_REACHED",
   } = {},
 ) {
-  const trustees = [0, 1, 2, 3, 4].map((i) => ({ nodeId: `t${i}`, online: true, ...changes[i] }));
+  const trustees = [0, 1, 2, 3, 4].map((i) => ({
+    nodeId: `t${i}`,
+    peerId: `p${i}`,
+    online: true,
+    ...changes[i],
+  }));
   const status = {
     nodeId: "t0",
+    peerId: "p0",
     threshold: 4,
     rules: { settleMs: 1_000 },
     checks,
@@ -112,5 +118,25 @@ test("a diverged node does not claim that the quorum is lost", () => {
   const checks = [{ name: "log", ok: false, detail: "diverged" }];
   expect(said([], { checks, log: { hasDiverged: true } })).toMatchObject([
     { alert: "LogDiverged" },
+  ]);
+});
+
+test("too few peers suggest a partition, unless bans or a removal explain them", () => {
+  const checks = [{ name: "peers", ok: false, detail: "0 other trustees connected" }];
+  const banned = { banned: true, banReason: "MINORITY_VOTE" };
+  const isSuspected = (changes) =>
+    said(changes, { checks }).some(({ alert }) => alert === "NetworkPartitionSuspected");
+  expect([[], [{}, banned]].map(isSuspected)).toEqual([true, true]);
+  const removed = { peerId: "another" };
+  expect([[banned], [{}, banned, banned], [removed]].map(isSuspected)).not.toContain(true);
+});
+
+test("a node that a ban has cut off from the log does not call the others offline", () => {
+  const checks = ["log", "peers", "standing"].map((name) => ({ name, ok: false, detail: "bad" }));
+  const others = Array.from({ length: 4 }, () => ({ online: false }));
+  const trustees = [{ banned: true, banReason: "DOUBLE_VOTING" }, ...others];
+  const log = { connected: 1, needed: 4 };
+  expect(causes(trustees, { checks, log, order: "trustees", decidedAtMs: [0] })).toEqual([
+    "t0 is banned for DOUBLE_VOTING: the other trustees refuse this node's votes",
   ]);
 });

@@ -8,6 +8,7 @@ import {
   problemOf,
   problemsOfChecks,
   REMEDIES,
+  type TrusteeView,
   worstFirst,
 } from "@quorate/api";
 import { withProblemsHeard } from "@quorate/api/internal";
@@ -120,13 +121,16 @@ export function problemsOf(
   ];
   const falsely = `${words.tally} lists results as confirmed that the contract lacks: ${others.missing}`;
   const tampered = problemOf("critical", "StoreTampered", falsely);
+  // A node that is cut off by its own ban knows nothing about the other trustees or their results.
+  const knowsCluster = !isCutOffByBan(status);
   return worstFirst([
+    ...ofOwnBan(status),
     ...ofChecks(status),
-    ...stuckResults,
+    ...(knowsCluster ? stuckResults : []),
     ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
     ...(others.events ?? []),
-    ...quorum(status),
-    ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
+    ...(knowsCluster ? quorum(status) : []),
+    ...(knowsCluster ? status.trustees.flatMap((trustee) => ofTrustee(trustee, status)) : []),
     ...problemsOfGuards(status),
     ...problemsOfBridges(status, others.nowMs),
     ...problemsOfRoutes(status),
@@ -137,12 +141,45 @@ export function problemsOf(
  * Converts failing checks to problems. The check `log` also fails on a diverged node, which is
  * reported as LogDiverged because the others may still have a quorum.
  */
-function ofChecks({ nodeId, checks, log }: NodeStatus): Problem[] {
-  return problemsOfChecks(nodeId, checks).map((one) =>
+function ofChecks(status: NodeStatus): Problem[] {
+  const { nodeId, checks, log } = status;
+  const unexplained = checks.map((check) =>
+    isExplained(check.name, status) ? { ...check, ok: true } : check,
+  );
+  return problemsOfChecks(nodeId, unexplained).map((one) =>
     log?.hasDiverged && one.alert === "QuorumLost"
       ? problemOf("critical", "LogDiverged", one.cause)
       : one,
   );
+}
+
+const selfIn = ({ trustees, peerId }: NodeStatus): TrusteeView | undefined =>
+  trustees.find((trustee) => trustee.peerId === peerId);
+
+/** In BFT mode, a trustee that is banned with proof also loses its place in consensus. */
+function isCutOffByBan(status: NodeStatus): boolean {
+  const { log } = status;
+  const self = selfIn(status);
+  if (!log || !self?.banned) return false;
+  return self.banReason !== "MINORITY_VOTE" && log.connected < log.needed;
+}
+
+/** Whether another problem names the cause, if this check fails. */
+function isExplained(check: string, status: NodeStatus): boolean {
+  const self = selfIn(status);
+  if (check === "standing") return self?.banned === true;
+  if (check === "log") return isCutOffByBan(status);
+  if (check !== "peers") return false;
+  // Only unbanned trustees connect to each other. If that leaves too few, the network is not at fault.
+  const unbanned = status.trustees.filter(({ banned }) => !banned);
+  return self === undefined || self.banned || unbanned.length < status.threshold;
+}
+
+function ofOwnBan(status: NodeStatus): Problem[] {
+  const self = selfIn(status);
+  if (!self?.banned) return [];
+  const cause = `${self.nodeId} is banned for ${self.banReason}: the other trustees refuse this node's votes`;
+  return [problemOf("critical", "TrusteeBanned", cause)];
 }
 
 /**
@@ -184,6 +221,7 @@ function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Pr
   const warn = (alert: AlertName, what: string, since?: string) => [
     problemOf("warning", alert, `${nodeId} ${what}`, since),
   ];
+  if (trustee.banned && trustee === selfIn(own)) return [];
   if (trustee.banned)
     return [problemOf("critical", "TrusteeBanned", `${nodeId} is banned for ${trustee.banReason}`)];
   const missed = absence?.missed === undefined ? "" : `, and it has missed ${absence.missed}`;

@@ -4,13 +4,14 @@ import { recentEvents } from "./recent-events.ts";
 const NOW_MS = 4_000_000;
 
 function eventsOf(aborted, deletedProofs = null) {
-  const view = { withStatus: () => Object.keys(aborted), record: (txId) => aborted[txId] };
-  return recentEvents({ view, deletedProofs }, NOW_MS);
+  const aborts = Object.entries(aborted).map(([txId, one]) => ({ txId, ...one }));
+  const list = () => ({ aborts: aborts.toReversed(), isFull: false });
+  return recentEvents({ aborts: { list }, deletedProofs }, NOW_MS);
 }
 
-const abort = (reason, secondsAgo) => ({ reason, deadlineAtMs: NOW_MS - 1_000 * secondsAgo });
+const abort = (reason, secondsAgo) => ({ reason, atMs: NOW_MS - 1_000 * secondsAgo });
 
-test("an id that has timed out is a warning that names it, for five minutes", () => {
+test("an id that has timed out or was aborted is a warning that names it, for five minutes", () => {
   const aborted = {
     old: abort("SILENT_FAILURE", 301),
     split: abort("SPLIT_VOTE", 1),
@@ -19,6 +20,7 @@ test("an id that has timed out is a warning that names it, for five minutes", ()
   const cause = "too few trustees voted in time: on tx-9";
   expect(eventsOf(aborted)).toMatchObject([
     { alert: "TransactionTimedOut", severity: "warning", cause },
+    { alert: "TransactionAborted", severity: "warning", cause: "aborted for SPLIT_VOTE: split" },
   ]);
 });
 

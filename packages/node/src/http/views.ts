@@ -15,6 +15,7 @@ import {
 import { quorumSizeOf } from "@quorate/ordering";
 import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
 import type { LogStatus } from "@quorate/ports";
+import { abortsJson, pendingAbortJson } from "./abort-views.ts";
 
 /**
  * How many of the newest decided ids in the in-memory tally cache are used to compute
@@ -34,6 +35,10 @@ export interface StatusContext {
     | "clockOffsetMs"
     | "absences"
     | "contractAddress"
+    | "aborts"
+    | "hasSwept"
+    | "standingOf"
+    | "payer"
   >;
   readonly observedRoutes?: () => NonNullable<NodeStatus["routes"]>;
   readonly observedGuards?: () => NonNullable<NodeStatus["guards"]>;
@@ -63,6 +68,7 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
     status,
     settled: isSettled(status),
     final,
+    ...pendingAbortJson(standing),
     // An archived id's votes are only in the history.
     archived: isArchived(snapshot),
     value: value?.toString() ?? null,
@@ -147,7 +153,7 @@ function absenceJson({ absences }: StatusContext["node"], nodeId: NodeId): Trust
 export function statusJson(context: StatusContext): NodeStatus {
   const { node, clusterId, nodeId, peerId, version } = context;
   const checks = node.checks();
-  const { set } = node;
+  const { set, payer } = node;
   const { voted, transactions } = participationOf(node.view);
   const bounds = faultBounds(set.trustees.length, set.threshold);
   const liveness = Math.min(
@@ -193,6 +199,8 @@ export function statusJson(context: StatusContext): NodeStatus {
         lastVoteAt: own === undefined ? null : isoTime(own.lastVoteMs),
       };
     }),
+    aborts: abortsJson(node),
+    payer: payer && { address: payer.address, balanceWei: payer.balanceWei?.toString() ?? null },
     openTransactions: node.openTransactions,
     pendingVotes: node.pendingVotes,
   };

@@ -73,8 +73,12 @@ export function wholeCallOf({ call, readyAt, whole }: Announced, funds: Guard["f
   );
   const text =
     own.map((one) => one.call).join(" and ") || (whole?.startsWith(start) ? whole : call);
-  return text.endsWith("...") ? `${text} (quorate guard status shows the whole call)` : text;
+  if (!text.endsWith("...")) return text;
+  return `${withoutCutAddress(text)} (quorate guard status shows the whole call)`;
 }
+
+/** Removes the partial address or hash in which a report's truncated text may end. */
+const withoutCutAddress = (text: string): string => text.replace(/\b0x[\da-f]{0,63}\.{3}$/i, "...");
 
 function findingsOf(watch: Watch, funds: Guard["funds"]): Said[] {
   if (watch.report === null) return [];
@@ -85,7 +89,7 @@ function findingsOf(watch: Watch, funds: Guard["funds"]): Said[] {
   };
   const claims = refuted.first.map(
     ({ kind, ordinal, transactionHash, why }) =>
-      `the ${kind === "paid" ? "payment" : "hold"} for ordinal ${ordinal} of ${transactionHash} (${why})`,
+      `the ${kind === "paid" ? "payment" : "hold"} for ordinal ${ordinal} of ${transactionHash} (${withoutCutAddress(why)})`,
   );
   const calls = announcements.first.map(
     (one) => `${wholeCallOf(one, funds)}, ready at ${isoTime(1_000 * one.readyAt)}`,

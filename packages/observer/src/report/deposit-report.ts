@@ -13,7 +13,7 @@ import {
   UNPAID_STAGES,
 } from "../tracker/deposit-book.ts";
 import type { Failure } from "../tracker/tracker-runner.ts";
-import { plainText } from "./plain-text.ts";
+import { plainMessage } from "./plain-text.ts";
 
 const NO_UNIT: AssetUnit = { decimals: null, symbol: null };
 /**
@@ -36,7 +36,7 @@ function reasonOf({ asset, detail }: Deposit, book: DepositBook): string | null 
   if (detail.reason === undefined) return null;
   const assets = book.note("assets") ?? [];
   const [unit = null, another] = assets.filter((one) => asset === null || one.asset === asset);
-  return plainText(withWholeAmounts(detail.reason, another === undefined ? unit : null), 300);
+  return plainMessage(withWholeAmounts(detail.reason, another === undefined ? unit : null), 300);
 }
 
 function revertingOf(book: DepositBook): BridgeReport["reverting"] {
@@ -66,7 +66,7 @@ export function bridgeReportOf(
     payableSince: isoOrNull(book?.payableSinceMs()),
     reverting: book && revertingOf(book),
     failingSince: isoOrNull(failure?.sinceMs),
-    failure: failure && plainText(failure.cause, 500),
+    failure: failure && plainMessage(failure.cause, 500),
   };
 }
 

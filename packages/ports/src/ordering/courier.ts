@@ -92,4 +92,12 @@ export interface Courier {
   /** Signals that `OpenOutcomes` has a new outcome. */
   wake(): void;
   checks(): readonly CourierCheck[];
+  /** The account that pays for deliveries. Null if this node does not deliver. */
+  payer?(): Payer | null;
+}
+
+export interface Payer {
+  readonly address: EvmAddress;
+  /** The lowest balance that an endpoint reported at the last check. Null while it is unknown. */
+  readonly balanceWei: bigint | null;
 }

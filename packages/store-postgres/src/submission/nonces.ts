@@ -1,4 +1,5 @@
 import { assert, type AttemptKind, equalBytes, isLiveSlot } from "@quorate/core";
+import { clipText } from "@quorate/core/internal";
 import type {
   AbortOptions,
   NewAttempt,
@@ -93,7 +94,7 @@ export function nonceCalls(db: Calls) {
       }),
 
     noteSent: async (hash, outcome, options) => {
-      const parameters = [bytesOfHex(hash), outcome.slice(0, OUTCOME_CHARS_MAX)];
+      const parameters = [bytesOfHex(hash), clipText(outcome, OUTCOME_CHARS_MAX)];
       await db.rows(options, "noting a send", NOTE_SENT, parameters);
     },
   } satisfies Partial<SubmissionStore>;

@@ -1,6 +1,7 @@
 // Checks which verifiers an application requires for each origin chain. These checks are the same
 // for all bridges.
 
+import { clipText } from "@quorate/core/internal";
 import type { Hex } from "@quorate/ports";
 import {
   accountsIn,
@@ -47,7 +48,7 @@ const allButAdapters = ({ kind }: Verifier): boolean => kind !== "adapter";
 
 function wordsOf(rule: Rule, { address }: OwnAdapter): string {
   const words = describeRule(rule, address);
-  return words.length > RULE_CHARS_MAX ? `${words.slice(0, RULE_CHARS_MAX)}…` : words;
+  return words.length > RULE_CHARS_MAX ? `${clipText(words, RULE_CHARS_MAX)}…` : words;
 }
 
 export function judgeRequirement(application: Hex, rule: Rule, own: OwnAdapter): Finding {

@@ -201,10 +201,12 @@ describe("a change of the charter", () => {
       return said.stderr();
     };
     expect(await warningsAt(1)).toContain("WARNING: an id that was aborted under charter 1");
-    expect(await warningsAt(2)).not.toContain("abort");
+    expect(await warningsAt(2)).not.toContain("was aborted");
+    // Even a charter that changes nothing delays aborts.
+    expect(await warningsAt(3)).toContain("for a day after this change no new abort becomes final");
     // Who is new knows of no abort, and may sign with them.
     expect(await warningsAt(2, ADD_FRIDA)).toContain("(up to 2 together)");
-    expect(await warningsAt(3, ADD_FRIDA)).not.toContain("abort");
+    expect(await warningsAt(3, ADD_FRIDA)).not.toContain("was aborted");
   });
 
   it("waits for somebody with money when the last trustee's account has none", async () => {

@@ -203,6 +203,17 @@ export class TrustedCharters {
   }
 
   /**
+   * When a replaced charter expires, by the chain's clock, in ms since the Unix epoch. Null if it is
+   * still in force or already closed, or if the contract has not been read yet.
+   */
+  expiresAtMs(epoch: number): number | null {
+    const look = this.#look;
+    if (look === null || epoch < 1 || epoch !== look.epoch - 1) return null;
+    const endSeconds = look.sinceSeconds + LIMITS.charterGraceSeconds;
+    return look.blockSeconds > endSeconds ? null : endSeconds * 1_000;
+  }
+
+  /**
    * Polls the contract for new charters until aborted.
    * @param onChange called with the configuration when a charter is adopted, or when the version of
    * etcd's epoch key changes. Commits are guarded by that version, so a stale one would block them

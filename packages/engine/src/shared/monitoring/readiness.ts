@@ -48,11 +48,13 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
   const needed = set.threshold - 1;
   const member = set.byPeerId.get(node.peerId);
   const hasItsKey = member === undefined || member.evmAddress === node.evmAddress;
+  const isDisconnected = node.isBanned && connected < needed;
+  const cause = isDisconnected ? ": they disconnect this node, because it is banned" : "";
   return [
     {
       name: "peers",
       ok: connected >= needed,
-      detail: `${connected} other trustees connected, ${needed} needed for the threshold`,
+      detail: `${connected} other trustees connected, ${needed} needed for the threshold${cause}`,
     },
     {
       name: "membership",

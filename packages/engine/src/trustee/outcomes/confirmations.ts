@@ -14,6 +14,7 @@ import { Job, News } from "@quorate/runtime";
 import type { NodeUses } from "../uses.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
+import type { PendingAbort } from "./cosigner.ts";
 import type { FinalEvents } from "./final-events.ts";
 import { RecentRecords } from "../../shared/contract/recent-records.ts";
 import { MissedRecords } from "./missed-records.ts";
@@ -59,6 +60,8 @@ export interface Standing {
   readonly final: boolean;
   /** The value that this node has read from the contract, or null if it has read none. */
   readonly value: Value | null;
+  /** Set for an abort that is not final. */
+  readonly pendingAbort?: PendingAbort;
 }
 
 /**

@@ -110,7 +110,9 @@ async function start(
   void charters.run((changed) => void (config = changed), scope);
   await journal.open();
   const problems = new Problems({ clock, logger: memoryLogger() });
+  const finalAborts: string[] = [];
   const parts = {
+    onFinalAborts: (txIds) => finalAborts.push(...txIds),
     store,
     inbox: store,
     view,
@@ -133,7 +135,7 @@ async function start(
   void store.watch(since, onChanges, scope);
   void cosigner.run(scope);
   await clock.advance(10);
-  return { journal, cosigner, problems, stop: () => scope.abort() };
+  return { journal, cosigner, problems, finalAborts, stop: () => scope.abort() };
 }
 
 type Signer = Awaited<ReturnType<typeof start>>;
@@ -370,6 +372,7 @@ describe("aborts", () => {
       return finals(running, id);
     };
     for (const id of ["a", "paid"]) expect(await finalsOf(id)).not.toContain(true);
+    expect(running[0].finalAborts).toEqual([]);
     // It restarts, and can't tell while its endpoints are away. The batch is gone, and what it said stays.
     running[0]!.stop();
     await tally.store.withdraw([batchIdOf(aborts("a", next), next.set.clusterId)]);
@@ -383,6 +386,7 @@ describe("aborts", () => {
     await tally.pass(100_000);
     expect(finals(running, "paid")).not.toContain(true);
     expect([...finals(running, "a"), ...(await finalsOf("b"))]).not.toContain(false);
+    expect(running[0].finalAborts).toEqual(["a", "b"]);
   });
 
   test("are not signed of what t trustees voted for and none against, before or after somebody called it aborted", async () => {

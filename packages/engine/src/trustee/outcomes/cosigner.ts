@@ -61,7 +61,7 @@ export interface CosignerDependencies
   > {
   readonly inbox: SignatureAnswers;
   readonly store: Pick<TallyFeed, "read" | "readViolations">;
-  readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
+  readonly charters: Pick<TrustedCharters, "counting" | "closedAt" | "expiresAtMs">;
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: TrusteeSigner;
   readonly journal: OutcomeJournal;
@@ -82,6 +82,16 @@ export interface CosignerDependencies
    * before, or only under an older charter.
    */
   readonly onSigned?: (txIds: readonly TxId[]) => void;
+  /** Called with aborts that have become final, once the journal has them on disk. */
+  readonly onFinalAborts?: (txIds: readonly TxId[]) => void;
+}
+
+/** What an abort that is not final waits for. */
+export interface PendingAbort {
+  /** Whether this node has seen enough trustees' signatures on the abort. */
+  readonly signed: boolean;
+  /** When the previous charter expires, in ms since the Unix epoch. Null if none is known to be valid. */
+  readonly finalAfterMs: number | null;
 }
 
 /** A batch that the submitter wants signed. */
@@ -161,6 +171,15 @@ export class Cosigner implements BatchListener {
   isAborted(txId: TxId): boolean {
     const outcome = this.#deps.journal.get(txId);
     return outcome?.kind === "abort" && outcome.final;
+  }
+
+  /** What the id's abort waits for. Call it only for an abort that is not final. */
+  pendingAbortOf(txId: TxId): PendingAbort {
+    const { journal, charters, config } = this.#deps;
+    const outcome = journal.get(txId);
+    const signedUnder = outcome?.kind === "abort" ? outcome.certifiedUnder : undefined;
+    const epoch = signedUnder ?? config().set.epoch;
+    return { signed: signedUnder !== undefined, finalAfterMs: charters.expiresAtMs(epoch - 1) };
   }
 
   /**
@@ -299,9 +318,15 @@ export class Cosigner implements BatchListener {
       const records = await this.#recordsAfter(closedAt, txIds, options);
       if (!records.ok) return;
       const free = txIds.filter((_, i) => records.value[i] === null);
-      await journal.put(free.map((txId) => ({ txId, outcome: { kind: "abort", final: true } })));
+      await this.#storeAborts(free, { kind: "abort", final: true });
       for (const txId of txIds) this.#certified.delete(txId);
     }
+  }
+
+  async #storeAborts(txIds: readonly TxId[], outcome: Outcome): Promise<void> {
+    await this.#deps.journal.put(txIds.map((txId) => ({ txId, outcome })));
+    const isFinal = outcome.kind === "abort" && outcome.final;
+    if (isFinal && txIds.length > 0) this.#deps.onFinalAborts?.(txIds);
   }
 
   /** Reads the contract's records at a recent block, which must be at least `least`. */
@@ -465,7 +490,7 @@ export class Cosigner implements BatchListener {
         : { kind: "abort", final: false, certifiedUnder: epoch };
     for (const txId of free) this.#certified.add(txId);
     this.#job.wake();
-    journal.put(free.map((txId) => ({ txId, outcome }))).catch((error: unknown) => {
+    this.#storeAborts(free, outcome).catch((error: unknown) => {
       logger.error("the outcome journal can't be written", { error });
     });
   }

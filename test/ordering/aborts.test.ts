@@ -1,0 +1,93 @@
+// What a node tells its clients and its operator about aborts and bans, in both ordering modes.
+import { verdictOf } from "@quorate/api/internal";
+import { isoTime, renewCharter, unwrap } from "@quorate/core";
+import { txIdOf } from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { feedEvents } from "../../packages/node/src/http/events.ts";
+import { problemsOf } from "../../packages/node/src/http/problems.ts";
+import { recentEvents } from "../../packages/node/src/http/recent-events.ts";
+import { statusJson } from "../../packages/node/src/http/views.ts";
+import { openCharterWorld, TERMS } from "./charter-world.ts";
+import { CLUSTER, etcdOrder, openWorld, trusteesOrder } from "./world.ts";
+
+const DAY_MS = 86_400_000;
+
+const statusAt = (world, index) =>
+  statusJson({ ...(world.cluster ?? CLUSTER).nodes[index], node: world.seats[index].node });
+
+/** Collects the transactions of a node's event stream. */
+function listen({ node }) {
+  const transactions = [];
+  const publish = ({ events }) =>
+    transactions.push(...events.flatMap(({ transaction }) => transaction ?? []));
+  feedEvents({ node }, { isWanted: () => true, publish });
+  return transactions;
+}
+
+async function split(world, id) {
+  await world.cast(id, 1, [0, 1]);
+  await world.cast(id, 2, [2, 3]);
+}
+
+describe.each([
+  ["etcd mode", etcdOrder],
+  ["BFT mode", trusteesOrder],
+])("in %s", (_, order) => {
+  test("an abort is streamed when it becomes final, and is still listed after a restart", async () => {
+    const world = await openWorld(order);
+    world.chain.mine(2);
+    const streamed = listen(world.seats[0]);
+    await world.cast("fine", 7);
+    await split(world, "split");
+    // This stands in for the submitter. In BFT mode the nodes ask each other.
+    const batch = { kind: "aborts", charter: CLUSTER.set.fingerprint, txIds: [txIdOf("split")] };
+    if (order === etcdOrder) await world.seats[0].store.ask(batch);
+    await world.clock.advance(10_000);
+    const aborted = streamed.filter(({ status }) => status === "ABORTED_BYZANTINE");
+    expect(aborted[0]).toMatchObject({ final: false, pendingAbort: { signed: false } });
+    expect(aborted.at(-1)).toMatchObject({ txId: "split", final: true });
+    expect(aborted.at(-1)).not.toHaveProperty("pendingAbort");
+    const listed = { txId: "split", reason: "SPLIT_VOTE" };
+    expect(statusAt(world, 0).aborts).toMatchObject({
+      count: 1,
+      notFinal: 0,
+      newest: [{ ...listed, final: true }],
+    });
+    expect(recentEvents(world.seats[0].node, world.clock.nowMs())).toMatchObject([
+      { alert: "TransactionAborted", cause: "aborted for SPLIT_VOTE: split" },
+    ]);
+
+    await world.stop(0);
+    await world.clock.advance(15_000);
+    await world.start(0);
+    await world.clock.advance(5_000);
+    expect(statusAt(world, 0).aborts).toMatchObject({ count: 1, complete: true, newest: [listed] });
+  });
+
+  test("a banned node names its ban once, and no partition", async () => {
+    const world = await openWorld(order);
+    await world.cast("wrong", 8, [3]);
+    await world.cast("wrong", 7, [0, 1, 2]);
+    await world.clock.advance(5_000);
+    const status = statusAt(world, 3);
+    expect(status.checks).toContainEqual(expect.objectContaining({ name: "peers", ok: false }));
+    const problems = problemsOf(status, { waitsMs: () => [], nowMs: 0, missing: 0 });
+    expect(problems.map(({ alert }) => alert)).toEqual(["TrusteeBanned", "QuorumAtRisk"]);
+    expect(verdictOf(status, problems, 0).headline).toBe("This node is banned");
+  });
+});
+
+test("after a change of charter, a signed abort names the time at which the previous one expires", async () => {
+  const world = await openCharterWorld();
+  const next = unwrap(renewCharter(world.cluster.set, TERMS));
+  await world.enact(next);
+  await world.working(2, [0, 1, 2, 3]);
+  await split(world, "late");
+  await world.until("it is signed", () => statusAt(world, 0).aborts.newest[0]?.pendingAbort.signed);
+  const { sinceSeconds } = await world.chain.charterInForce((await world.chain.head()).number);
+  const finalAfter = isoTime(sinceSeconds * 1_000 + DAY_MS);
+  expect(statusAt(world, 0).aborts).toMatchObject({
+    notFinal: 1,
+    newest: [{ txId: "late", final: false, pendingAbort: { finalAfter } }],
+  });
+});
