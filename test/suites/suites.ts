@@ -44,6 +44,7 @@ export const SUITES: readonly Suite[] = [
   suite("sim-log", "trustees", "sim:log"),
   suite("sim-blocks", "trustees", "sim:log --blocks"),
   suite("release", null, "scenarios release"),
+  ...inBothOrders("outcomes"),
   ...inBothOrders("bridge"),
   suite("adapters", "trustees", "scenarios adapters"),
   ...inBothOrders("incidents", "chromium"),

@@ -10,6 +10,7 @@ import {
 } from "../../release/lib/releases.ts";
 import { underWatches } from "../lib/bridge/watched-guard.ts";
 import type { Addition, AdditionSteps } from "../lib/release/addition.ts";
+import { earlierOutcomes } from "../lib/release/earlier-outcomes.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";
 import { observers } from "../lib/release/observers.ts";
 import { copyKeys, restoreOldBackup } from "../lib/release/old-backup.ts";
@@ -53,6 +54,8 @@ function additionsOf(tag: Tag, order: Order): Addition[] {
   if (order === "trustees" && has(tag, "rules-2")) additions.push(snapshots);
   if (has(tag, "relay")) additions.push(payments);
   else if (has(tag, "observer")) additions.push(observers);
+  // Last, so that it finds the results of the others.
+  if (has(tag, "approvals")) additions.push(earlierOutcomes);
   return additions;
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
-import type { Release } from "../../../release/lib/releases.ts";
+import { has, type Release } from "../../../release/lib/releases.ts";
 import { checkLedger } from "../check/ledger.ts";
 import { epochIn } from "../check/log-files.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
@@ -26,6 +26,8 @@ export async function makeHistory(drill: OldCluster): Promise<void> {
   await stage.vote(LONE, nodes.slice(0, 1));
   await banOffender(drill);
   await stage.reached(RESULT.txId, "confirmed");
+  // After the change of charter it could take a day.
+  if (has(drill.old, "approvals")) await awaitFinalAbort(drill);
   await removeOffender(drill);
   await stage.vote(LATER_RESULT.txId, nodes, LATER_RESULT.value);
   for (const txId of OPEN) await stage.vote(txId, nodes.slice(0, 2));
@@ -40,6 +42,13 @@ async function banOffender({ stage, nodes }: OldCluster): Promise<void> {
   await stage.strike(offender, [stage.message(offender.key, "8", ABORTED)]);
   await stage.caught(offender, "DOUBLE_VOTING");
   await stage.vote(ABORTED, nodes.slice(1));
+}
+
+async function awaitFinalAbort({ oldApi, nodes, until }: OldCluster): Promise<void> {
+  for (const node of nodes)
+    await until(`${node.name} to call the abort final`, async () => {
+      return (await oldApi.createNodeClient(node).transaction(ABORTED)).final;
+    });
 }
 
 async function removeOffender(drill: OldCluster): Promise<void> {
