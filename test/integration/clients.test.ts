@@ -133,7 +133,9 @@ test("the two recipes agree on each retry, and store each outcome once across cr
   const outcomes = () =>
     linesIn("SELECT tx_id, kind, coalesce(value, '-') FROM outcome WHERE tx_id LIKE '%:%'");
   const addJobs = (...names: string[]) =>
-    inBoth(`INSERT INTO job (name, value) VALUES ${names.map((name) => `('${name}', '42')`).join()}`);
+    inBoth(
+      `INSERT INTO job (name, value) VALUES ${names.map((name) => `('${name}', '42')`).join()}`,
+    );
   const expected: string[] = [];
   const expectOutcomes = async (...more: string[]) => {
     expected.push(...more);

@@ -17,7 +17,7 @@ export type {
 } from "./node-answers.ts";
 export { LEDGER_API } from "./ledger-api.ts";
 export { NODE_API } from "./node-api.ts";
-export { createNodeClient, type ExactNodeClient, type NodeClient } from "./node-client.ts";
+export { createNodeClient, type ExactNodeClient, type NodeClient } from "./client/node-client.ts";
 export { openApiDocument } from "./openapi.ts";
 export type { OutcomeEntry, OutcomePage } from "./outcomes.ts";
 export {
@@ -42,7 +42,13 @@ export {
   RETRY_AFTER_SECONDS,
   refuse,
 } from "./refusals.ts";
-export { type ApiAccess, ApiError, type CallOptions, fetchApi, reasonOf } from "./request.ts";
+export {
+  type ApiAccess,
+  ApiError,
+  type CallOptions,
+  fetchApi,
+  reasonOf,
+} from "./client/request.ts";
 export {
   type Answer,
   type Api,
@@ -61,4 +67,4 @@ export type {
   SubmitterStatusView,
 } from "./submitter-answers.ts";
 export { SUBMITTER_API } from "./submitter-api.ts";
-export { createSubmitterClient, type SubmitterClient } from "./submitter-client.ts";
+export { createSubmitterClient, type SubmitterClient } from "./client/submitter-client.ts";

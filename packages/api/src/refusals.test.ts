@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { codeOf, REFUSALS, type RefusalName } from "./refusals.ts";
-import { ApiError } from "./request.ts";
+import { ApiError } from "./client/request.ts";
 
 it("the table of errors has every code, with its status, the client's rule for retries, and advice", () => {
   const page = readFileSync(new URL("../../../docs/build/clients.md", import.meta.url), "utf8");

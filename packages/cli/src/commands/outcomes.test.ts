@@ -20,7 +20,12 @@ const RESULT = {
 };
 const ABORT = {
   ...RESULT,
-  ...{ cursor: "c2", kind: "abort", txId: "pay-2", value: null, chain: null, reason: "SPLIT_VOTE" },
+  cursor: "c2",
+  kind: "abort",
+  txId: "pay-2",
+  value: null,
+  chain: null,
+  reason: "SPLIT_VOTE",
 };
 
 /** A node that answers its n-th request with this page, or with this refusal. */

@@ -1,8 +1,8 @@
-import { API_LIMITS } from "./fields.ts";
-import type { CastVote } from "./node-answers.ts";
-import { NODE_API } from "./node-api.ts";
+import { API_LIMITS } from "../fields.ts";
+import type { CastVote } from "../node-answers.ts";
+import { NODE_API } from "../node-api.ts";
 import { ApiError, type CallOptions } from "./request.ts";
-import type { Answer } from "./route.ts";
+import type { Answer } from "../route.ts";
 
 export interface Ballot {
   readonly txId: string;

@@ -1,7 +1,7 @@
 import { loopbackServer } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createNodeClient } from "./node-client.ts";
-import { OUTCOME_PAGE } from "./outcomes.ts";
+import { OUTCOME_PAGE } from "../outcomes.ts";
 
 const entryAt = (position: number) => ({
   cursor: `c${position}`,
@@ -120,10 +120,13 @@ test.each([
 });
 
 test("a node without the feed is told apart from another server", async () => {
+  const names = { clusterId: "c", nodeId: "n", peerId: "p", charter: "f" };
   const lists = { checks: [], trustees: [] };
   const counts = { epoch: 1, threshold: 1, totalNodes: 1, openTransactions: 0, pendingVotes: 0 };
   const status = {
-    ...{ clusterId: "c", nodeId: "n", peerId: "p", version: "0.5.0", charter: "f", ready: true },
+    ...names,
+    version: "0.5.0",
+    ready: true,
     rules: { version: 1, policy: "strict-abort", settleMs: 1, deadlineMs: 1 },
     faultBounds: { specified: 0, safety: 0, liveness: 0, warnings: [] },
     ...lists,

@@ -1,5 +1,5 @@
-import { NODE_API } from "./node-api.ts";
-import { OUTCOME_PAGE, type OutcomeEntry, type OutcomePage } from "./outcomes.ts";
+import { NODE_API } from "../node-api.ts";
+import { OUTCOME_PAGE, type OutcomeEntry, type OutcomePage } from "../outcomes.ts";
 import { ApiError, type CallOptions, type connect } from "./request.ts";
 import { RETRY_MS, sleep } from "./retry.ts";
 

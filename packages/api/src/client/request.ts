@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { text } from "./fields.ts";
-import { type Receipt, receipt } from "./refusals.ts";
-import { type Answer, EVENT_STREAM, fits, type Route } from "./route.ts";
+import { text } from "../fields.ts";
+import { type Receipt, receipt } from "../refusals.ts";
+import { type Answer, EVENT_STREAM, fits, type Route } from "../route.ts";
 
 /** Where an API is, and the token for it. */
 export interface ApiAccess {

@@ -1,6 +1,6 @@
 import { type ApiAccess, type CallOptions, connect } from "./request.ts";
-import type { SubmissionView } from "./submitter-answers.ts";
-import { type OperatorRequest, SUBMITTER_API } from "./submitter-api.ts";
+import type { SubmissionView } from "../submitter-answers.ts";
+import { type OperatorRequest, SUBMITTER_API } from "../submitter-api.ts";
 
 const { routes } = SUBMITTER_API;
 

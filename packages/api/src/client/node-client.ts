@@ -1,15 +1,15 @@
-import { type Json, WAIT_MS_MAX } from "./fields.ts";
-import type { CastVote, FeedMessage, TransactionView } from "./node-answers.ts";
-import { NODE_API } from "./node-api.ts";
-import type { fundsReport, watchReport } from "./observers/observed-guards.ts";
-import type { routesReport } from "./observers/observed-routes.ts";
+import { type Json, WAIT_MS_MAX } from "../fields.ts";
+import type { CastVote, FeedMessage, TransactionView } from "../node-answers.ts";
+import { NODE_API } from "../node-api.ts";
+import type { fundsReport, watchReport } from "../observers/observed-guards.ts";
+import type { routesReport } from "../observers/observed-routes.ts";
 import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
-import type { OutcomeEntry } from "./outcomes.ts";
-import { RETRY_AFTER_SECONDS } from "./refusals.ts";
+import type { OutcomeEntry } from "../outcomes.ts";
+import { RETRY_AFTER_SECONDS } from "../refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
 import { RETRY_MS, sleep } from "./retry.ts";
-import type { Answer } from "./route.ts";
-import type { BridgeExchange, DepositCheckRequest } from "./observers/tracked-deposits.ts";
+import type { Answer } from "../route.ts";
+import type { BridgeExchange, DepositCheckRequest } from "../observers/tracked-deposits.ts";
 import { type Ballot, type BatchAnswer, VoteBatcher } from "./vote-batcher.ts";
 
 const { routes } = NODE_API;
