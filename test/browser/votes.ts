@@ -149,8 +149,12 @@ export async function playVotes({
   await page.locator("#plots circle").nth(17).waitFor();
 
   say("a split vote, the list of aborts, and the balance");
-  for (const index of [0, 1, 2, 3]) await client(index).vote("tx-split", `${index % 2}`);
-  await page.locator("[data-tx=tx-split]").getByText("split 2:").waitFor();
+  // The last of these votes are answered with the abort.
+  await Promise.allSettled([0, 1, 2, 3].map((at) => client(at).vote("tx-split", `${at % 2}`)));
+  await page
+    .locator("[data-tx=tx-split]")
+    .getByText(/^split \d:\d$/)
+    .waitFor();
   const abort = page.locator("[data-abort=tx-split]");
   await abort.getByText("the votes are split").waitFor();
   await abort.getByText("final", { exact: true }).waitFor();
