@@ -24,6 +24,8 @@ export const DIAGNOSED_REMEDIES = {
     "etcd runs, but refuses the login. Check etcd.userName, and put the current password into etcd.passwordFile. A running process reads that file again.",
   "etcd-permission":
     "etcd runs, but this user lacks a permission. Run: quorate cluster secure-etcd DIR",
+  "etcd-rollback":
+    "The cluster continues without a repair. Cast lost votes again, with the same values, and put a new charter in force soon. See docs/operate/recovery.md#etcd-went-back",
   "etcd-stray":
     "If you have removed members, delete their addresses from etcd.hosts. Otherwise stop the stray member, and replace it. If all members have lost their data, restore a backup. See docs/operate/etcd.md#stray-clusters",
   "etcd-unlisted":

@@ -4,3 +4,8 @@ export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.
 export type { OwnLogPorts } from "./wire-ordering.ts";
 export { withLists } from "./shared/tally/with-lists.ts";
 export { type ExportDependencies, exportEvidence } from "./shared/evidence/export-evidence.ts";
+export {
+  checksOfRollback,
+  describeRollback,
+  judgeContinuity,
+} from "./submitter/history/continuity.ts";

@@ -17,6 +17,7 @@ import {
 } from "./shared/evidence/verified-violations.ts";
 import type { NodeChainOptions } from "./trustee/chain-options.ts";
 import { EtcdOrdering, type EtcdOrderingDependencies } from "./etcd/etcd-ordering.ts";
+import { RollbackDetector } from "./etcd/rollback-detector.ts";
 import { Witness, type WitnessDependencies, type WitnessPorts } from "./etcd/witness.ts";
 import { type Lent, type Order, withReleasedCalls } from "./released-order.ts";
 import { RetiredIds, type RetiredIdsDependencies } from "./etcd/retirement/retired-ids.ts";
@@ -74,7 +75,12 @@ export interface OrderingOptions {
 type Shared = Omit<
   EtcdOrderingDependencies & RetiredIdsDependencies & WitnessDependencies,
   "store" | "metrics" | keyof SpentPorts | keyof WitnessPorts
-> & { readonly metrics: MetricsFactory; readonly nodeMetrics: NodeMetrics; readonly lent: Lent };
+> & {
+  readonly metrics: MetricsFactory;
+  readonly nodeMetrics: NodeMetrics;
+  readonly lent: Lent;
+  readonly onRollback: () => void;
+};
 
 export interface WiredOrdering {
   readonly ordering: Ordering;
@@ -96,6 +102,7 @@ export interface WiredOrdering {
   readonly hasSubmitter?: (() => Promise<boolean>) | undefined;
   readonly retired?: RetiredIds | undefined;
   readonly witness?: Witness | undefined;
+  readonly rollbacks?: RollbackDetector | undefined;
 }
 
 /** Adapts each ordering mode to the interface that `wireNode` uses. */
@@ -134,12 +141,13 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
     ? overriding(verified, { read: retired.read, commit: retired.commit })
     : verified;
   const witness = ledger && new Witness(nodeId, { ...shared, ...ledger, store: ports.store });
+  const rollbacks = spent && new RollbackDetector({ ...shared, ...spent, store: ports.store });
   const ordering = new EtcdOrdering(
     { nodeId, ...pipeline },
     { ...shared, store, metrics: shared.nodeMetrics },
   );
   const hasSubmitter = async (): Promise<boolean> =>
     (await ports.store.readSubmitters?.())?.length !== 0;
-  const parts = { hasSubmitter, retired, witness };
+  const parts = { hasSubmitter, retired, witness, rollbacks };
   return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, ...parts };
 }

@@ -10,6 +10,7 @@ import type {
   Vote,
 } from "@quorate/core";
 import type { LedgerAppend } from "./ledger.ts";
+import type { HistoryContinuity, Rollback } from "./servers/continuity.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 interface Revised {
@@ -94,6 +95,10 @@ export interface AuditBatch {
    * first, the whole batch is rejected as stale.
    */
   readonly ledger?: LedgerAppend | undefined;
+  /** Replaces the stored bookmark, from `TallyFeed.bookmark`. */
+  readonly bookmark?: string | undefined;
+  /** Replaces the stored rollback, when the ledger's entries include its gap. */
+  readonly rollback?: Rollback | undefined;
 }
 
 /** One peer's reputation, as computed from the history. */
@@ -145,7 +150,7 @@ export interface HistoryLineage {
  * per id and trustee, when the id is first seen SUBMITTED or CONFIRMED, from the votes recorded by
  * then.
  */
-export interface AuditLog {
+export interface AuditLog extends Partial<HistoryContinuity> {
   /**
    * The last etcd revision that was copied to the history. Null before the first complete batch of
    * the current lineage.
@@ -162,7 +167,12 @@ export interface AuditLog {
    */
   beginLineage(
     expected: { readonly position: bigint | null; readonly restarts: number },
-    next: { readonly id: string; readonly reason: string | null },
+    next: {
+      readonly id: string;
+      readonly reason: string | null;
+      /** Stored with the new lineage, if a rollback is its reason. */
+      readonly rollback?: Rollback | undefined;
+    },
     options?: AbortOptions,
   ): Promise<"begun" | "stale">;
   /**

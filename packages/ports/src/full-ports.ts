@@ -17,6 +17,6 @@ export interface FullReputationRow extends ReputationRow {
   readonly absences: number;
 }
 
-export interface FullAuditLog extends AuditLog {
+export interface FullAuditLog extends With<AuditLog, "continuity" | "newestIds"> {
   reputations(options?: AbortOptions): Promise<readonly FullReputationRow[]>;
 }

@@ -17,3 +17,10 @@ export { currentSecurity } from "./servers/security.ts";
 export { DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
 export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
 export type { Payer } from "./ordering/courier.ts";
+export type {
+  ContinuityState,
+  HistoryContinuity,
+  Rollback,
+  SeenEtcd,
+  TallyContinuity,
+} from "./servers/continuity.ts";

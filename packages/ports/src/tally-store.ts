@@ -23,6 +23,7 @@ import type {
   Violation,
 } from "@quorate/core";
 import type { StoreError } from "./errors.ts";
+import type { TallyContinuity } from "./servers/continuity.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 import type { OpenIndex, TransactionLists } from "./transaction-lists.ts";
 
@@ -389,7 +390,7 @@ export interface TallyReader extends TallyReads, TransactionLists {}
  * Reads the tally in etcd, and streams its changes from any revision to any number of readers. If a
  * store lacks `listOpen` and `listStored`, callers use `listTransactions`.
  */
-export interface TallyFeed extends TallyReads, Partial<TransactionLists> {
+export interface TallyFeed extends TallyReads, Partial<TransactionLists>, Partial<TallyContinuity> {
   /**
    * The store's identity and its current revision. The id changes when a snapshot is restored with
    * a new cluster token, and earlier revisions are then meaningless.
@@ -398,7 +399,7 @@ export interface TallyFeed extends TallyReads, Partial<TransactionLists> {
   /**
    * Calls back with every change set after `after`, in revision order, none missing and none twice,
    * over reconnects; resolves when aborted. Calls are sequential: the next waits for the callback's promise.
-   * Rejects with StoreError CORRUPT when `after` was compacted away, or lies beyond the end of history: a snapshot was restored.
+   * Rejects with StoreError CORRUPT when `after` was compacted away, lies beyond the end of history, or when the store has lost revisions that this client has seen: a snapshot was restored.
    */
   watch(
     after: bigint,

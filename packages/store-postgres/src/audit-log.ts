@@ -2,6 +2,7 @@ import type { AuditBatch, AuditRow, HistoryLineage } from "@quorate/ports";
 import type { FullAuditLog } from "@quorate/ports/internal";
 import type { Pool } from "pg";
 import { foldAbsences } from "./audit/absences.ts";
+import { putBookmark, putRollback, readContinuity, readNewestIds } from "./audit/continuity.ts";
 import { noteContradictions } from "./audit/contradictions.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
 import {
@@ -77,7 +78,8 @@ export function createAuditLog(pool: Pool): FullAuditLog {
         const at = await readPosition(tx, "FOR UPDATE");
         if (at.revision !== expected.position || at.lineage.restarts !== expected.restarts)
           return "stale";
-        const { id, reason } = next;
+        const { id, reason, rollback } = next;
+        if (rollback !== undefined) await putRollback(tx, rollback);
         if (reason !== null)
           await tx.query("recording the restart of history", NOTE_RESTART, [id, reason]);
         await tx.query("beginning a lineage", reason === null ? ADOPT : RESTART, [id]);
@@ -85,6 +87,9 @@ export function createAuditLog(pool: Pool): FullAuditLog {
       }),
     append: (expected, batch, options) =>
       db.transaction(options, (tx) => appendIn(tx, expected, batch)),
+    continuity: (options = {}) => withSession(pool, options, readContinuity),
+    newestIds: (limit, options = {}) =>
+      withSession(pool, options, (queries) => readNewestIds(queries, limit)),
     reputations: (options = {}) => withSession(pool, options, readReputations),
   };
 }
@@ -98,7 +103,7 @@ async function appendIn(
     throw refused(`a batch up to revision ${batch.revision} cannot follow ${expected}`);
   if (batch.rows.some(({ revision }) => revision > batch.revision))
     throw refused(`a batch up to revision ${batch.revision} holds rows of a later revision`);
-  const { revision: position, offset } = await readPosition(tx, "FOR UPDATE");
+  const { revision: position, offset, lineage } = await readPosition(tx, "FOR UPDATE");
   if (position !== expected) return "stale";
   if (batch.ledger && (await appendLedger(tx, batch.ledger)) === "stale") return "stale";
   const rows: AuditRow[] = batch.rows.map((row) => ({ ...row, revision: row.revision + offset }));
@@ -121,6 +126,8 @@ async function appendIn(
     batch.partial === true
       ? null
       : tx.query("moving the position", MOVE, [batch.revision + offset]),
+    batch.bookmark === undefined ? null : putBookmark(tx, lineage.restarts, batch.bookmark),
+    batch.rollback === undefined ? null : putRollback(tx, batch.rollback),
   ]);
   // Absences and reputations come last, because they are computed from the rows that were new
   // above.

@@ -1,5 +1,6 @@
 import type { Value } from "@quorate/core";
 import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
+import type { SeenEtcd } from "@quorate/ports/internal";
 
 /** Outlives `close` and a crash, as a file does. */
 export function memorySpentIndex(): SpentIndex {
@@ -7,6 +8,7 @@ export function memorySpentIndex(): SpentIndex {
   let covered: SpentCoverage | null = null;
   let hasSeenRetirement = false;
   let lineage: string | null = null;
+  let seenEtcd: SeenEtcd | null = null;
   return {
     open: () => {},
     get: (key) => values.get(key),
@@ -22,6 +24,10 @@ export function memorySpentIndex(): SpentIndex {
     lineage: () => lineage,
     setLineage: (id) => {
       lineage = id;
+    },
+    seenEtcd: () => seenEtcd,
+    setSeenEtcd: (seen) => {
+      seenEtcd = seen;
     },
     close: () => {},
   };

@@ -1,3 +1,4 @@
+import { checksOfRollback, describeRollback, judgeContinuity } from "@quorate/engine/internal";
 import type { AuditLog, Clock, TallyStore } from "@quorate/ports";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
@@ -11,6 +12,7 @@ const PENDING_WAIT_MS = 1_500;
  */
 const ADVANCE_WAIT_MS = 5_000;
 const POLL_MS = 200;
+const SEE_ROLLBACK = "see docs/operate/recovery.md#etcd-went-back";
 
 /**
  * Checks that the projector keeps copying etcd's changes into PostgreSQL: finds a change after the
@@ -25,10 +27,15 @@ export async function checkProjector(
 ): Promise<DoctorCheck> {
   const { ok, warn, fail, skip } = verdicts("projector");
   const verdict = await probe(async (signal) => {
-    let position = await audit.position({ signal });
-    const known = await audit.lineage({ signal });
-    const { id, revision } = await tally.lineage({ signal });
-    if (known.id !== null && (known.id !== id || (position ?? 0n) > revision))
+    const judged = await judgeContinuity({ audit, store: tally }, { signal });
+    const { discontinuity, rollback } = judged;
+    let { position } = judged;
+    if (discontinuity?.kind === "rolled back")
+      return warn(
+        `etcd went back to an older copy of its data since history was copied: ${discontinuity.evidence}`,
+        `start a submitter, which records the gap and copies etcd's history again; ${SEE_ROLLBACK}`,
+      );
+    if (discontinuity !== null)
       return warn(
         "the history in PostgreSQL was copied from a different etcd cluster, or etcd was restored",
         "at its next start, the submitter begins a new history lineage for this etcd; see docs/operate/recovery.md#restore-etcd-or-postgresql",
@@ -40,12 +47,16 @@ export async function checkProjector(
       await clock.sleep(POLL_MS, { signal });
       position = await audit.position({ signal });
     }
-    if (!isBehind())
-      return ok(
+    if (!isBehind()) {
+      const current =
         position === null
           ? "nothing to copy from etcd yet"
-          : `history is at revision ${position}, up to date with etcd`,
-      );
+          : `history is at revision ${position}, up to date with etcd`;
+      if (rollback === null) return ok(current);
+      const detail = `${current}. Earlier, ${describeRollback(rollback)}`;
+      if (checksOfRollback(rollback, clock.nowMs()).length === 0) return ok(detail);
+      return warn(detail, `cast lost votes again, with the same values; ${SEE_ROLLBACK}`);
+    }
     if (!leader.ok) return skip(leader.problem);
     const detail = `history is stalled at revision ${position ?? 0n}; etcd has changes from ${pending} on`;
     if (leader.value !== null)

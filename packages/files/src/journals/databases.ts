@@ -19,6 +19,14 @@ export const SPENT_INDEX: SqliteFormat = {
      );`,
     "ALTER TABLE state ADD COLUMN lineage TEXT",
   ],
+  additions: [
+    `CREATE TABLE IF NOT EXISTS seen_etcd (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       lineage TEXT NOT NULL,
+       bookmark TEXT,
+       rollback_at_ms INTEGER NOT NULL
+     );`,
+  ],
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
 };
 

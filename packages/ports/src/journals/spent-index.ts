@@ -1,5 +1,6 @@
 import type { Value } from "@quorate/core";
 import type { Hex } from "../chain.ts";
+import type { SeenEtcd } from "../servers/continuity.ts";
 
 /** A key that the contract holds, with its value. */
 export interface SpentKey {
@@ -50,5 +51,8 @@ export interface SpentIndex {
    */
   lineage(): string | null;
   setLineage(lineage: string): void;
+  /** What this node last saw of etcd, to detect a rollback. Null if nothing is stored. */
+  seenEtcd?(): SeenEtcd | null;
+  setSeenEtcd?(seen: SeenEtcd): void;
   close(): void;
 }

@@ -4,6 +4,7 @@ import { LogPace } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
 import type { Etcd3, ICallable, IWatchCreateRequest } from "etcd3";
 import type { Etcd } from "../layout/changes.ts";
+import type { Bookmarks } from "./bookmarks.ts";
 import type { StreamHost } from "./etcd-hosts.ts";
 import { keyBytes, rangeEnd } from "./ops.ts";
 import { isTooLarge, lasting, storeErrorOf } from "./store-error.ts";
@@ -21,6 +22,8 @@ export interface WatchRequest {
   readonly after: bigint;
   readonly signal: AbortSignal;
   readonly lineage: LineagePin;
+  /** If set, each connection first checks that etcd still has the revisions that were delivered. */
+  readonly bookmarks?: Bookmarks;
 }
 
 /**
@@ -153,6 +156,9 @@ async function* streamRevisions(
       if (response.created) {
         checkReply(response);
         await checkLineage(client, response, request, requestTimeoutMs);
+        const evidence = (await request.bookmarks?.verify({ signal })) ?? null;
+        if (evidence !== null)
+          throw lasting("CORRUPT", `etcd went back to an older copy of its data: ${evidence}`);
         continue;
       }
       let count = 0;

@@ -69,6 +69,11 @@ export function keysOf(clusterId: ClusterId) {
      * role may write there.
      */
     retiredThrough: `${elections}retired_through`,
+    /**
+     * When a submitter last noticed a rollback of etcd, in ms since 1970, or 0. It is rewritten
+     * while history grows, and is under the elections' prefix for the same reason.
+     */
+    beacon: `${elections}beacon`,
     /** A batch that the submitter wants signed. Only the submitter may write batches. */
     batch: (id: Bytes32) => `${root}batches/${id}`,
     batches: `${root}batches/`,

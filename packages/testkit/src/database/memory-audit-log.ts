@@ -22,6 +22,7 @@ import {
   type ViolationRow,
   type VoteRow,
 } from "@quorate/ports";
+import type { ContinuityState } from "@quorate/ports/internal";
 import { type Mutable, refused } from "../stand-in.ts";
 
 /** All rows that an audit log holds, in order of recording. */
@@ -50,6 +51,7 @@ export function createMemoryAuditLog({ faults }: { faults?: Faults } = {}): Memo
   const tables = new HistoryTables();
   let position: bigint | null = null;
   let lineage: HistoryLineage = { id: null, restarts: 0 };
+  const kept: Mutable<ContinuityState> = { bookmark: null, rollback: null };
   const call = async <T>(operation: keyof AuditLog, options: AbortOptions = {}, body: () => T) => {
     options.signal?.throwIfAborted();
     faults?.before?.(operation);
@@ -63,15 +65,19 @@ export function createMemoryAuditLog({ faults }: { faults?: Faults } = {}): Memo
     position: (options) => call("position", options, () => position),
     lineage: (options) => call("lineage", options, () => lineage),
     reputations: (options) => call("reputations", options, () => tables.reputations()),
-    beginLineage: (expected, { id, reason }, options) =>
+    continuity: (options) => call("continuity", options, () => ({ ...kept })),
+    newestIds: (limit, options) => call("newestIds", options, () => tables.newestIds(limit)),
+    beginLineage: (expected, { id, reason, rollback }, options) =>
       call("beginLineage", options, () => {
         const { restarts } = lineage;
         if (position !== expected.position || restarts !== expected.restarts) return "stale";
         lineage = { id, restarts: reason === null ? restarts : restarts + 1 };
         if (reason !== null) [tables.offset, position] = [tables.offset + (position ?? 0n), null];
+        if (reason !== null) kept.bookmark = null;
+        kept.rollback = rollback ?? kept.rollback;
         return "begun";
       }),
-    append: (expected, { revision, rows, partial }, options) =>
+    append: (expected, { revision, rows, partial, bookmark, rollback }, options) =>
       call("append", options, () => {
         if (revision < (expected ?? 0n) || rows.some((row) => row.revision > revision))
           throw refused("a batch must cover its rows and follow the position");
@@ -83,6 +89,8 @@ export function createMemoryAuditLog({ faults }: { faults?: Faults } = {}): Memo
         for (const row of ordered)
           tables.record({ ...row, revision: row.revision + tables.offset });
         if (partial !== true) position = revision;
+        kept.bookmark = bookmark ?? kept.bookmark;
+        kept.rollback = rollback ?? kept.rollback;
         return "appended";
       }),
   };
@@ -110,6 +118,14 @@ class HistoryTables {
       receipts: [...this.#receipts.values()],
       transactions: [...this.#transactions.values()],
     };
+  }
+
+  newestIds(limit: number): readonly TxId[] {
+    return [...this.#transactions.values()]
+      .filter(({ revision }) => revision > this.offset)
+      .sort((a, b) => Number(b.revision - a.revision) || (a.txId < b.txId ? -1 : 1))
+      .slice(0, limit)
+      .map(({ txId }) => txId);
   }
 
   reputations(): readonly Required<ReputationRow>[] {

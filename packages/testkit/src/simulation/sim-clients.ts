@@ -8,6 +8,7 @@ import {
   type SubmissionStore,
 } from "@quorate/ports";
 import { refused } from "../stand-in.ts";
+import { MemoryBookmarks } from "../tally/memory-bookmarks.ts";
 import type { SharedTally } from "../tally/memory-tally-shared.ts";
 import { type TallyClient, tallyStreams } from "../tally/tally-streams.ts";
 import { clientOf, type Forward, type SimLink, type SimLinkOptions } from "./sim-link.ts";
@@ -49,6 +50,7 @@ export function simTallyClient(
   { shared, server }: { readonly shared: SharedTally; readonly server: TallyClient },
 ): TallyClient {
   const { clock } = link.process;
+  const bookmarks = new MemoryBookmarks(shared);
 
   /** A lease is lost when the server says so, or when nothing was heard of it for its whole life. */
   async function keepLease(leaseId: number, ttlSeconds: number, signal: AbortSignal) {
@@ -85,13 +87,14 @@ export function simTallyClient(
   return clientOf(server, forward, {
     campaign,
     stop,
+    bookmark: async () => bookmarks.text,
     watch: (after, onChanges, options) =>
       lasting(options, async (signal) => {
         for (let last = after; !signal.aborted; ) {
-          let set = shared.changesAfter(last);
+          let set = bookmarks.changesAfter(last);
           await (set ? link.arrival("watch", { signal }) : shared.publications.next(signal));
           // Whatever has come up meanwhile is in the same answer.
-          for (; set !== null && !signal.aborted; set = shared.changesAfter(last)) {
+          for (; set !== null && !signal.aborted; set = bookmarks.changesAfter(last)) {
             await onChanges(set);
             last = set.revision;
           }

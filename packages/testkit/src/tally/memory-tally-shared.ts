@@ -63,6 +63,10 @@ export class SharedTally {
   /** History before this revision is forgotten. */
   compacted = 0n;
   readonly #history: ChangeSet[] = [];
+  /** Numbers each publication. Unlike a revision, a number is not used again after a rollback. */
+  readonly #serials = new WeakMap<ChangeSet, bigint>();
+  #published = 0n;
+  beacon = { revision: 0n, rollbackAtMs: 0 };
   readonly publications = new Changes();
   readonly #leases = new Map<number, Lease>();
   #leaseCount = 0;
@@ -105,6 +109,7 @@ export class SharedTally {
     this.#revision++;
     const set = { revision: this.#revision, changes };
     this.#history.push(set);
+    this.#serials.set(set, ++this.#published);
     for (const observer of this.#observers) observer(set);
     this.publications.note();
   }
@@ -127,6 +132,57 @@ export class SharedTally {
     this.compacted = revision;
     this.publications.note();
     return true;
+  }
+
+  /** What stands for a revision's content. 0 if history lacks the revision. */
+  serialAt(revision: bigint): bigint {
+    const set = this.#history[Number(revision - (this.#history[0]?.revision ?? 0n))];
+    return (set && this.#serials.get(set)) ?? 0n;
+  }
+
+  writeBeacon(rollbackAtMs: number): void {
+    const newest = Math.max(rollbackAtMs, this.beacon.rollbackAtMs);
+    this.beacon = { revision: this.nextRevision, rollbackAtMs: newest };
+    this.publish([]);
+  }
+
+  /**
+   * Copies the data, as a snapshot of a volume does.
+   * @returns rolls back to that copy under the same cluster id. Every lease then ends
+   */
+  copyData(): () => void {
+    const { compacted, retiredThrough, config, beacon } = this;
+    const [revision, history] = [this.#revision, [...this.#history]];
+    const [open, present] = [[...this.openIndex], [...this.presences.keys()]];
+    const withSignatures = <T extends Signed>(one: T): T => ({
+      ...one,
+      signatures: new Map(one.signatures),
+    });
+    const restorers = [
+      copyOf(this.transactions, (tx) => ({
+        ...tx,
+        votes: new Map(tx.votes),
+        violations: new Map(tx.violations),
+      })),
+      copyOf(this.proposals, withSignatures),
+      copyOf(this.batches, withSignatures),
+      copyOf(this.tombstones),
+      copyOf(this.strayViolations),
+      copyOf(this.bans),
+      copyOf(this.receipts),
+    ];
+    return () => {
+      for (const id of this.#leases.keys()) this.endLease(id);
+      for (const restore of restorers) restore();
+      Object.assign(this, { compacted, retiredThrough, config, beacon });
+      this.openIndex.clear();
+      for (const txId of open) this.openIndex.add(txId);
+      this.#revision = revision;
+      this.#history.length = 0;
+      for (const set of history) this.#history.push(set);
+      for (const peerId of present) this.publish([{ kind: "presence", peerId, presence: null }]);
+      this.publications.note();
+    };
   }
 
   /** Puts a charter in force, whatever it follows; the proposals of the epoch before go. */
@@ -280,4 +336,13 @@ export class SharedTally {
   #scheduleExpiry(id: number, ttlSeconds: number): () => void {
     return this.#clock.schedule(ttlSeconds * 1_000, () => this.endLease(id));
   }
+}
+
+/** @returns puts the map's present entries back */
+function copyOf<K, V>(map: Map<K, V>, copy = (value: V): V => value): () => void {
+  const entries = [...map].map(([key, value]) => [key, copy(value)] as const);
+  return () => {
+    map.clear();
+    for (const [key, value] of entries) map.set(key, copy(value));
+  };
 }

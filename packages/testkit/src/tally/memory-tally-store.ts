@@ -1,6 +1,8 @@
 import { assert, batchIdOf, isNextOf, LIMITS } from "@quorate/core";
 import { type AbortOptions, type Clock, type ReadConfigOptions, StoreError } from "@quorate/ports";
+import type { TallyContinuity } from "@quorate/ports/internal";
 import { refused } from "../stand-in.ts";
+import { findRollback, MemoryBookmarks } from "./memory-bookmarks.ts";
 import { pageOfIds, repairIndex } from "./memory-open-index.ts";
 import {
   commitAll,
@@ -64,6 +66,7 @@ export class MemoryTallyStore implements Port {
   readonly #clock: Clock;
   readonly #options: MemoryTallyStoreOptions;
   readonly #streams: ReturnType<typeof tallyStreams>;
+  readonly #bookmarks: MemoryBookmarks;
   #crashed = false;
 
   constructor(
@@ -74,6 +77,7 @@ export class MemoryTallyStore implements Port {
     this.#shared = shared;
     this.#clock = dependencies.clock;
     this.#options = options;
+    this.#bookmarks = new MemoryBookmarks(shared);
     this.#streams = tallyStreams(shared, {
       stand: (effect) => effect(),
       arrival: async () => {},
@@ -281,13 +285,24 @@ export class MemoryTallyStore implements Port {
   lineage: Port["lineage"] = (options) =>
     this.#call("revision", options, ({ lineage, revision }) => ({ id: lineage, revision }));
 
+  bookmark: TallyContinuity["bookmark"] = async () => this.#bookmarks.text;
+
+  findRollback: TallyContinuity["findRollback"] = (bookmark, options) =>
+    this.#call("revision", options, (shared) => findRollback(shared, bookmark));
+
+  writeBeacon: TallyContinuity["writeBeacon"] = (rollbackAtMs, options) =>
+    this.#call("election", options, (shared) => shared.writeBeacon(rollbackAtMs));
+
+  readBeacon: TallyContinuity["readBeacon"] = (options) =>
+    this.#call("revision", options, ({ beacon }) => beacon.rollbackAtMs);
+
   leader: Port["leader"] = (name, options) =>
     this.#call("election", options, ({ queues }) => queues.get(name)?.[0]?.candidate ?? null);
 
   watch(...[after, onChanges, options]: Parameters<Port["watch"]>): Promise<void> {
     return this.#streams.lasting(options, async (signal) => {
       for (let last = after; !signal.aborted; ) {
-        const set = this.#shared.changesAfter(last);
+        const set = this.#bookmarks.changesAfter(last);
         if (set === null) {
           await this.#shared.publications.next(signal);
           continue;

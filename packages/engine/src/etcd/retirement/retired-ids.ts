@@ -72,6 +72,11 @@ export class RetiredIds {
     await this.#spent.readMark(options);
   }
 
+  /** Call when etcd has gone back to an older copy of its data. */
+  noteRollback(): void {
+    this.#spent.noteRollback();
+  }
+
   run(options: Options): Promise<void> {
     const plan = {
       name: "locking older releases out of this node's files",

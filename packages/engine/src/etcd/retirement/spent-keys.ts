@@ -185,6 +185,11 @@ export class SpentKeys {
     index.setLineage(lineage);
   }
 
+  /** Marks the index as stale, as after a restore. */
+  noteRollback(): void {
+    this.#indexer.expire();
+  }
+
   /** Call when the id's decision has been removed from etcd. */
   noteRemoved(txId: TxId): void {
     this.#removals++;

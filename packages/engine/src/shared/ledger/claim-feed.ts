@@ -48,7 +48,7 @@ const WAITING_MAX = 50_000;
 const CLAIMS_PER_READ = WAITING_MAX;
 const READ_MS = 10_000;
 
-interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
+export interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
   readonly store: OrderSource;
 }
 

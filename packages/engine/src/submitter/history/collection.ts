@@ -8,6 +8,7 @@ import type {
   TallyStorage,
 } from "@quorate/ports";
 import type { Uses } from "../../shared/uses.ts";
+import { judgeContinuity } from "./continuity.ts";
 import type { Retirer } from "./retirer.ts";
 import type { DropDependencies } from "./drop-lone.ts";
 
@@ -18,8 +19,9 @@ export interface CollectionOptions {
 }
 
 export interface CollectionDependencies extends DropDependencies, Uses<"clock" | "logger"> {
-  readonly store: TallyMaintenance & Pick<TallyFeed, "read" | "revision" | "lineage">;
-  readonly audit: Pick<AuditLog, "position" | "lineage">;
+  readonly store: TallyMaintenance &
+    Pick<TallyFeed, "read" | "revision" | "lineage" | "findRollback">;
+  readonly audit: Pick<AuditLog, "position" | "lineage" | "continuity">;
   /** If omitted, results stay in etcd. */
   readonly retirer?: Pick<Retirer, "retire" | "sweep" | "beginPass">;
 }
@@ -61,20 +63,16 @@ export function isAbove({ quotaBytes, dbSizeInUseBytes }: TallyStorage, share: n
 
 /**
  * Returns why nothing may be purged from etcd, or null if purging is safe. It is safe only if the
- * history in PostgreSQL was copied from this same etcd cluster.
+ * history in PostgreSQL was copied from this same etcd cluster, which has not gone back since.
  */
 export async function whyNotPurge(
-  { audit, store }: CollectionDependencies,
+  dependencies: CollectionDependencies,
   options: AbortOptions,
 ): Promise<string | null> {
-  const [position, known, lineage] = await Promise.all([
-    audit.position(options),
-    audit.lineage(options),
-    store.lineage(options),
-  ]);
+  const { position, discontinuity } = await judgeContinuity(dependencies, options);
   if (position === null) return "history has not begun";
-  if (known.id !== null && known.id !== lineage.id) return "history is of another etcd";
-  if (position > lineage.revision) return "history is ahead of etcd, which was restored";
+  if (discontinuity?.kind === "replaced") return "history is of another etcd";
+  if (discontinuity !== null) return "history is ahead of etcd, which was restored";
   return null;
 }
 

@@ -15,6 +15,7 @@ import {
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
+import type { Rollback } from "@quorate/ports/internal";
 import { News } from "@quorate/runtime";
 import { LRUCache } from "lru-cache";
 import type { SubmitterUses } from "../../delivery/uses.ts";
@@ -25,12 +26,15 @@ import {
 } from "../../shared/evidence/verify-violation.ts";
 import { Rest } from "../../shared/util/rest.ts";
 import { bytesOfSet } from "./change-bytes.ts";
+import { describeLoss, judgeContinuity } from "./continuity.ts";
 import { rowsOf } from "./history-rows.ts";
 import { LostCommitsError } from "./lost-commits.ts";
 import { presentState } from "./present-state.ts";
 
 export interface StagedEntries {
   readonly append: LedgerAppend;
+  /** Whether the ledger, with these entries, has the gap that a rollback requires. */
+  readonly coversRollback?: boolean;
   /** Called once the entries are committed. */
   readonly stored: () => void;
   /**
@@ -53,10 +57,12 @@ export interface LedgerFollower {
   /**
    * Returns the ledger entries to commit together with the history rows up to a revision. Rejects
    * only when aborted.
+   * @param isRolledBack whether history has recorded a rollback for which the ledger has no gap yet
    */
   prepare(
     revision: bigint,
     options: { readonly signal: AbortSignal },
+    isRolledBack?: boolean,
   ): Promise<StagedEntries | null>;
 }
 
@@ -97,6 +103,15 @@ const REJUDGE_MS = 10_000;
  */
 const OVERTAKEN_PAUSE_MS = 1_000;
 
+const RESTART_MESSAGES = {
+  replaced:
+    "etcd was replaced or restored since its history was copied to PostgreSQL, so it is copied again",
+  "rolled back":
+    "etcd went back to an older copy of its data, so its history is copied to PostgreSQL again (docs/operate/recovery.md#etcd-went-back)",
+  compacted:
+    "etcd's history was compacted away before it was copied to PostgreSQL: history restarts from the present state, and the changes in between are lost (docs/operate/cluster.md#retention)",
+};
+
 /** Another projector has moved PostgreSQL's position, or has extended the ledger. */
 class OvertakenError extends Error {
   override readonly name = "OvertakenError";
@@ -109,8 +124,9 @@ class OvertakenError extends Error {
  * cluster. If two run, PostgreSQL refuses the later write, and its projector reads the position
  * again and continues.
  *
- * If etcd has been replaced (a snapshot was restored), history is copied again from the oldest
- * available revision. Rows that already exist are ignored, and no decision is undone.
+ * If etcd has been replaced or rolled back, history is copied again from the oldest available
+ * revision. Rows that already exist are ignored, and no decision is undone. A rollback stays on
+ * record in PostgreSQL until the ledger has its gap, so no restart in between can lose it.
  */
 export class Projector {
   readonly #deps: ProjectorDependencies;
@@ -124,6 +140,8 @@ export class Projector {
    * starts over.
    */
   #restarts = 0;
+  #rollback: Rollback | null = null;
+  #rowsCopied = 0;
   /** The charters as last read. They are read again when a violation does not verify. */
   #sets: Charters = new Map();
   /**
@@ -147,6 +165,16 @@ export class Projector {
     return this.#position;
   }
 
+  /** The newest rollback of etcd that history has recorded, or null. */
+  get rollback(): Rollback | null {
+    return this.#rollback;
+  }
+
+  /** How many rows this process has copied. */
+  get rowsCopied(): number {
+    return this.#rowsCopied;
+  }
+
   /** Commits a batch soon, even without new rows, so that the ledger can store its own entries. */
   wake(): void {
     this.#isWoken = true;
@@ -154,8 +182,8 @@ export class Projector {
   }
 
   /**
-   * Runs until aborted. Rejects if etcd is replaced meanwhile. Revisions that were compacted before
-   * they were copied are skipped, and an error is logged.
+   * Runs until aborted. Rejects if etcd is replaced or rolled back meanwhile. Revisions that were
+   * compacted before they were copied are skipped, and an error is logged.
    */
   async run(options: { readonly signal: AbortSignal }): Promise<void> {
     const { clock, logger } = this.#deps;
@@ -180,7 +208,7 @@ export class Projector {
       const compacted = error instanceof StoreError && error.code === "CORRUPT";
       if (!compacted || options.signal.aborted) throw error;
       const gap = this.#position;
-      if (gap !== null && (await this.#retrying(() => this.#isReplaced(gap, options), options)))
+      if (gap !== null && (await this.#retrying(() => this.#hasGoneBack(options), options)))
         throw error;
       if (gap !== null) await this.#retrying(() => this.#settleLineage(options, gap), options);
       // Record etcd's whole current state, because the history that led to it is either already
@@ -190,10 +218,12 @@ export class Projector {
     }
   }
 
-  async #isReplaced(position: bigint, options: AbortOptions): Promise<boolean> {
-    const { id: known } = await this.#deps.audit.lineage(options);
-    const present = await this.#deps.store.lineage(options);
-    return replacedBy({ position, known }, present) !== null;
+  /** The process's own bookmark may be newer than the stored one, so both are compared. */
+  async #hasGoneBack(options: AbortOptions): Promise<boolean> {
+    const { store } = this.#deps;
+    if ((await judgeContinuity(this.#deps, options)).discontinuity !== null) return true;
+    const bookmark = await store.bookmark?.();
+    return Boolean(bookmark && (await store.findRollback?.(bookmark, options)));
   }
 
   /**
@@ -202,28 +232,33 @@ export class Projector {
    * @param gap a revision whose successors etcd has already compacted
    */
   async #settleLineage(options: AbortOptions, gap: bigint | null = null): Promise<void> {
-    const { audit, store, logger, metrics } = this.#deps;
+    const { audit, clock, logger, metrics } = this.#deps;
     for (;;) {
-      const position = await audit.position(options);
-      const known = await audit.lineage(options);
+      const judged = await judgeContinuity(this.#deps, options);
+      const { position, known, present, discontinuity } = judged;
       this.#position = position;
       this.#restarts = known.restarts;
-      const { id, revision } = await store.lineage(options);
+      this.#rollback = judged.rollback;
       const isGap = position !== null && position === gap;
       const reason =
-        replacedBy({ position, known: known.id }, { id, revision }) ??
+        discontinuity?.evidence ??
         (isGap ? `its history after revision ${position} is compacted away` : null);
-      if (reason === null && known.id === id) return;
+      if (reason === null && known.id === present.id) return;
+      let rollback: Rollback | undefined;
+      if (discontinuity?.kind === "rolled back") {
+        const loss = await describeLoss(this.#deps, options);
+        rollback = { atMs: Math.floor(clock.nowMs()), loss, isInLedger: false };
+      }
       const at = { position, restarts: known.restarts };
-      if ((await audit.beginLineage(at, { id, reason }, options)) === "stale") continue;
+      const next = { id: present.id, reason: rollback ? `${reason}: ${rollback.loss}` : reason };
+      if ((await audit.beginLineage(at, { ...next, rollback }, options)) === "stale") continue;
       if (reason === null) continue;
       metrics.historyRestarts.inc({});
-      logger.error(
-        isGap
-          ? "etcd's history was compacted away before it was copied to PostgreSQL: history restarts from the present state, and the changes in between are lost (docs/operate/cluster.md#retention)"
-          : "etcd was replaced or restored since its history was copied to PostgreSQL, so it is copied again",
-        { reason, position: position?.toString() ?? null, revision: revision.toString() },
-      );
+      logger.error(RESTART_MESSAGES[discontinuity?.kind ?? "compacted"], {
+        reason: next.reason,
+        position: position?.toString() ?? null,
+        revision: present.revision.toString(),
+      });
     }
   }
 
@@ -320,14 +355,16 @@ export class Projector {
   /** Commits a batch together with the ledger's entries, and moves the position. */
   async #store(batch: AuditBatch, options: { readonly signal: AbortSignal }): Promise<void> {
     const { audit, ledger } = this.#deps;
-    let staged = await ledger?.prepare(batch.revision, options);
+    const owed = this.#rollback?.isInLedger === false ? this.#rollback : null;
+    let staged = await ledger?.prepare(batch.revision, options, owed !== null);
+    const rollback = owed && staged?.coversRollback ? { ...owed, isInLedger: true } : undefined;
     const expected = this.#position;
     let attempts = 0;
     const outcome = await this.#retrying(async () => {
       attempts++;
       if (!staged) return await audit.append(expected, batch, options);
       try {
-        return await audit.append(expected, { ...batch, ledger: staged.append }, options);
+        return await audit.append(expected, { ...batch, ledger: staged.append, rollback }, options);
       } catch (error) {
         // If the database permanently refuses the ledger's entries, commit history without them.
         if (!(error instanceof StoreError) || error.retryable) throw error;
@@ -342,11 +379,13 @@ export class Projector {
       if (!mayBeOwn) throw await this.#explainStale(position, options);
       // An earlier attempt's reply was lost, or another projector has copied the same revisions.
       // The ledger's entries are stored only in the first case, so append them again.
-      const entries = { revision: batch.revision, rows: [], ledger: staged?.append };
+      const entries = { revision: batch.revision, rows: [], ledger: staged?.append, rollback };
       const repeat = () => audit.append(position, entries, options);
       if (staged && (await this.#retrying(repeat, options)) === "stale") throw new OvertakenError();
     }
     this.#position = batch.revision;
+    this.#rowsCopied += batch.rows.length;
+    if (staged && rollback) this.#rollback = rollback;
     staged?.stored();
   }
 
@@ -389,7 +428,10 @@ export class Projector {
     }
     const revision = sets.at(-1)?.revision ?? 0n;
     const rows = await this.#rowsOf([...sets, { revision, changes: this.#dueBans() }], options);
-    return { batch: { revision, rows }, taken: sets.length };
+    // Without new revisions, this process's bookmark may be older than the stored one.
+    const isNew = revision !== this.#position;
+    const bookmark = (isNew ? await this.#deps.store.bookmark?.() : null) ?? undefined;
+    return { batch: { revision, rows, bookmark }, taken: sets.length };
   }
 
   #dueBans(): readonly Change[] {
@@ -477,20 +519,6 @@ export class Projector {
       }
     }
   }
-}
-
-/**
- * Returns why the current etcd is not the one that history was copied from, or null if it is the
- * same.
- */
-function replacedBy(
-  { position, known }: { readonly position: bigint | null; readonly known: string | null },
-  { id, revision }: { readonly id: string; readonly revision: bigint },
-): string | null {
-  if (known !== null && known !== id) return `it is the cluster ${id}, and history is of ${known}`;
-  if (position !== null && position > revision)
-    return `it ends at revision ${revision}, and history is at ${position}`;
-  return null;
 }
 
 const hasVotes = ({ changes }: ChangeSet): boolean => changes.some(({ kind }) => kind === "vote");

@@ -58,6 +58,7 @@ export class Appender {
   #present: { pages: AsyncGenerator<readonly Change[], void>; lostAt: LedgerPosition } | null =
     null;
   #lineage: string | null = null;
+  #isRolledBack = false;
   #search: Search | null = null;
   /**
    * Up to this revision a restored etcd repeats genuine decisions. They are too many to check
@@ -78,6 +79,16 @@ export class Appender {
   /** The position from which a restart continues. */
   get next(): LedgerPosition {
     return this.#present?.lostAt ?? this.#feed.position;
+  }
+
+  /** Whether the first turn has entered any gap that a restore or a rollback requires. */
+  get hasBegun(): boolean {
+    return this.#lineage !== null;
+  }
+
+  /** Call before the first `advance` if etcd has lost commits that the ledger may have passed. */
+  noteRollback(): void {
+    this.#isRolledBack = true;
   }
 
   /**
@@ -142,22 +153,23 @@ export class Appender {
 
   /**
    * Begins a new yearly shard of the ledger if one is due. Also enters any change of the signing
-   * key or the charters. The first call enters a gap if etcd was replaced or restored.
+   * key or the charters. The first call enters a gap if etcd was replaced or rolled back.
    */
   async #open(options: Options): Promise<void> {
     const { store, clock, config, logSigner, chain } = this.#deps;
     const { fold, head } = this.#copy;
     if (this.#lineage === null) {
       const { id, revision } = await store.lineage(options);
-      const isRewound = this.#feed.position.revision > revision + 1n;
-      const isRestored = !fold.isEmpty && (id !== fold.lineage || isRewound);
-      if (isRestored) this.#restoredThrough = Number(revision);
-      if (isRestored)
-        this.#gap(
-          id,
-          { revision: 1, step: 0 },
-          "etcd was replaced or restored, so its history is read from the beginning",
-        );
+      const isAhead = this.#feed.position.revision > revision + 1n;
+      if (!fold.isEmpty && (id !== fold.lineage || isAhead || this.#isRolledBack)) {
+        const cause =
+          id === fold.lineage
+            ? "went back to an older copy of its data"
+            : "was replaced or restored";
+        this.#restoredThrough = Number(revision);
+        const reason = `etcd ${cause}, so its history is read from the beginning`;
+        this.#gap(id, { revision: 1, step: 0 }, reason);
+      }
       this.#lineage = id;
     }
     const timeMs = Math.floor(clock.nowMs());

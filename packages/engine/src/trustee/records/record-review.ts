@@ -42,6 +42,8 @@ export interface ReviewDependencies
     ResultSources,
     NodeUses<"clock" | "logger" | "problems" | "config" | "metrics"> {
   readonly charters: Pick<TrustedCharters, "closedAt">;
+  /** Its `refresh` leads to a call of `noteRollback` if etcd has gone back. */
+  readonly rollbacks?: { refresh(options: AbortOptions): Promise<void> } | undefined;
 }
 
 const JOBS = {
@@ -152,6 +154,11 @@ export class RecordReview implements Running {
         this.#claims.set(this.#keyOf(change.txId), change.value);
   }
 
+  /** Call when etcd has gone back to an older copy of its data. It counts as a restore. */
+  noteRollback(): void {
+    this.#save({ lossEpoch: this.#deps.config().set.epoch });
+  }
+
   /** Receives the next final records. It never throws, because voting depends on its caller. */
   onRecorded(span: RecordedSpan): void {
     const { problems } = this.#deps;
@@ -229,6 +236,7 @@ export class RecordReview implements Running {
     // Check whether the tally has lost results, for example in an etcd restore. Do this after the
     // search, or a result that was lost during the search would make its record look forged.
     await this.#noteRestore(options);
+    await this.#deps.rollbacks?.refresh(options);
     this.#noteRestartsAndLapse();
     const mark = (await this.#deps.etcd?.readRetiredThrough(options)) ?? null;
     // Records of results that were removed from etcd are not checked. etcd's marker of that block

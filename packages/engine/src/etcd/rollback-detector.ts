@@ -1,0 +1,107 @@
+import {
+  type AbortOptions,
+  type Check,
+  type SpentIndex,
+  StoreError,
+  type TallyFeed,
+} from "@quorate/ports";
+import type { SeenEtcd } from "@quorate/ports/internal";
+import { Job, type Running, runTogether } from "@quorate/runtime";
+import { rollbackChecks } from "../shared/monitoring/rollback-checks.ts";
+import type { Options, Uses } from "../shared/uses.ts";
+
+export interface RollbackDependencies extends Uses<"clock" | "logger" | "problems"> {
+  readonly store: Pick<TallyFeed, "lineage" | "bookmark" | "findRollback" | "readBeacon">;
+  /** The index's file also keeps what this node last saw of etcd. */
+  readonly index: Pick<SpentIndex, "seenEtcd" | "setSeenEtcd">;
+  /** Must persist its effects before it returns. It may be called twice for one rollback. */
+  readonly onRollback: () => void;
+}
+
+/** How often a changed bookmark is stored, in ms. A crash loses at most this much of it. */
+const SAVE_MS = 1_000;
+const BEACON_MS = 10_000;
+
+/**
+ * Tells a node that etcd has gone back to an older copy of its data, under the same cluster id. The
+ * node's own bookmark shows it at the start. A node that was offline while the lost revisions were
+ * written learns it from the submitter's beacon. A trustee can forge neither.
+ */
+export class RollbackDetector implements Running {
+  readonly #deps: RollbackDependencies;
+  /** Null until `open` has resolved. */
+  #seen: SeenEtcd | null = null;
+  #noticedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(dependencies: RollbackDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Call after the index is open, and before the node votes or watches. */
+  async open(options: AbortOptions): Promise<void> {
+    const { store, index } = this.#deps;
+    const { id } = await store.lineage(options);
+    const stored = index.seenEtcd?.() ?? null;
+    // A changed cluster id is handled as a restore by the parts that depend on it.
+    if (stored?.lineage === id) {
+      this.#seen = stored;
+      await this.#compare(stored.bookmark, options);
+    } else {
+      const rollbackAtMs = (await store.readBeacon?.(options)) ?? 0;
+      this.#save({ lineage: id, bookmark: null, rollbackAtMs });
+    }
+  }
+
+  async run(options: Options): Promise<void> {
+    const job = (name: string, everyMs: number, work: (call: Options) => Promise<void>): Job =>
+      new Job({ name, everyMs: () => everyMs, work, advisory: true }, this.#deps);
+    const saving = job("storing etcd's bookmark", SAVE_MS, () => this.#saveBookmark());
+    const reading = job("reading etcd's beacon", BEACON_MS, (call) =>
+      this.#compare(null, call).catch((error: unknown) => {
+        // The check `etcd` reports an outage.
+        if (!(error instanceof StoreError)) throw error;
+      }),
+    );
+    await runTogether([saving, reading], options);
+    // If this fails, the previous bookmark remains valid.
+    await this.#saveBookmark().catch(() => {});
+  }
+
+  /** Looks for a rollback now. Call before concluding anything from what etcd lacks. */
+  async refresh(options: AbortOptions): Promise<void> {
+    await this.#compare((await this.#deps.store.bookmark?.()) ?? null, options);
+  }
+
+  checks(): readonly Check[] {
+    const detail =
+      "etcd went back to an older copy of its data, and may have lost votes and decisions. This node treats that as a restore";
+    return rollbackChecks(detail, this.#deps.clock.monotonicMs() - this.#noticedAtMs);
+  }
+
+  async #compare(bookmark: string | null, options: AbortOptions): Promise<void> {
+    const { store, clock, logger, onRollback } = this.#deps;
+    const evidence = bookmark && (await store.findRollback?.(bookmark, options));
+    const rollbackAtMs = (await store.readBeacon?.(options)) ?? 0;
+    const seen = this.#seen;
+    if (seen === null || (!evidence && rollbackAtMs === seen.rollbackAtMs)) return;
+    onRollback();
+    this.#noticedAtMs = clock.monotonicMs();
+    logger.warn("etcd went back to an older copy of its data, which is treated as a restore", {
+      evidence: evidence ?? "a submitter reports it",
+    });
+    this.#save({ ...seen, bookmark: null, rollbackAtMs });
+  }
+
+  async #saveBookmark(): Promise<void> {
+    const bookmark = (await this.#deps.store.bookmark?.()) ?? null;
+    const seen = this.#seen;
+    if (seen !== null && bookmark !== null && bookmark !== seen.bookmark)
+      this.#save({ ...seen, bookmark });
+  }
+
+  #save(seen: SeenEtcd): void {
+    // Keep it in memory first, so that a full disk does not repeat the report.
+    this.#seen = seen;
+    this.#deps.index.setSeenEtcd?.(seen);
+  }
+}

@@ -1,0 +1,13 @@
+import type { Check } from "@quorate/ports";
+
+/**
+ * How long a rollback of etcd is reported as a problem, in ms. Nothing stays broken after it, so
+ * the warning ends without an acknowledgement.
+ */
+const REPORT_MS = 3_600_000;
+
+/** The advisory check `rollback` while it fails, and otherwise an empty list. */
+export function rollbackChecks(detail: string, ageMs: number): readonly Check[] {
+  if (ageMs >= REPORT_MS) return [];
+  return [{ name: "rollback", ok: false, advisory: true, detail, diagnosis: "etcd-rollback" }];
+}
