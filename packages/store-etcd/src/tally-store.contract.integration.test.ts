@@ -7,5 +7,10 @@ let worlds = 0;
 
 tallyStoreContract("etcd", () => {
   const clusterId = testClusterId(`contract-${worlds++}`);
-  return etcdWorld({ cluster, clusterId, open: (url) => storeAt([url], clusterId) });
+  return etcdWorld({
+    cluster,
+    dataDir: cluster.dataDir,
+    clusterId,
+    open: (url) => storeAt([url], clusterId),
+  });
 });

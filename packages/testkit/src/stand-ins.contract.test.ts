@@ -85,6 +85,10 @@ for (const name of ["memory", "simulated"]) {
       },
       pass,
       loseNextReply: async () => loseNextReply(),
+      copyData: async () => {
+        const rollBack = shared.copyData();
+        return async () => rollBack();
+      },
       restart: async () => {
         etcd.stop();
         etcd.start();

@@ -54,4 +54,4 @@ async function crashAt(scene: Scene, fault: string): Promise<void> {
 
 /** The runbook's way to have the writer fetch all from the trustees. */
 const EMPTY_LEDGER =
-  "TRUNCATE ledger_tile, ledger_document, ledger_due; UPDATE ledger_head SET head = NULL";
+  "TRUNCATE ledger_tile, ledger_due; DELETE FROM ledger_document WHERE path NOT LIKE 'history/%'; UPDATE ledger_head SET head = NULL";

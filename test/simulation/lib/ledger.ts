@@ -64,6 +64,11 @@ export class LedgerServers {
     };
   }
 
+  /** Call when etcd has gone back, and so has lost the writer's last request. */
+  rolledBack(): void {
+    this.#request = null;
+  }
+
   head() {
     return this.#files.head();
   }

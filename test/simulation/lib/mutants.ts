@@ -199,6 +199,20 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     append: async (_expected, batch, options) =>
       await audit.append(await audit.position(options), batch, options),
   })),
+  // Compares only etcd's cluster id and revision.
+  "rollback-by-revision": submitter("audit", (audit) => ({
+    continuity: async (options) => ({ ...(await audit.continuity!(options)), bookmark: null }),
+  })),
+  // Restarts history, and leaves the ledger's writer to find out for itself.
+  "rollback-not-recorded": submitter("audit", (audit) => ({
+    beginLineage: (expected, { id, reason }, options) =>
+      audit.beginLineage(expected, { id, reason }, options),
+  })),
+  "node-ignores-rollback": node("store", () => ({
+    findRollback: async () => null,
+    readBeacon: async () => 0,
+  })),
+  "no-beacon": node("store", () => ({ readBeacon: async () => 0 })),
   ...OVERLOAD_MISTAKES,
 };
 

@@ -42,6 +42,8 @@ export class NodeSeat extends Seat<TrusteeNode> {
   skewMs: number;
   /** What each own vote costs, in ms. */
   voteMs = 0;
+  /** How often a node here has treated a rollback of etcd as a restore. */
+  rollbacksNoticed = 0;
   /** Other seats that have had its key. */
   readonly doubles: NodeSeat[] = [];
   readonly #outcomes = memoryOutcomeJournal();
@@ -99,6 +101,12 @@ export class NodeSeat extends Seat<TrusteeNode> {
         ...ports,
         ...withNodeFaultPoints(ports, (point) => this.atPoint(process, point)),
         ...common,
+        logger: overriding(common.logger, {
+          warn: (message, fields) => {
+            if (process.isAlive && message.startsWith("etcd went back")) this.rollbacksNoticed++;
+            common.logger.warn(message, fields);
+          },
+        }),
         recover: ports.recover ?? common.recover,
         charters: ports.charters(common.charters),
         ledger: world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process)),

@@ -5,6 +5,7 @@ import { pick } from "../../lib/pick.ts";
 import type { Incident } from "./bad-day.ts";
 import { drawFaults, type Fault } from "./faults/faults.ts";
 import type { Mishap } from "./retirement.ts";
+import type { Rollback } from "./rollback.ts";
 
 export const BYZANTINE_KINDS = [
   /** Two values to everybody. */
@@ -79,6 +80,8 @@ export interface Plan {
   readonly faults: readonly Fault[];
   /** If present, the collector runs, and these follow the retirement of the results. */
   readonly mishaps?: readonly Mishap[];
+  /** If present, etcd goes back once for each, under its old cluster id. */
+  readonly rollbacks?: readonly Rollback[];
   /** If present, the run is a bad day of these. */
   readonly incidents?: readonly Incident[];
   /** If present, the run is this overload. */

@@ -8,6 +8,7 @@ import { enact, successorOf } from "./faults/epoch-change.ts";
 import { drawFaults, faultOf } from "./faults/faults.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { calmPlan, drawPlan, type Plan } from "./plan.ts";
+import { rollbackPlan } from "./rollback.ts";
 import type { World } from "./world.ts";
 
 const VOTERS = [0, 1, 2];
@@ -47,9 +48,10 @@ export function retirementPlan(seed: number, mishaps: readonly Mishap[] = MISHAP
   });
 }
 
-/** Every tenth seed of `npm run sim` plays retirement, and one in twenty each a bad day and an overload. */
+/** Every tenth seed of `npm run sim` plays retirement, and one in twenty each a bad day, an overload and rollbacks. */
 export function planOf(seed: number): Plan {
   if (seed % 10 === 0) return retirementPlan(seed);
+  if (seed % 20 === 9) return rollbackPlan(seed);
   if (isOverloadSeed(seed)) return overloadPlan(seed);
   return seed % 20 === 15 ? badDayPlan(seed) : drawPlan(seed);
 }

@@ -9,6 +9,7 @@ import { playOverloaded, withLimits } from "./overload.ts";
 import { usePlainSignals } from "./plain-signals.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
 import { playRetirement } from "./retirement.ts";
+import { playRollbacks } from "./rollback.ts";
 import { textOf } from "./seat.ts";
 import { unsettled } from "./settled.ts";
 import { SubmitterSeat } from "./submitter-seat.ts";
@@ -74,8 +75,14 @@ export async function stormAndCalm(world: World): Promise<void> {
   }
 }
 
-function playOf({ mishaps, incidents, overload }: Plan): (world: World) => Promise<void> {
+function playOf({
+  mishaps,
+  rollbacks,
+  incidents,
+  overload,
+}: Plan): (world: World) => Promise<void> {
   if (mishaps) return playRetirement;
+  if (rollbacks) return playRollbacks;
   if (overload) return playOverloaded;
   return incidents ? playBadDay : stormAndCalm;
 }
@@ -84,7 +91,7 @@ function playOf({ mishaps, incidents, overload }: Plan): (world: World) => Promi
 export async function runPlan(plan: Plan, options: WorldOptions = {}) {
   using _limits = withLimits({ ...(plan.overload && SMALL_WINDOWS), ...options.mutant?.limits });
   // An etcd that lies may stop the ledger, as it may stop everything.
-  const hasLedger = !plan.storeLies && !options.mutant;
+  const hasLedger = !plan.storeLies && (!options.mutant || plan.rollbacks !== undefined);
   const world = await inWorld(plan, { hasLedger, ...options }, async (seated) => {
     await playOf(plan)(seated);
     if (seated.ledger !== null && seated.witness.findings.length === 0) await checkProofs(seated);

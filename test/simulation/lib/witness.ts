@@ -15,7 +15,7 @@ import type { World } from "./world.ts";
 
 /** Findings beyond so many say nothing new. */
 const FINDINGS_MAX = 20;
-const DESPITE_RETIREMENT = new Set(["bug", "I1", "audit", "evidence"]);
+const DESPITE_LOSS = new Set(["bug", "I1", "audit", "evidence", "rollback"]);
 
 /** Sees everything durable and everything said in the moment in which it happens, and shows it to the laws. */
 export class Witness {
@@ -60,7 +60,8 @@ export class Witness {
     // Whoever holds all of etcd may stop everything, and write there what he likes.
     if (this.#world.plan.storeLies && !(id in TRUST_LAWS)) return;
     // The other laws take etcd for a store that forgets nothing.
-    if (this.#world.plan.mishaps && !(id in TRUST_LAWS) && !DESPITE_RETIREMENT.has(id)) return;
+    const { mishaps, rollbacks } = this.#world.plan;
+    if ((mishaps || rollbacks) && !(id in TRUST_LAWS) && !DESPITE_LOSS.has(id)) return;
     const law = LAWS[id];
     this.#world.trace.note(`VIOLATION ${law}: ${text}`);
     if (this.findings.length < FINDINGS_MAX)
@@ -164,6 +165,8 @@ export class Witness {
     const why = typeof reason === "string" ? `: ${reason}` : "";
     const cause = error instanceof Error ? `: ${error.name}: ${error.message}` : why;
     this.#world.trace.note(`${processName} logs ${level} ${message}${cause}`);
+    if (message.startsWith("etcd went back") && !this.#world.plan.rollbacks)
+      this.accuse("bug", `${processName} reports a rollback that did not happen`);
     if (error instanceof Error && BUGS.test(error.name))
       this.accuse("bug", `${processName}: ${message}${cause}`);
   }

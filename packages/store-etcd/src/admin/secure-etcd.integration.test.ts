@@ -61,6 +61,7 @@ test.each([
       CLAIM,
       BATCH,
       KEYS.ledgerRequest,
+      KEYS.beacon,
       KEYS.dataVersion,
       KEYS.candidate("submitter/1/0xaa", "7"),
       ...FOREIGN,

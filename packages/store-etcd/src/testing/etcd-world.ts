@@ -1,3 +1,5 @@
+import { cp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
 import type { ClusterId } from "@quorate/core";
 import type { EtcdCluster } from "@quorate/devkit";
 import type { ServerSecurity } from "@quorate/ports";
@@ -34,13 +36,15 @@ interface EtcdWorldParameters {
   readonly clusterId: ClusterId;
   /** A client that speaks to this address. */
   readonly open: (url: string) => EtcdTallyStore;
+  /** The cluster's directory. If omitted, the world has no rollbacks. */
+  readonly dataDir?: string;
   /** Who may do everything, where there are users. */
   readonly root?: ServerSecurity["user"];
 }
 
 /** The world of the tally's contract on a real etcd of one member. */
 export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyWorld> {
-  const { cluster, clusterId, open, root } = parameters;
+  const { cluster, clusterId, open, root, dataDir } = parameters;
   const [endpoint = ""] = cluster.endpoints;
   const [member] = cluster.members;
   const auth = root === undefined ? {} : { auth: { username: root.name, password: root.password } };
@@ -49,8 +53,19 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
   await raw.delete().prefix(keys.root);
   const proxies = new Map<Lifecycle, Awaited<ReturnType<typeof startCuttingProxy>>>();
   const proxyOf = (client: Lifecycle) => proxies.get(client) ?? expect.fail("no such client");
+  const copyData = async () => {
+    const data = join(dataDir ?? "", member?.name ?? "");
+    await cp(data, `${data}.copy`, { recursive: true });
+    return async () => {
+      await member?.kill();
+      await rm(data, { recursive: true });
+      await rename(`${data}.copy`, data);
+      await member?.restart();
+    };
+  };
   return {
     clusterId,
+    ...(dataDir !== undefined && { copyData }),
     client: async () => {
       const proxy = await startCuttingProxy(endpoint);
       const store = open(proxy.url);

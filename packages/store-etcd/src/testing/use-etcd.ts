@@ -27,7 +27,7 @@ export async function useEtcd(members: 1 | 3 = 1, options = {}) {
     await cluster.stop();
     await rm(dataDir, { recursive: true, force: true });
   });
-  return cluster;
+  return { ...cluster, dataDir };
 }
 
 /** A store that is not started. */

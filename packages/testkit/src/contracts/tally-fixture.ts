@@ -52,6 +52,11 @@ export interface TallyWorld {
   loseNextReply(client: TallyClient): Promise<void>;
   /** Stops the servers and starts them again on the same data. */
   restart(): Promise<void>;
+  /**
+   * Copies the servers' data. If omitted, the laws on rollbacks are skipped.
+   * @returns takes the servers back to that copy, under the same cluster id
+   */
+  copyData?(): Promise<() => Promise<void>>;
   /** Takes one charter away, or, for null, all of them and the epoch key: any writer can. */
   loseCharters(epoch: Epoch | null): Promise<void>;
   /** Writes a key under the cluster that nobody can read. */

@@ -60,6 +60,7 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
     describe("the index of open ids", openIndexLaws);
     describe("purging", purgeLaws);
     describe("watch", watchLaws);
+    describe("rollbacks", rollbackLaws);
     describe("presence and election", leaseLaws);
   });
 }
@@ -865,6 +866,68 @@ function purgeLaws(): void {
 
 function statusChange(txId: TxId, status: string | null, created: boolean) {
   return { kind: "status", txId, status, created };
+}
+
+function rollbackLaws(): void {
+  /** Watches until the present revision. */
+  async function bookmarkNow(client: TallyClient): Promise<string> {
+    const revision = await client.revision();
+    await new Watched(client, revision - 1n).take(1);
+    return (await client.bookmark?.()) ?? fail();
+  }
+  const evidenceOf = async (bookmark: string) => (await world.client()).findRollback?.(bookmark);
+
+  test("a bookmark holds over later writes and a compaction", async ({ skip }) => {
+    if (store.bookmark === undefined) skip();
+    expect(await store.bookmark?.()).toBeNull();
+    await store.writeBeacon?.(0);
+    await open(A);
+    const bookmark = await bookmarkNow(store);
+    await cast(A, 1);
+    await store.writeBeacon?.(0);
+    await open(B, C);
+    expect(await evidenceOf(bookmark)).toBeNull();
+    await store.compact(await store.revision());
+    expect([await evidenceOf(bookmark), await evidenceOf("not a bookmark")]).toEqual([null, null]);
+  });
+
+  test("the beacon keeps the latest rollback", async ({ skip }) => {
+    if (store.readBeacon === undefined) skip();
+    expect(await store.readBeacon?.()).toBe(0);
+    for (const atMs of [NOW_MS, 0, NOW_MS - 1]) await store.writeBeacon?.(atMs);
+    expect(await store.readBeacon?.()).toBe(NOW_MS);
+  });
+
+  test("a rollback is found before and after the old revision is passed, and after a compaction", async ({
+    skip,
+  }) => {
+    if (world.copyData === undefined) skip();
+    await store.writeBeacon?.(0);
+    await open(A);
+    const kept = await bookmarkNow(await world.client());
+    const rollBack = await world.copyData?.();
+    await store.writeBeacon?.(0);
+    await open(B);
+    const survivor = await world.client();
+    const lost = await bookmarkNow(survivor);
+    const before = await store.lineage();
+
+    await rollBack?.();
+    store = await world.client();
+    expect((await store.lineage()).id).toBe(before.id);
+    expect(await evidenceOf(lost)).toContain("it ends at revision");
+    await open(...idsOf(4));
+    expect(await store.revision()).toBeGreaterThan(before.revision);
+    expect(await evidenceOf(lost)).toContain("is not what it was");
+    const resumed = new Watched(survivor, before.revision);
+    await expect(resumed.end).rejects.toMatchObject({ code: "CORRUPT" });
+    expect(resumed.sets).toEqual([]);
+    expect(await evidenceOf(kept)).toBeNull();
+
+    await store.compact(await store.revision());
+    expect(await evidenceOf(lost)).toContain("is not what it was");
+    expect(await evidenceOf(kept)).toBeNull();
+  });
 }
 
 function watchLaws(): void {

@@ -34,6 +34,7 @@ export const LAWS = {
   fenced: "fenced leaders change nothing",
   settles: "everything settles",
   calm: "a calm world confirms everything",
+  rollback: "a rollback is noticed, and history goes on",
   audit: "the audit passes",
   evidence: "evidence exports",
   bug: "no assertion fails",

@@ -22,6 +22,8 @@ import {
 } from "../ledger/ledger-writer.ts";
 import { ReputationKeeper } from "../reputation-keeper.ts";
 import { type CandidateOptions, holdRole, type Role } from "../role.ts";
+import { beaconWriter } from "./beacon.ts";
+import { checksOfRollback } from "./continuity.ts";
 import type { History, HistoryStatus } from "./history.ts";
 import { Projector } from "./projector.ts";
 import type { Retirer } from "./retirer.ts";
@@ -149,7 +151,8 @@ export class HistoryService implements History {
     const { position } = this.#projector;
     const detail = this.#isCopying ? `at revision ${position ?? 0n}` : "standing by";
     const ledger = this.#writer && this.#isCopying ? [this.#writer.check()] : [];
-    const checks = [checkOf("projector", null, detail), ...ledger];
+    const rollback = checksOfRollback(this.#projector.rollback, this.#deps.clock.nowMs());
+    const checks = [checkOf("projector", null, detail), ...rollback, ...ledger];
     return { position, isCatchingUp: this.#isCatchingUp, checks };
   }
 
@@ -175,7 +178,8 @@ export class HistoryService implements History {
     const writer = this.#writer;
     const wake = (): void => this.#projector.wake();
     const writing = writer ? [{ run: (options: Options) => writer.run(wake, options) }] : [];
-    const parts = [this.#projector, this.#reputationKeeper, ...writing];
+    const beacon = beaconWriter({ ...this.#deps, projector: this.#projector });
+    const parts = [this.#projector, this.#reputationKeeper, beacon, ...writing];
     if (!this.#isCopying) this.#copying.start("projector", (until) => runTogether(parts, until));
     this.#isCopying = true;
     await untilAborted({ signal });

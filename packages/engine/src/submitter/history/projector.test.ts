@@ -15,6 +15,7 @@ import {
 } from "@quorate/testkit";
 import { beforeEach, expect, test, vi } from "vitest";
 import { submitterMetrics } from "../../shared/monitoring/metrics.ts";
+import { overriding } from "../../shared/util/port-overrides.ts";
 import {
   CLUSTER,
   DAY_MS,
@@ -27,6 +28,8 @@ import {
   voted,
 } from "../../testing/fixtures.ts";
 import { World } from "../../testing/node-world.ts";
+import { whyNotPurge } from "./collection.ts";
+import { checksOfRollback } from "./continuity.ts";
 import { Projector, type ProjectorDependencies } from "./projector.ts";
 
 let world: World;
@@ -307,6 +310,60 @@ test("the same etcd gone back is noticed by its revision, and is not waited for"
   await voteLate();
   await expectCaughtUp(8, etcd);
   expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts: 1 });
+});
+
+/** History has `a` and `lost`. Then etcd goes back to before `lost`, and passes its old revision. */
+async function rollBackAndPass(): Promise<void> {
+  await projected("a");
+  const rollBack = world.shared.copyData();
+  await projected("lost");
+  const reached = world.shared.revision;
+  await world.close();
+  rollBack();
+  for (let i = 0; world.shared.revision <= reached; i++)
+    world.shared.publish([voted(0, `new-${i}`)]);
+}
+
+test("a rollback is noticed after etcd has passed its old revision, and its loss is named", async () => {
+  await rollBackAndPass();
+  const { projector, errors } = await start();
+  const txIds = audit.records().votes.map(({ txId }) => txId);
+  expect(txIds).toEqual(expect.arrayContaining(["a-good", "lost-good", "new-0"]));
+  expect(projector.position).toBe(world.shared.revision);
+  expect(errors()).toEqual([expect.stringContaining("etcd went back")]);
+  const loss = "etcd has lost 2 ids (lost-silent, lost-good)";
+  expect(projector.rollback).toMatchObject({ loss, isInLedger: false });
+  const { rollback } = projector;
+  expect(checksOfRollback(rollback, world.clock.nowMs())).toMatchObject([
+    { name: "rollback", ok: false, advisory: true, detail: expect.stringContaining(loss) },
+  ]);
+  expect(checksOfRollback(rollback, world.clock.nowMs() + DAY_MS)).toEqual([]);
+});
+
+test("the collector purges nothing between a rollback and the restart of history", async () => {
+  await rollBackAndPass();
+  const ports = { audit, store: world.client() };
+  expect(await whyNotPurge(ports, {})).toContain("restored");
+  await start();
+  expect(await whyNotPurge(ports, {})).toBeNull();
+});
+
+test("a position that release 0.5.0 has stored or moved is no rollback", async () => {
+  /** That release stores no bookmark. */
+  const projectedByOld = async (prefix: string): Promise<void> => {
+    const old = await start({ store: overriding(world.client(), { bookmark: async () => null }) });
+    await makeHistory(prefix);
+    await old.stop();
+  };
+  await projectedByOld("a");
+  await projected("b");
+  await projectedByOld("c");
+  await projected();
+  await projectedByOld("d");
+  compactAll();
+  await projected("e");
+  await expectCaughtUp(35);
+  expect(await audit.lineage()).toMatchObject({ restarts: 0 });
 });
 
 async function ofAnotherEtcd(): Promise<void> {
