@@ -45,7 +45,7 @@ const allowance = z.strictObject({
     .trim()
     .refine((text) => !/[^\S ]/.test(text), {
       message:
-        "has a no-break space or a tab: put an ordinary space before the unit, and none between the digits",
+        "has a no-break space, tab or line break: put an ordinary space before the unit, and none between the digits",
       abort: true,
     })
     .regex(/^\d+(\.\d+)? ?(?![eE]\d)[A-Za-z][\w.-]*$/, { message: NEEDS_UNIT })
