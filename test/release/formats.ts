@@ -255,7 +255,7 @@ export const STORED: readonly StoredFormat[] = [
     file: "made/charters.json.etcd",
     mark: after("quorate-etcd-size/"),
     reader: "charters.json.etcd",
-    declaredAs: ["etcdSize"],
+    declaredAs: ["quorate-etcd-size/1"],
     note: "Older releases ignore it",
     write: writeEtcdSize,
   },

@@ -15,7 +15,6 @@ export const FORMATS = {
   charters: 1,
   configuration: 1,
   devState: 1,
-  etcdSize: 1,
   evidence: 2,
   ledger: 1,
   ledgerHead: 1,

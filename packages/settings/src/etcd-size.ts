@@ -1,10 +1,13 @@
 // Stores how many members etcd had when a process last used it. After a restart, that tells a
 // member that has split off from a cluster that has always been small.
 
-import { formatMark, isRecord, ok, parseJson, whyNewer } from "@quorate/core";
+import { isRecord, newerFormatMessage, ok, parseJson } from "@quorate/core";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { replaceFile } from "./replace-file.ts";
 import { SettingFileError } from "./setting-file.ts";
+
+/** It is not in core's `FORMATS`, because adding a name there would change a released type. */
+const FORMAT = "quorate-etcd-size/1";
 
 /** The file lies beside the charters file, whose directory every node and submitter can write. */
 interface Place {
@@ -31,9 +34,9 @@ export function readEtcdSize(place: Place): number | null {
   }
   const json = parseJson(text.value, "its content", ok);
   if (!json.ok || !isRecord(json.value)) throw damaged();
-  const newer = whyNewer(json.value, "etcdSize", name);
-  if (newer !== null) throw new SettingFileError(newer);
-  const { members } = json.value;
+  const { format, members } = json.value;
+  const version = Number(/^quorate-etcd-size\/(\d{1,9})$/.exec(String(format))?.[1]);
+  if (version > 1) throw new SettingFileError(newerFormatMessage(name, version, 1));
   if (typeof members !== "number" || !Number.isSafeInteger(members) || members < 1) throw damaged();
   return members;
 }
@@ -46,10 +49,7 @@ export function keepingEtcdSize(place: Place) {
   return {
     storedSize: readEtcdSize(place),
     storeSize: (members: number): Promise<void> =>
-      replaceFile(
-        pathOf(place),
-        `${JSON.stringify({ format: formatMark("etcdSize"), members })}\n`,
-      ),
+      replaceFile(pathOf(place), `${JSON.stringify({ format: FORMAT, members })}\n`),
   };
 }
 
