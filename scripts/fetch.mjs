@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { ensureFromNpm } from "../packages/devkit/src/fetch/npm.ts";
 import { ANVIL } from "../packages/devkit/src/fetch/pinned.ts";
 import { ensureServers } from "../packages/devkit/src/fetch/servers.ts";
-import { configureNode } from "../packages/settings/src/configure-node.ts";
+import { configureNode } from "../packages/settings/src/process/configure-node.ts";
 import { say } from "./lib/log.mjs";
 import { ROOT } from "./lib/paths.mjs";
 import { ensurePrometheus } from "./lib/prometheus.mjs";

@@ -2,7 +2,7 @@ import { hashesCompiled } from "@quorate/core/internal";
 import type { Lifecycle, Logger } from "@quorate/ports";
 import type { z } from "zod";
 import { type AppCommand, readCommandLine } from "./app-command.ts";
-import { configureNode } from "./configure-node.ts";
+import { configureNode } from "./process/configure-node.ts";
 import { logNodeWarnings } from "./node-warnings.ts";
 
 /** A node or a submitter that is composed but not started yet. */

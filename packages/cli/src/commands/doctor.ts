@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { systemClock } from "@quorate/telemetry";
 import { command, flag, repeated, type ValuesOf } from "../command.ts";
 import { diagnose } from "../doctor/diagnose.ts";
-import { withFormerNames } from "../doctor/former-names.ts";
+import { withFormerNames } from "../doctor/versions/former-names.ts";
 import { reportChecks } from "../doctor/report.ts";
 import { CliError, usageError } from "../failure.ts";
 import { findConfigFile, isBridgeFile } from "../find-tokens.ts";

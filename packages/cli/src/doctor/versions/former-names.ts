@@ -1,4 +1,4 @@
-import type { DoctorCheck } from "./check.ts";
+import type { DoctorCheck } from "../check.ts";
 
 /** Checks that an earlier release listed under another name. Scripts select a check by its name. */
 const RENAMED = [{ name: "charters file", formerName: "file of charters" }];

@@ -3,8 +3,8 @@
 
 import { isRecord, newerFormatMessage, ok, parseJson } from "@quorate/core";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
-import { replaceFile } from "./replace-file.ts";
-import { SettingFileError } from "./setting-file.ts";
+import { replaceFile } from "../replace-file.ts";
+import { SettingFileError } from "../setting-file.ts";
 
 /** It is not in core's `FORMATS`, because adding a name there would change a released type. */
 const FORMAT = "quorate-etcd-size/1";
