@@ -70,6 +70,13 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
   expect(String(refused)).toContain("storage quota is used up (NOSPACE)");
   const full = await store.storage();
   expect(full.alarms).toEqual(["NOSPACE"]);
+  // A submitter must start in this state, although etcd refuses even read-only Txns.
+  expect(full.dbSizeBytes).toBeGreaterThan(QUOTA_BYTES);
+  const [first = txIdOf("none")] = ids;
+  expect((await store.readConfig()).set).toEqual(set);
+  expect((await store.read(first)).snapshot.votes.size).toBe(4);
+  expect((await store.listStored({ after: null, limit: 10 })).transactions).toHaveLength(10);
+  await Promise.all([store.readBans(), store.readPresence(), store.readProposals(), store.asked()]);
   const report = await tally.collect(retention, {
     position: () => store.revision(),
     lineage: async () => ({ ...(await store.lineage()), restarts: 0 }),

@@ -13,7 +13,7 @@ export const DIAGNOSED_REMEDIES = {
   "etcd-corrupt":
     "Stop the corrupt member, and replace it: docs/operate/etcd.md#replace-a-member. Then run: etcdctl alarm disarm",
   "etcd-full":
-    "etcd runs, but is full, and refuses all writes. A running submitter frees space. If this continues, see docs/operate/recovery.md#when-etcd-is-full",
+    "etcd runs, but is full, and refuses all writes. A running submitter frees what it can, and reports if that is too little. See docs/operate/recovery.md#when-etcd-is-full",
   "etcd-no-quorum":
     "This etcd member runs, but can't reach a majority. Start the other members, or reconnect their peer ports.",
   "etcd-no-users":
@@ -24,6 +24,8 @@ export const DIAGNOSED_REMEDIES = {
     "etcd runs, but refuses the login. Check etcd.userName, and put the current password into etcd.passwordFile. A running process reads that file again.",
   "etcd-permission":
     "etcd runs, but this user lacks a permission. Run: quorate cluster secure-etcd DIR",
+  "etcd-quota":
+    "Raise the quota: restart each etcd member with a higher --quota-backend-bytes, and update etcd.quotaBytes. See docs/operate/recovery.md#when-etcd-is-full",
   "etcd-rollback":
     "The cluster continues without a repair. Cast lost votes again, with the same values, and put a new charter in force soon. See docs/operate/recovery.md#etcd-went-back",
   "etcd-stray":

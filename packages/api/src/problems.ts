@@ -114,6 +114,7 @@ const LOG_REMEDY_OF_CHECK = new Map([
 const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["etcd", "EtcdClusterUnhealthy"],
   ["etcd members", "EtcdClusterUnhealthy"],
+  ["etcd quota", "EtcdClusterUnhealthy"],
   ["rollback", "EtcdClusterUnhealthy"],
   ["log", "QuorumLost"],
   ["delivery", "SubmissionsStuck"],

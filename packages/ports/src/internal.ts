@@ -12,6 +12,7 @@ export type {
   SuspectRecord,
   SuspectState,
 } from "./journals/review-file.ts";
+export { CompactedError } from "./servers/compacted-error.ts";
 export { distinctEndpoints } from "./servers/distinct-endpoints.ts";
 export { currentSecurity } from "./servers/security.ts";
 export { DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";

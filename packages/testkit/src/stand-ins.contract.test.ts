@@ -94,6 +94,7 @@ for (const name of ["memory", "simulated"]) {
         etcd.start();
       },
       loseCharters: async (epoch) => shared.loseCharters(epoch),
+      fill: async () => void (shared.storage = { ...shared.storage, alarms: ["NOSPACE"] }),
       writeUnreadable: async () =>
         shared.inject([{ kind: "unreadable", key: "/quorate/memory/junk", problem: "unknown" }]),
       close: async () => {

@@ -14,6 +14,7 @@ export const DIAGNOSES = [
   "etcd-outdated-hosts",
   "etcd-password",
   "etcd-permission",
+  "etcd-quota",
   "etcd-rollback",
   "etcd-stray",
   "etcd-unlisted",

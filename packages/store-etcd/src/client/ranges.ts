@@ -17,9 +17,9 @@ const READS_PER_TXN = 100;
 const PLAIN_IN_FLIGHT_MAX = 8;
 
 /**
- * Reads ranges at one revision. Any trustee can write to them, and so make them too large for one
- * reply. They are then read in pages, and oversized values are returned empty, which every reader
- * treats as unreadable.
+ * Reads ranges at one revision, even if etcd is full. Any trustee can write to them, and so make
+ * them too large for one reply. They are then read in pages, and oversized values are returned
+ * empty, which every reader treats as unreadable.
  */
 export async function readRanges(
   hosts: EtcdHosts,
@@ -28,8 +28,7 @@ export async function readRanges(
   options?: CallOptions,
 ): Promise<{ readonly ranges: readonly IRangeResponse[]; readonly revision: string }> {
   try {
-    const { header, responses } = await hosts.txn(operation, { success: [...reads] }, options);
-    return { ranges: responses.map(rangeOf), revision: header.revision };
+    return await readWhole(hosts, operation, reads, options);
   } catch (error) {
     if (!isTooLarge(error)) throw error;
   }
@@ -71,26 +70,32 @@ export async function readEach(...[hosts, what, reads, options]: Parameters<type
   return found;
 }
 
-/**
- * Reads at one revision if possible. A full etcd refuses even read-only Txns, so it then falls back
- * to separate reads.
- */
-export async function readEvenIfFull(
-  hosts: EtcdHosts,
-  reads: readonly IRequestOp[],
-  options?: CallOptions,
-): Promise<readonly IRangeResponse[]> {
+async function readWhole(...[hosts, operation, reads, options]: Parameters<typeof readRanges>) {
   try {
-    return (await readRanges(hosts, "read", reads, options)).ranges;
+    const { header, responses } = await hosts.txn(operation, { success: [...reads] }, options);
+    return { ranges: responses.map(rangeOf), revision: header.revision };
   } catch (error) {
     if (!hasCode(error, "NO_SPACE")) throw error;
+    return await readPlainly(hosts, operation, reads, options);
   }
+}
+
+/**
+ * Reads ranges at one revision without a Txn, because an etcd beyond its quota refuses even
+ * read-only Txns. The first read sets the revision for the others.
+ */
+async function readPlainly(...[hosts, operation, reads, options]: Parameters<typeof readRanges>) {
   const ranges: IRangeResponse[] = [];
-  for (const part of chunksOf(reads, PLAIN_IN_FLIGHT_MAX)) {
-    const asked = part.map(({ request_range = {} }) => hosts.range("read", request_range, options));
-    ranges.push(...(await Promise.all(asked)));
-  }
-  return ranges;
+  let revision: string | undefined;
+  const ask = async ({ request_range: range = {} }: IRequestOp): Promise<IRangeResponse> => {
+    const request = revision === undefined ? range : { revision, ...range };
+    const response = await hosts.range(operation, request, options);
+    revision ??= response.header.revision;
+    return response;
+  };
+  for (const part of [reads.slice(0, 1), ...chunksOf(reads.slice(1), PLAIN_IN_FLIGHT_MAX)])
+    ranges.push(...(await Promise.all(part.map(ask))));
+  return { ranges, revision: revision ?? "0" };
 }
 
 async function inParts(

@@ -2,6 +2,7 @@ import { getDefaultHighWaterMark, setDefaultHighWaterMark } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { LogPace } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
+import { CompactedError } from "@quorate/ports/internal";
 import type { Etcd3, ICallable, IWatchCreateRequest } from "etcd3";
 import type { Etcd } from "../layout/changes.ts";
 import type { Bookmarks } from "./bookmarks.ts";
@@ -257,8 +258,7 @@ function createRequest({ target, after, fragment }: StreamRequest): IWatchCreate
 function cancellation(response: WatchResponse, after: bigint): StoreError {
   const compacted = BigInt(response.compact_revision);
   if (compacted > 0n)
-    return lasting(
-      "CORRUPT",
+    return new CompactedError(
       `etcd has compacted away revisions after ${after}: its history begins at ${compacted}`,
     );
   return new StoreError("UNAVAILABLE", `etcd ended the watch: ${response.cancel_reason}`, {

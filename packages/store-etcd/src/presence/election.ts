@@ -1,5 +1,6 @@
 import { LogPace } from "@quorate/core";
 import { type AbortOptions, abortReasonOf, StoreError } from "@quorate/ports";
+import { CompactedError } from "@quorate/ports/internal";
 import type { Etcd } from "../layout/changes.ts";
 import { grantLease, keepLease, type Lease, revokeLease } from "../client/lease.ts";
 import { absent, below, put, textOf } from "../client/ops.ts";
@@ -139,9 +140,15 @@ async function waitForTurn(
     const before = queue[place - 1];
     if (before === undefined) return true;
     const watch = { target: before.key, after: revision, signal: either, lineage: { id: null } };
-    await watchRevisions(etcd, watch, async ({ events }) =>
-      events.some((event) => event.isDelete) ? "stop" : "go on",
-    );
+    try {
+      await watchRevisions(etcd, watch, async ({ events }) =>
+        events.some((event) => event.isDelete) ? "stop" : "go on",
+      );
+    } catch (error) {
+      // The key is quiet, so the watch often reconnects at a compacted revision. The queue is then
+      // read again, which shows any deletion in between.
+      if (!(error instanceof CompactedError)) throw error;
+    }
   }
 }
 

@@ -3,7 +3,7 @@ import type { AbortOptions, PurgeOutcome, PurgeRequest, TallyMaintenance } from 
 import type { IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
 import * as op from "../client/ops.ts";
-import { readEvenIfFull } from "../client/ranges.ts";
+import { readRanges } from "../client/ranges.ts";
 import { hasCode } from "../client/store-error.ts";
 import { type Etcd, readKey } from "../layout/changes.ts";
 import type { Keys } from "../layout/keys.ts";
@@ -131,7 +131,8 @@ async function lookAt(etcd: Etcd, requests: readonly PurgeRequest[], options?: A
     op.getRange(keys.votesOf(txId), { limit: 1, keys_only: true }),
     op.get(keys.claim(txId)),
   ]);
-  const kvs = (await readEvenIfFull(etcd.hosts, reads, options)).map((range) => range.kvs[0]);
+  const { ranges } = await readRanges(etcd.hosts, "read", reads, options);
+  const kvs = ranges.map((range) => range.kvs[0]);
   return requests.map((request, i): Found => {
     const [status, record, decision, vote, claim] = kvs.slice(i * READS, (i + 1) * READS);
     return {

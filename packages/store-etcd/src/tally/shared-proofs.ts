@@ -4,7 +4,7 @@ import type { AbortOptions, TxCommit } from "@quorate/ports";
 import { mapInFlight } from "../client/in-flight.ts";
 import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";
-import { readEvenIfFull } from "../client/ranges.ts";
+import { readRanges } from "../client/ranges.ts";
 import { hasCode } from "../client/store-error.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { IDS_PER_PROOFS, Proofs, PROOFS_NAME, writeProofs } from "../layout/proofs.ts";
@@ -103,7 +103,7 @@ export class ProofCollector {
 
   async #isNeeded(name: string, options?: AbortOptions): Promise<boolean> {
     const { hosts, keys } = this.#etcd;
-    const [range] = await readEvenIfFull(hosts, [op.get(keys.proofs(name))], options);
+    const [range] = (await readRanges(hosts, "read", [op.get(keys.proofs(name))], options)).ranges;
     const stored = range?.kvs[0];
     if (stored === undefined) return false;
     const txIds = new Proofs(stored.value).txIds.slice(0, IDS_PER_PROOFS);
@@ -118,7 +118,7 @@ export class ProofCollector {
       const reads = some.map((txId) =>
         op.getRange(keys.votesOf(txId), { limit: LIMITS.trusteesMax }),
       );
-      for (const { kvs } of await readEvenIfFull(hosts, reads, options))
+      for (const { kvs } of (await readRanges(hosts, "read", reads, options)).ranges)
         for (const kv of kvs) {
           const name = proofsNamedBy(op.textOf(kv.value));
           if (name !== null) names.add(name);

@@ -85,6 +85,11 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
       if (epoch !== null) await raw.delete().key(keys.charter(epoch));
       else await Promise.all([raw.delete().prefix(keys.charters), raw.delete().key(keys.epoch)]);
     },
+    fill: async () => {
+      const { header } = await raw.maintenance.status();
+      const memberID = header.member_id;
+      await raw.maintenance.alarm({ action: "Activate", memberID, alarm: "Nospace" });
+    },
     writeUnreadable: async () =>
       void (await raw.put(`${keys.root}votes/tx-1/node-000`).value("{not json")),
     close: async () => {

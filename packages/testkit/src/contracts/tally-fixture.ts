@@ -61,6 +61,8 @@ export interface TallyWorld {
   loseCharters(epoch: Epoch | null): Promise<void>;
   /** Writes a key under the cluster that nobody can read. */
   writeUnreadable(): Promise<void>;
+  /** Raises the alarm NOSPACE, as a store at its quota does. Without it, its laws are skipped. */
+  fill?(): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -853,6 +853,31 @@ function purgeLaws(): void {
     expect((await snapshotOf(A)).status).toBe("CONFIRMED");
   });
 
+  test("a full store refuses commits, but can be read, watched, purged of votes and compacted", async ({
+    skip,
+  }) => {
+    if (world.fill === undefined) return skip();
+    const before = await store.revision();
+    await confirm(A);
+    const refused = await prepare(B, 0);
+    await world.fill();
+    try {
+      await expect(commit(refused)).rejects.toMatchObject({ code: "NO_SPACE", retryable: true });
+      expect((await store.storage()).alarms).toEqual(["NOSPACE"]);
+      expect((await store.readConfig()).set).toEqual(set);
+      await new Watched(store, before).take(1);
+      const throughRevision = await store.revision();
+      // Only an etcd whose file is beyond the quota refuses the whole purge.
+      const [outcome] = await store.purge([{ txId: A, level: "votes", throughRevision }]);
+      expect(["purged", "freed"]).toContain(outcome);
+      expect(await snapshotOf(A)).toMatchObject({ status: "CONFIRMED", votes: { size: 0 } });
+      expect(await store.compact(await store.revision())).toBe(true);
+    } finally {
+      await store.disarm();
+    }
+    await expectCommitted(refused);
+  });
+
   test("storage tells sizes and alarms, and defragmenting and disarming a healthy store change nothing", async () => {
     await confirm(A);
     const { alarms, dbSizeInUseBytes, dbSizeBytes } = await store.storage();
@@ -1080,6 +1105,41 @@ function leaseLaws(): void {
     a.release("a ends");
     expect(await Promise.all([a.ended, b])).toEqual(["a ends", 2]);
     expect([order, await store.leader("n")]).toEqual([["a ends", "b"], null]);
+  });
+
+  test("a full store keeps its leader, and elects no other until it is disarmed", async ({
+    skip,
+  }) => {
+    if (world.fill === undefined) return skip();
+    const a = await leading(store);
+    await world.fill();
+    const b = store.campaign("other", "b", 60, async () => (await store.storage()).alarms);
+    try {
+      await world.pass(1_000);
+      expect([await store.leader("n"), await store.leader("other")]).toEqual(["a", null]);
+    } finally {
+      await store.disarm();
+    }
+    await world.pass(1_000);
+    expect(await b).toEqual([]);
+    a.release("a ends");
+    expect(await a.ended).toBe("a ends");
+  });
+
+  test("a waiting candidate keeps its turn over a compaction and a restart of the servers", async () => {
+    const [second, a] = [await world.client(), await leading(store)];
+    const b = second.campaign("n", "b", 60, async () => "b leads");
+    // Meanwhile the candidate begins to wait, at a revision that is then compacted.
+    await open(...idsOf(20));
+    await store.compact(await store.revision());
+    await world.restart();
+    // A watch that resumes later than the candidate's shows that the client has reconnected.
+    const resumed = new Watched(second, await second.revision().catch(() => second.revision()));
+    await open(A).catch(() => open(A));
+    await resumed.take(1);
+    a.release("a ends");
+    expect(await b).toBe("b leads");
+    await a.ended;
   });
 
   test("a candidate that gives up waiting leaves the queue", async () => {

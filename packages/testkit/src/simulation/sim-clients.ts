@@ -76,6 +76,7 @@ export function simTallyClient(
   const { over, lasting, campaign, stop } = tallyStreams(shared, {
     stand: (effect) => link.call("campaign", effect),
     arrival: (signal) => link.arrival("campaign", { signal }),
+    pause: (signal) => pause(link, RETRY_MS, signal),
     keepLease,
     revoke,
   });

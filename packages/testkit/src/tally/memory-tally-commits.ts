@@ -218,7 +218,7 @@ export function pageOfViolations(
 export function purgeAll(shared: SharedTally, requests: readonly PurgeRequest[]) {
   const changes: Change[] = [];
   const outcomes = requests.map((request) => purgeOne(shared, request, changes));
-  if (outcomes.includes("purged")) shared.publish(changes);
+  if (outcomes.includes("purged") || outcomes.includes("freed")) shared.publish(changes);
   return outcomes;
 }
 
@@ -234,6 +234,13 @@ function purgeOne(
   if (level === "votes" && tx.votes.size === 0 && tx.decision !== null) return "gone";
   // Its version is also the revision of its last change: every commit rewrites the status.
   if (tx.version > throughRevision && tx.votes.size > 0) return "kept";
+  if (!shared.quota.tryWrite()) {
+    // A full store can only delete, so it keeps the votes of an id whose decision is not written.
+    if (tx.votes.size === 0 || tx.decision === null) return "kept";
+    tx.votes.clear();
+    changes.push({ kind: "archived", txId });
+    return "freed";
+  }
   // Watchers see what etcd's keys tell: a decision that had to be written, and votes that went.
   if (tx.decision === null) changes.push({ kind: "decision", txId, decision });
   if (tx.votes.size > 0) changes.push({ kind: "archived", txId });

@@ -30,7 +30,9 @@ import {
   StoreError,
   type TallyStorage,
 } from "@quorate/ports";
+import { CompactedError } from "@quorate/ports/internal";
 import { Changes } from "../stand-in.ts";
+import { MemoryQuota } from "./memory-quota.ts";
 
 export type OpenViolation = StandaloneViolation["violation"];
 
@@ -77,6 +79,7 @@ export class SharedTally {
   retiredThrough: bigint | null = null;
   /** What the files would take, and the quota: set by tests. Writes are refused while an alarm is raised. */
   storage: TallyStorage = { dbSizeBytes: 0, dbSizeInUseBytes: 0, quotaBytes: null, alarms: [] };
+  readonly quota: MemoryQuota = new MemoryQuota(this);
   readonly strayViolations = new Map<string, OpenViolation>();
   readonly bans = new Map<PeerId, { readonly ban: BanEntry; readonly version: bigint }>();
   /** What was put together, by node, run and first sequence number; the last written is the last. */
@@ -263,12 +266,14 @@ export class SharedTally {
     const corrupt = (why: string) => new StoreError("CORRUPT", why, { retryable: false });
     if (after > this.#revision)
       throw corrupt(`history ends before ${after}: a snapshot was restored`);
-    if (after + 1n < this.compacted) throw corrupt(`revisions after ${after} are compacted away`);
+    if (after + 1n < this.compacted)
+      throw new CompactedError(`revisions after ${after} are compacted away`);
     const oldest = this.#history[0]?.revision ?? 0n;
     return this.#history[Math.max(0, Number(after - oldest) + 1)] ?? null;
   }
 
   #grantLease(ttlSeconds: number): number {
+    this.quota.admitWrite();
     const id = ++this.#leaseCount;
     const cancelExpiry = this.#scheduleExpiry(id, ttlSeconds);
     this.#leases.set(id, { ttlSeconds, cancelExpiry, onEnd: [] });

@@ -15,6 +15,7 @@ import {
   type TallyGuard,
   violationsOf,
 } from "./memory-tally-commits.ts";
+import { LEASE_RETRY_MS } from "./memory-quota.ts";
 import { moveMark, pageOfDecided, retireAll } from "./memory-retirement.ts";
 import type { SharedTally } from "./memory-tally-shared.ts";
 import { type TallyClient as Port, tallyStreams } from "./tally-streams.ts";
@@ -81,6 +82,7 @@ export class MemoryTallyStore implements Port {
     this.#streams = tallyStreams(shared, {
       stand: (effect) => effect(),
       arrival: async () => {},
+      pause: (signal) => this.#pause(signal),
       keepLease: (...lease) => this.#keepLease(...lease),
       revoke: async (leaseId) => this.#revoke(leaseId),
     });
@@ -99,7 +101,7 @@ export class MemoryTallyStore implements Port {
   }
 
   initCluster: Port["initCluster"] = (first, options) =>
-    this.#call("config", options, (shared) => {
+    this.#write("config", options, (shared) => {
       if (shared.config !== null) return "exists";
       shared.setConfig(first);
       return "created";
@@ -109,10 +111,10 @@ export class MemoryTallyStore implements Port {
     this.#call("config", options, (shared) => configOf(shared, options));
 
   restoreCharters: Port["restoreCharters"] = (known, options) =>
-    this.#call("config", options, (shared) => shared.restoreCharters(known));
+    this.#write("config", options, (shared) => shared.restoreCharters(known));
 
   advanceCharter: Port["advanceCharter"] = ({ charter, signatures }, epochVersion, options) =>
-    this.#call("config", options, (shared) => {
+    this.#write("config", options, (shared) => {
       const config = configOf(shared);
       // Of a lost reply, repeated: the charter in force is the one that is asked for.
       if (config.epochVersion !== epochVersion)
@@ -124,7 +126,7 @@ export class MemoryTallyStore implements Port {
     });
 
   propose: Port["propose"] = (charter, options) =>
-    this.#call("config", options, (shared) => {
+    this.#write("config", options, (shared) => {
       const { proposals } = shared;
       if (proposals.has(charter.fingerprint)) return;
       if (proposals.size >= LIMITS.proposalsMax)
@@ -136,7 +138,7 @@ export class MemoryTallyStore implements Port {
     });
 
   approve: Port["approve"] = (fingerprint, signer, signature, options) =>
-    this.#call("config", options, (shared) => {
+    this.#write("config", options, (shared) => {
       const proposal = shared.proposals.get(fingerprint);
       if (proposal === undefined) throw refused(`there is no proposal ${fingerprint}`);
       proposal.signatures.set(signer, signature);
@@ -146,7 +148,7 @@ export class MemoryTallyStore implements Port {
   readProposals: Port["readProposals"] = (options) => this.#call("config", options, proposalsOf);
 
   ask: Port["ask"] = (batch, options) =>
-    this.#call("signing", options, (shared) => {
+    this.#write("signing", options, (shared) => {
       const id = batchIdOf(batch, configOf(shared).set.clusterId);
       if (shared.batches.has(id)) return;
       shared.batches.set(id, { batch, signatures: new Map() });
@@ -154,7 +156,7 @@ export class MemoryTallyStore implements Port {
     });
 
   answer: Port["answer"] = (batchId, signer, signature, options) =>
-    this.#call("signing", options, (shared) => {
+    this.#write("signing", options, (shared) => {
       const asked = shared.batches.get(batchId);
       // Withdrawn meanwhile: nobody waits for it.
       if (asked === undefined) return;
@@ -168,7 +170,7 @@ export class MemoryTallyStore implements Port {
     );
 
   withdraw: Port["withdraw"] = (batchIds, options) =>
-    this.#call("signing", options, (shared) => {
+    this.#write("signing", options, (shared) => {
       const known = batchIds.filter((id) => shared.batches.delete(id));
       if (known.length > 0) shared.publish(known.map((id) => ({ kind: "batch", id, batch: null })));
     });
@@ -179,7 +181,7 @@ export class MemoryTallyStore implements Port {
   commit: Port["commit"] = (commits, epochVersion, options) => {
     const distinct = new Set(commits.map(({ writes }) => writes.txId));
     assert(distinct.size === commits.length, "the transactions of one call differ");
-    return this.#call("commit", options, (shared) => {
+    return this.#write("commit", options, (shared) => {
       const batch = options?.ask;
       const ask = batch && { id: batchIdOf(batch, configOf(shared).set.clusterId), batch };
       return commitAll(shared, this.#options.forgets, commits, epochVersion, ask);
@@ -187,10 +189,10 @@ export class MemoryTallyStore implements Port {
   };
 
   recordViolation: Port["recordViolation"] = (entry, options) =>
-    this.#call("violation", options, (shared) => recordViolation(shared, entry));
+    this.#write("violation", options, (shared) => recordViolation(shared, entry));
 
   restoreBan: Port["restoreBan"] = (entry, version, options) =>
-    this.#call("bans", options, (shared) => restoreBan(shared, entry, version));
+    this.#write("bans", options, (shared) => restoreBan(shared, entry, version));
 
   readBans(options?: AbortOptions): ReturnType<Port["readBans"]> {
     return this.#call("bans", options, ({ revision, bans }) => ({
@@ -201,7 +203,7 @@ export class MemoryTallyStore implements Port {
   }
 
   recordReceipts: Port["recordReceipts"] = (receipts, options) =>
-    this.#call("receipts", options, (shared) => shared.recordReceipts(receipts));
+    this.#write("receipts", options, (shared) => shared.recordReceipts(receipts));
 
   readReceipts: Port["readReceipts"] = (limit, options) =>
     this.#call("receipts", options, (shared) => shared.newestReceipts(limit));
@@ -229,7 +231,7 @@ export class MemoryTallyStore implements Port {
     this.#call("list", options, (shared) => pageOfIds(shared, shared.transactions.keys(), page));
 
   repairIndex: Port["repairIndex"] = (repairs, options) =>
-    this.#call("list", options, (shared) => repairIndex(shared, repairs));
+    this.#write("list", options, (shared) => repairIndex(shared, repairs));
 
   readPresence: Port["readPresence"] = (options) =>
     this.#call("presence", options, (s) => [...s.presences.values()].map((one) => one.presence));
@@ -246,16 +248,16 @@ export class MemoryTallyStore implements Port {
     this.#call("purge", options, (shared) => purgeAll(shared, requests));
 
   drop: Port["drop"] = (txId, version, options) =>
-    this.#call("purge", options, (shared) => dropOne(shared, txId, version));
+    this.#write("purge", options, (shared) => dropOne(shared, txId, version));
 
   readRetiredThrough: Port["readRetiredThrough"] = (options) =>
     this.#call("read", options, (shared) => shared.retiredThrough);
 
   moveRetiredThrough: Port["moveRetiredThrough"] = (expected, block, options) =>
-    this.#call("purge", options, (shared) => moveMark(shared, expected, block));
+    this.#write("purge", options, (shared) => moveMark(shared, expected, block));
 
   retire: Port["retire"] = (txIds, options) =>
-    this.#call("purge", options, (shared) => retireAll(shared, txIds));
+    this.#write("purge", options, (shared) => retireAll(shared, txIds));
 
   listDecided: Port["listDecided"] = (page, options) =>
     this.#call("list", options, (shared) => pageOfDecided(shared, page));
@@ -263,13 +265,18 @@ export class MemoryTallyStore implements Port {
   countTransactions: Port["countTransactions"] = (options) =>
     this.#call("list", options, (shared) => shared.transactions.size);
 
-  storage: Port["storage"] = (options) => this.#call("storage", options, ({ storage }) => storage);
+  storage: Port["storage"] = (options) =>
+    this.#call("storage", options, (shared) => {
+      shared.quota.measure();
+      return shared.storage;
+    });
 
   compact: Port["compact"] = (revision, options) =>
     this.#call("storage", options, (shared) => shared.compact(revision));
 
   defragment: Port["defragment"] = (options) =>
     this.#call("storage", options, (shared) => {
+      shared.quota.measure();
       shared.storage = { ...shared.storage, dbSizeBytes: shared.storage.dbSizeInUseBytes };
     });
 
@@ -291,7 +298,7 @@ export class MemoryTallyStore implements Port {
     this.#call("revision", options, (shared) => findRollback(shared, bookmark));
 
   writeBeacon: TallyContinuity["writeBeacon"] = (rollbackAtMs, options) =>
-    this.#call("election", options, (shared) => shared.writeBeacon(rollbackAtMs));
+    this.#write("election", options, (shared) => shared.writeBeacon(rollbackAtMs));
 
   readBeacon: TallyContinuity["readBeacon"] = (options) =>
     this.#call("revision", options, ({ beacon }) => beacon.rollbackAtMs);
@@ -320,6 +327,10 @@ export class MemoryTallyStore implements Port {
   announce: Port["announce"] = (presence, ttlSeconds, options) =>
     this.#streams.lasting(options, async (signal) => {
       while (!signal.aborted) {
+        if (!this.#shared.quota.tryWrite()) {
+          await this.#pause(signal);
+          continue;
+        }
         const leaseId = this.#shared.announce(presence, ttlSeconds);
         await this.#keepLease(leaseId, ttlSeconds, signal);
         this.#revoke(leaseId);
@@ -343,6 +354,23 @@ export class MemoryTallyStore implements Port {
       const { failBefore = false } = this.#faultOf("lease");
       if (!failBefore) this.#shared.renewLease(leaseId);
     }
+  }
+
+  /** Like `#call`, but refused while the store is full. */
+  #write<T>(
+    operation: TallyOperation,
+    options: AbortOptions | undefined,
+    effect: (shared: SharedTally) => T,
+  ): Promise<T> {
+    return this.#call(operation, options, (shared) => {
+      shared.quota.admitWrite();
+      return effect(shared);
+    });
+  }
+
+  #pause(signal: AbortSignal): Promise<void> {
+    // An abort ends the sleep early, and then the caller's loop.
+    return this.#clock.sleep(LEASE_RETRY_MS, { signal }).catch(() => {});
   }
 
   /** Carries out one call with its fault. The effect itself is synchronous, and so atomic. */

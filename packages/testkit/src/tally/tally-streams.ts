@@ -9,6 +9,7 @@ import type {
   TallyStore,
   TransactionLists,
 } from "@quorate/ports";
+import { isNoSpace } from "./memory-quota.ts";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
 /** All that one tally does. */
@@ -27,6 +28,8 @@ interface Way {
   stand(effect: () => number): number | Promise<number>;
   /** Resolves when the client has heard of the server's last change. */
   arrival(signal: AbortSignal): Promise<void>;
+  /** Waits before a full store is asked for a lease again. */
+  pause(signal: AbortSignal): Promise<void>;
   /** Resolves when the lease is lost or the signal aborts. */
   keepLease(leaseId: number, ttlSeconds: number, signal: AbortSignal): Promise<void>;
   revoke(leaseId: number): Promise<void>;
@@ -52,7 +55,14 @@ export function tallyStreams(shared: SharedTally, way: Way) {
       for (;;) {
         signal.throwIfAborted();
         // Waited for whatever happens: a place that nobody knows of would block the queue for a lease's life.
-        const leaseId = await way.stand(() => shared.stand(name, candidate, ttlSeconds));
+        let leaseId: number;
+        try {
+          leaseId = await way.stand(() => shared.stand(name, candidate, ttlSeconds));
+        } catch (error) {
+          if (!isNoSpace(error)) throw error;
+          await way.pause(signal);
+          continue;
+        }
         const [lost, done] = [new AbortController(), new AbortController()];
         const kept = way
           .keepLease(leaseId, ttlSeconds, AbortSignal.any([done.signal, over.signal]))
