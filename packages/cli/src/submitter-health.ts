@@ -14,9 +14,10 @@ const TIMEOUT_MS = 5_000;
 
 export function healthOf(checks: readonly Check[]): SubmitterHealth {
   const failing = checks.filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`);
-  // These two checks are advisory: results are delivered without the ledger, and while a minority
-  // of etcd's members is faulty.
-  const isReady = checks.every(({ ok, name }) => ok || ["ledger", "etcd members"].includes(name));
+  // These checks are advisory: results are delivered without the ledger, while a minority of etcd's
+  // members is faulty, whenever a full etcd has room again, and after a rollback.
+  const advisory = ["ledger", "etcd members", "etcd quota", "rollback"];
+  const isReady = checks.every(({ ok, name }) => ok || advisory.includes(name));
   return { state: isReady ? "ready" : "not ready", text: failing.join("; ") };
 }
 

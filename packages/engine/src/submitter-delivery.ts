@@ -26,6 +26,7 @@ import { Muted } from "./shared/evidence/muted.ts";
 import { SeenVotes } from "./shared/evidence/seen-votes.ts";
 import { withVerifiedViolations } from "./shared/evidence/verified-violations.ts";
 import type { SubmitterMetrics } from "./shared/monitoring/metrics.ts";
+import { followTally, type TallyFollower } from "./shared/tally/follow-tally.ts";
 import { pagesAtStart } from "./shared/tally/open-index.ts";
 import { TallyView } from "./shared/tally/tally-view.ts";
 import type { Options } from "./shared/uses.ts";
@@ -54,7 +55,7 @@ export interface DeliveryDependencies
   readonly charters: TrustedCharters;
   readonly election: Election;
   readonly problems: Problems;
-  readonly history: Pick<History, "onConfig" | "onChanges" | "status">;
+  readonly history: Pick<History, "onConfig" | "onChanges" | "onGap" | "status">;
   readonly onFatal: (error: unknown) => void;
   readonly retirer?: Pick<Retirer, "purgedAmong"> | undefined;
   readonly abortRequests?: AbortReplayDependencies["exchange"] | undefined;
@@ -80,8 +81,10 @@ export class SubmitterDelivery {
   readonly #seen: SeenVotes;
   readonly #evictor: VoteEvictor;
   readonly #muted: Muted;
-  /** Where the change stream began. */
+  /** Where the change stream began, or where it continued after a compaction. */
   #startRevision = 0n;
+  /** Aborts when the tally has been read again. The leader then starts its work over. */
+  #reloaded = new AbortController();
   #leading = false;
 
   constructor(options: DeliveryOptions, dependencies: DeliveryDependencies) {
@@ -119,12 +122,17 @@ export class SubmitterDelivery {
     this.view.load(await store.readPresence(options));
     await this.#loadOpen(options);
     const tasks = this.#tasks;
-    tasks.start("watch", (until) => store.watch(revision, (set) => this.#onChanges(set), until));
+    const follower: TallyFollower = {
+      feed: store,
+      onChanges: (set) => this.#onChanges(set),
+      reload: (call) => this.#reload(call),
+    };
+    tasks.start("watch", (until) => followTally(revision, follower, this.#deps, until));
     tasks.start("charters", (until) => charters.run((config) => this.#adopt(config), until));
     const role: Role = {
       name: "submitter",
       electionName: `submitter/${chain.chainId}/${signer.address}`,
-      work: (signal) => this.#lead(signal),
+      work: (signal) => this.#keepLeading(signal),
       isCatchingUp: () => history.status().isCatchingUp,
     };
     tasks.start(role.name, (until) => holdRole(role, this.#options, this.#deps, until));
@@ -138,6 +146,21 @@ export class SubmitterDelivery {
   #adopt(config: ClusterConfig): void {
     this.#config = config;
     this.#deps.history.onConfig(config);
+  }
+
+  async #reload(options: Options): Promise<bigint> {
+    const { store, charters, history } = this.#deps;
+    const revision = await store.revision(options);
+    history.onGap(revision);
+    this.#adopt(await charters.readChanged(options));
+    const presence = await store.readPresence(options);
+    this.#startRevision = revision;
+    this.view.skipTo(revision);
+    this.view.load(presence);
+    await this.#loadOpen(options);
+    this.#reloaded.abort(new Error("the tally was read again"));
+    this.#reloaded = new AbortController();
+    return revision;
   }
 
   async #loadOpen(options: AbortOptions): Promise<void> {
@@ -171,6 +194,17 @@ export class SubmitterDelivery {
 
   get #newestRevision(): bigint {
     return this.view.revision > this.#startRevision ? this.view.revision : this.#startRevision;
+  }
+
+  /** Leads until the signal aborts. After each reload of the tally it takes over anew. */
+  async #keepLeading(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const reloaded = this.#reloaded.signal;
+      await this.#lead(AbortSignal.any([signal, reloaded])).catch((error: unknown) => {
+        if (error !== reloaded.reason) throw error;
+      });
+      if (!reloaded.aborted) return;
+    }
   }
 
   async #lead(signal: AbortSignal): Promise<void> {

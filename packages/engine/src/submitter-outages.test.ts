@@ -256,3 +256,87 @@ test("leases that end while history catches up are taken again, and history goes
   await pass(BLOCK_MS);
   expect(fatal).toHaveLength(2);
 });
+
+function fill({ shared }: Tally): void {
+  shared.storage = { ...shared.storage, alarms: ["NOSPACE"] };
+}
+
+const projectorOf = (service: SubmitterService) =>
+  service.checks().find(({ name }) => name === "projector")?.detail;
+
+test("a full etcd's history is copied without a lease, and results follow once it has room", async () => {
+  const [tally, audit] = [new Tally(), createMemoryAuditLog()];
+  await tally.vote("decided", "77777");
+  fill(tally);
+  const { service, fatal, pass } = await start(tally, undefined, audit);
+  await pass(2 * BLOCK_MS);
+  expect([await audit.position(), service.leading]).toEqual([tally.shared.revision, false]);
+  expect(projectorOf(service)).toMatch(/without a lease/);
+  await tally.store.disarm();
+  await pass(MINUTE_MS);
+  expect([await tally.status("decided"), fatal]).toEqual(["CONFIRMED", []]);
+  expect(projectorOf(service)).toBe(`at revision ${tally.shared.revision}`);
+});
+
+/** Another process is elected to copy history, and copies nothing. */
+function electOther(tally: Tally): void {
+  const forEver = () => new Promise<never>(() => {});
+  tally.store.campaign("projector", "other", 10, forEver).catch(() => {});
+}
+
+test("a submitter that copied without a lease stands by, and is ready, once another is elected", async () => {
+  const [tally, real] = [new Tally(), createMemoryAuditLog()];
+  await tally.vote("open", "7....");
+  fill(tally);
+  const append = vi.fn(() => Promise.reject(new Error("PostgreSQL is away")));
+  const { service, fatal, pass } = await start(tally, undefined, overriding(real, { append }));
+  await pass(2 * BLOCK_MS);
+  expect(service.problems.all).toMatchObject([{ name: "projecting history" }]);
+  await tally.store.disarm();
+  electOther(tally);
+  await pass(BLOCK_MS);
+  append.mockClear();
+  await pass(MINUTE_MS);
+  expect([projectorOf(service), append.mock.calls, fatal]).toEqual(["standing by", [], []]);
+  expect(service.checks().filter(({ ok }) => !ok)).toEqual([]);
+});
+
+test("a projector that lost its lease while catching up ends once another is elected", async () => {
+  const tally = new Tally();
+  for (let i = 0; i < 1_100; i++) tally.shared.publish([]);
+  const append = () => Promise.reject(new Error("PostgreSQL is away"));
+  const audit = overriding(createMemoryAuditLog(), { append });
+  const { fatal, pass } = await start(tally, undefined, audit);
+  await pass(BLOCK_MS);
+  electOther(tally);
+  await pass(BLOCK_MS);
+  tally.shared.endLease(tally.shared.queues.get("projector")[0].leaseId);
+  await pass(BLOCK_MS);
+  expect(fatal).toEqual([new Error("the projector's lease was lost")]);
+});
+
+test("a leader whose watch falls behind a compaction delivers what it missed, each result once", async () => {
+  const tally = new Tally();
+  const stall = { isOn: false };
+  const stalling = (port) => {
+    if (!("watch" in port)) return port;
+    const watch = (after, onChanges, options) => {
+      const late = async (set) => {
+        if (stall.isOn) await tally.clock.sleep(BLOCK_MS);
+        await onChanges(set);
+      };
+      return port.watch(after, late, options);
+    };
+    return overriding(port, { watch });
+  };
+  const { real, fatal, pass } = await start(tally, stalling);
+  await pass(MINUTE_MS, { deciding: true });
+  stall.isOn = true;
+  for (const id of ["a", "b", "c"]) await tally.vote(id, "77777");
+  tally.shared.compact(tally.shared.revision);
+  stall.isOn = false;
+  await pass(2 * MINUTE_MS, { deciding: true });
+  expect((await pass(MINUTE_MS)).unconfirmed).toBe(0);
+  for (const id of ["a", "b", "c"]) expect(await tally.status(id)).toBe("CONFIRMED");
+  expect([real.duplicates(), fatal]).toEqual([[], []]);
+});

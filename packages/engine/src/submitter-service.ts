@@ -18,7 +18,11 @@ import { withLists } from "./shared/tally/with-lists.ts";
 import { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
 import type { AbortReplayDependencies } from "./submitter/abort-replay.ts";
 import type { History } from "./submitter/history/history.ts";
-import { HistoryService, type LedgerSetup } from "./submitter/history/history-service.ts";
+import {
+  type Collector,
+  HistoryService,
+  type LedgerSetup,
+} from "./submitter/history/history-service.ts";
 import type { Retirer } from "./submitter/history/retirer.ts";
 import { SubmitterHealth } from "./submitter/submitter-health.ts";
 import { type DeliveryOptions, SubmitterDelivery } from "./submitter-delivery.ts";
@@ -43,7 +47,7 @@ export interface SubmitterDependencies
   /**
    * The garbage collector. It runs in every process, but normally only the elected one collects.
    */
-  readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
+  readonly collector?: Collector;
   /** Tells which results were removed from etcd. Omitted if no result is ever removed. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
   /**

@@ -35,8 +35,8 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, wrap = (port) =
   const tally = new Tally(cluster);
   const { clock } = tally;
   const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
-  const etcd = { isAway: false };
-  const store = tally.client(() => ({ failBefore: etcd.isAway }));
+  const etcd = { isAway: false, delayMs: undefined as number | undefined };
+  const store = tally.client(() => ({ failBefore: etcd.isAway, delayMs: etcd.delayMs }));
   const chain = new MemoryChain({ cluster, finalizedDepth: 1 }, tally);
   const network = new MemoryNetwork({ clock });
   const gossip = new MemoryGossip(nodeAt(CLUSTER, 0), network);
@@ -108,6 +108,35 @@ test("a forged ban that is there at the start disconnects nobody, and holds up n
   const cast = peek(node.cast(tx("tx"), SEVEN));
   await tally.pass(100);
   expect(cast.value()).toMatchObject({ kind: "RECORDED" });
+});
+
+test("a node that falls behind a compaction learns the bans, ids and batches that it missed", async () => {
+  const { tally, node, store, etcd, banned } = stage();
+  await node.start();
+  const onGap = vi.fn();
+  node.committed.subscribeToGaps(onGap);
+  await tally.vote("decided", "77...");
+  await tally.pass(100);
+  etcd.delayMs = 1_000;
+  await tally.vote("open", ".7...");
+  await tally.vote("open", "..7..");
+  await tally.vote("decided", "..77.");
+  await tally.claim("decided");
+  const items = [{ txId: tx("decided"), value: SEVEN }];
+  await tally.store.ask({ kind: "results", charter: CLUSTER.set.fingerprint, items });
+  await tally.store.recordViolation(minorityOffence(CLUSTER, 4));
+  tally.shared.publish([]);
+  tally.shared.compact(tally.shared.revision);
+  etcd.delayMs = undefined;
+  await tally.pass(3_000);
+  expect(onGap).toHaveBeenCalledOnce();
+  expect(banned.flat()).toEqual([nodeAt(CLUSTER, 4).peerId]);
+  expect(node.view.votes(tx("open")).size).toBe(2);
+  expect(node.view.status(tx("decided"))).not.toBe("COLLECTING");
+  expect((await store.asked())[0]?.signatures.size).toBe(1);
+  // The watch has continued, and the deadline of the id that opened meanwhile is running.
+  await tally.pass(CLUSTER.set.rules.deadlineMs + 5_000);
+  expect(node.view.status(tx("open"))).toBe("ABORTED_BYZANTINE");
 });
 
 describe("after a migration", () => {

@@ -47,6 +47,16 @@ test("the client gets each message once and in order, over a broken connection a
   for (let n = 1; n <= 30; n++) expect(Object(await next()).n).toBe(n);
 });
 
+test("after an interruption no listener resumes, so none overlooks the missing messages", async () => {
+  const { feed, listen } = await serve();
+  const { next } = listen();
+  await next();
+  feed.interrupt();
+  expect(await next()).toMatchObject({ type: "hello", resumed: false });
+  feed.publish({ n: 1 });
+  expect(await next()).toMatchObject({ n: 1 });
+});
+
 test("a WebSocket resumes by `after`, and an event stream by Last-Event-ID", async () => {
   const world = await serve();
   const { url } = world.access;

@@ -105,6 +105,15 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
       send(socket, JSON.stringify({ position: last?.position, ...hello(), resumed: at >= 0 }));
       for (const { text } of missed) send(socket, text);
     },
+    /**
+     * Call when messages are missing. All listeners are disconnected and none can resume, so each
+     * learns that it must read the current state.
+     */
+    interrupt: () => {
+      kept = [];
+      for (const socket of answered.keys())
+        drop(socket, TRY_LATER, "events were missed: connect again");
+    },
     /** Closes the feed and all its listeners. Idempotent. */
     close: () => {
       clearInterval(timer);

@@ -1,5 +1,6 @@
 import { checksOfRollback, describeRollback, judgeContinuity } from "@quorate/engine/internal";
 import type { AuditLog, Clock, TallyStore } from "@quorate/ports";
+import { CompactedError } from "@quorate/ports/internal";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /**
@@ -40,7 +41,14 @@ export async function checkProjector(
         "the history in PostgreSQL was copied from a different etcd cluster, or etcd was restored",
         "at its next start, the submitter begins a new history lineage for this etcd; see docs/operate/recovery.md#restore-etcd-or-postgresql",
       );
-    const pending = await firstAfter(tally, position ?? 0n, signal);
+    const pending = await firstAfter(tally, position ?? 0n, signal).catch(
+      async (error: unknown) => {
+        // etcd is compacted behind the projector, so this is harmless if the projector has moved on.
+        const moved = await audit.position({ signal });
+        if (!(error instanceof CompactedError) || moved === position) throw error;
+        return moved;
+      },
+    );
     const isBehind = (): boolean => pending !== null && (position ?? 0n) < pending;
     const until = clock.monotonicMs() + ADVANCE_WAIT_MS;
     while (isBehind() && clock.monotonicMs() < until) {

@@ -141,6 +141,16 @@ export class Witness {
       }
   }
 
+  /**
+   * Call when the node's watch skips to this revision. Entries of the skipped commits can't be
+   * compared, so other trustees must certify them.
+   */
+  onGap(revision: bigint): void {
+    this.#feed.restart(Number(revision));
+    this.#request = undefined;
+    this.#job.wake();
+  }
+
   run(options: Options): Promise<void> {
     return this.#job.run(options);
   }

@@ -106,6 +106,12 @@ export class RetiredIds {
     return detail === null ? [] : [{ name: "spent", ok: false, advisory: true, detail }];
   }
 
+  /** Call when the node's watch skips revisions, which may have removed any id from etcd. */
+  async onGap(options: AbortOptions): Promise<void> {
+    this.#followed.clear();
+    await this.#spent.readMark(options);
+  }
+
   onChanges({ changes }: ChangeSet): void {
     for (const change of changes) {
       if (change.kind === "decision" && change.decision === null)

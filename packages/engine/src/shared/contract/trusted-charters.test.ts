@@ -94,6 +94,17 @@ function run(): readonly Charter[] {
   return told;
 }
 
+test("a charter is adopted although a full etcd refuses it, and is written once there is room", async () => {
+  await world.enact(NEXT);
+  world.shared.storage = { ...world.shared.storage, alarms: ["NOSPACE"] };
+  await expectFollows(charters, NEXT);
+  expect(await inEtcd()).toEqual(FIRST);
+  await world.store.disarm();
+  run();
+  await world.pass(10_000);
+  expect(await inEtcd()).toEqual(NEXT);
+});
+
 describe("the first charter", () => {
   test("is known by its fingerprint, and needs no endpoint", async () => {
     world.fault = { fail: true };

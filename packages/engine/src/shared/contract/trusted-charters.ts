@@ -467,7 +467,9 @@ export class TrustedCharters {
         config = await this.#readStore(options);
       }
     } catch (error) {
-      if (!(error instanceof StoreError) || error.retryable) throw error;
+      if (!(error instanceof StoreError)) throw error;
+      // A full etcd must not block start-up, because the submitter frees space only afterwards.
+      if (error.retryable && error.code !== "NO_SPACE") throw error;
       logger.error("the charters in force can't be written to etcd", { error });
     }
     return config;

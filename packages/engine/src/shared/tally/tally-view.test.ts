@@ -198,6 +198,22 @@ describe("single steps", () => {
     expect(plain(view.snapshot(A)!.snapshot)).toEqual(plain(await tally.snapshot("a")));
   });
 
+  test("after the stream has skipped revisions, a read from before them is not trusted", async () => {
+    await tally.cast("a", 0);
+    follow();
+    const stale = await tally.read("a");
+    await tally.cast("a", 1);
+    tally.news();
+    view.skipTo(tally.shared.revision);
+    view.adopt(stale);
+    await tally.cast("a", 2);
+    follow();
+    // The stale read and the last revision together would lack the second vote.
+    expect(view.snapshot(A)).toBeNull();
+    view.adopt(await tally.read("a"));
+    expect(view.snapshot(A)?.snapshot.votes.size).toBe(3);
+  });
+
   test("a violation recorded by itself touches its transaction, and no older read or decision hides it", async () => {
     await tally.cast("a", 0);
     follow();

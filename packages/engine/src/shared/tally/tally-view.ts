@@ -60,6 +60,8 @@ export class TallyView {
   readonly #presence = new Map<PeerId, Presence>();
   readonly #entriesMax: number;
   #revision = 0n;
+  /** The stream has skipped the revisions up to this one, so it can't complete an older read. */
+  #skippedThrough = 0n;
   /**
    * Caches the last lookup. Callers make several queries about one id, and lookups in a large map
    * miss the CPU cache.
@@ -123,6 +125,19 @@ export class TallyView {
     for (const p of presence) this.#presence.set(p.peerId, p);
   }
 
+  /**
+   * Forgets all ids and presence records, because the change stream skips to this revision. Bans
+   * stay in force.
+   */
+  skipTo(revision: bigint): void {
+    this.#revision = revision;
+    this.#skippedThrough = revision;
+    this.#lastId = "";
+    this.#entries.clear();
+    this.#confirmed.clear();
+    this.#presence.clear();
+  }
+
   /** Adds an incomplete entry for an id that existed before the stream began. */
   noteExisting(txId: TxId, status: TxStatus, record: TxRecord): void {
     if (this.#entries.has(txId)) return;
@@ -182,6 +197,7 @@ export class TallyView {
 
   /** Stores a snapshot from a direct read or write, unless this cache already has a newer one. */
   adopt(fresh: VersionedSnapshot): void {
+    if (fresh.revision < this.#skippedThrough) return;
     const { txId, status, record, votes, violations, claim, decision } = fresh.snapshot;
     const entry = this.#get(txId);
     // The stream has overtaken this read, so adopting it would undo newer changes.

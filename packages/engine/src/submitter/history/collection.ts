@@ -26,6 +26,9 @@ export interface CollectionDependencies extends DropDependencies, Uses<"clock" |
   readonly retirer?: Pick<Retirer, "retire" | "sweep" | "beginPass">;
 }
 
+/** Whether history had all of etcd's revisions, and if not, whether it was advancing. */
+type HistoryProgress = "complete" | "advancing" | "stalled";
+
 const PAGE_MAX = 300;
 /** Maximum rows per PostgreSQL transaction, so that their locks are held only briefly. */
 const ROWS_MAX = 1_000;
@@ -117,6 +120,7 @@ export class Collection {
    */
   #purgeUntilMs = Number.NEGATIVE_INFINITY;
   #hasRetiringFailed = false;
+  #history: HistoryProgress = "complete";
 
   constructor(
     options: CollectionOptions,
@@ -127,6 +131,11 @@ export class Collection {
     this.#deps = dependencies;
     this.#abort = abort;
     this.#sinceMs = dependencies.clock.monotonicMs();
+  }
+
+  /** The state of history at the last urgent compaction. */
+  get history(): HistoryProgress {
+    return this.#history;
   }
 
   /**
@@ -194,6 +203,17 @@ export class Collection {
     return (await this.#storage()).dbSizeBytes;
   }
 
+  /**
+   * Returns the revision up to which etcd's changes are in history. Call it right before each purge
+   * and compaction, because etcd may be rolled back during a long collection.
+   * @throws if etcd no longer continues that history
+   */
+  async #copiedRevision(): Promise<bigint | null> {
+    const { position, discontinuity } = await judgeContinuity(this.#deps, this.#abort);
+    if (discontinuity === null) return position;
+    throw new Error(`etcd was restored during the collection: ${discontinuity.evidence}`);
+  }
+
   #storage(): Promise<TallyStorage> {
     return this.#deps.store.storage(this.#abort);
   }
@@ -207,7 +227,7 @@ export class Collection {
   }
 
   async *#purgePages(level: PurgeLevel, ageMs: number) {
-    const { store, charters, retention, audit } = this.#deps;
+    const { store, charters, retention } = this.#deps;
     const limit = this.#options.pageMax ?? PAGE_MAX;
     let after: string | null = null;
     do {
@@ -220,7 +240,7 @@ export class Collection {
         { level, settledForMs, after, limit },
         this.#abort,
       );
-      const throughRevision = (await audit.position(this.#abort)) ?? 0n;
+      const throughRevision = (await this.#copiedRevision()) ?? 0n;
       const requests = txIds.map((txId) => ({ txId, level, throughRevision }));
       const outcomes = txIds.length === 0 ? [] : await store.purge(requests, this.#abort);
       const gone = txIds.filter((_, i) => outcomes[i] === "purged" || outcomes[i] === "gone");
@@ -283,7 +303,7 @@ export class Collection {
   }
 
   async #compact({ inBackground = false } = {}): Promise<void> {
-    const position = await this.#deps.audit.position(this.#abort);
+    const position = await this.#copiedRevision();
     const revision = await this.#deps.store.revision(this.#abort);
     const margin = this.#options.retention.compactionMarginRevisions;
     await this.#compactTo(compactionTarget({ revision, position }, margin), inBackground);
@@ -297,12 +317,16 @@ export class Collection {
     const { store, audit, clock } = this.#deps;
     const revision = await store.revision(this.#abort);
     const untilMs = clock.monotonicMs() + PROJECTION_WAIT_MS;
-    let position = await audit.position(this.#abort);
+    const first = await audit.position(this.#abort);
+    let position = first;
     while ((position ?? 0n) < revision && clock.monotonicMs() < untilMs) {
       await clock.sleep(PROJECTION_POLL_MS, this.#abort);
       position = await audit.position(this.#abort);
     }
+    if ((position ?? 0n) >= revision) this.#history = "complete";
+    else this.#history = position === first ? "stalled" : "advancing";
     await clock.sleep(graceMs, this.#abort);
+    position = await this.#copiedRevision();
     await this.#compactTo(compactionTarget({ revision, position }, 0));
   }
 

@@ -226,6 +226,13 @@ test.each([
   expect(world.retention.archived).toEqual(ids);
 });
 
+test("a collection stops purging and compacting as soon as etcd is restored", async () => {
+  const ids = await world.settle(3);
+  world.afterStep = () => void (world.lineageId = "other");
+  await expect(world.collect(2 * DAY_MS)).rejects.toThrow(/restored during the collection/);
+  expect([await world.left(ids), world.compactions]).toEqual([["status", "all", "all"], []]);
+});
+
 /** 1,000 bytes a transaction whose votes are there and 200 without them, of a quota; what is purged counts until it is compacted away. */
 function sized(ids: readonly string[], quotaBytes = 10_000): readonly string[] {
   let [compacted, inUse] = [0, 1_000 * ids.length];
@@ -304,6 +311,47 @@ test("a full etcd is compacted, defragmented and disarmed, whoever leads", async
   await world.pass(100_000);
   expect(world.shared.storage).toMatchObject({ alarms: [], dbSizeBytes: 400 });
   expect(world.compactions.length).toBeGreaterThan(0);
+});
+
+/** Lets the alarm be raised, and a running collector react to it. */
+async function raiseAlarm(dbSizeInUseBytes: number): Promise<void> {
+  world.shared.storage = { ...FULL, dbSizeInUseBytes };
+  for (let i = 0; i < 100 && world.shared.storage.alarms.length > 0; i++) await world.pass(1_000);
+  await world.pass(30_000);
+}
+
+test.each([
+  [/nothing more that may be removed/, "now"],
+  [/history in PostgreSQL .* does not advance/, 2n],
+  [/history has not begun/, null],
+] as const)(
+  "an alarm that returns after a futile collection asks for a higher quota: %s",
+  async (cause, position) => {
+    await world.settle();
+    const collector = world.collector();
+    void collector.run(world);
+    await world.pass(1_000);
+    world.position = position;
+    await raiseAlarm(950);
+    // The operator may have raised the quota already.
+    expect(collector.checks()).toEqual([]);
+    await raiseAlarm(950);
+    const [check] = collector.checks();
+    expect(check).toMatchObject({ name: "etcd quota", ok: false, diagnosis: "etcd-quota" });
+    expect(check?.detail).toMatch(cause);
+    await world.pass(2 * MINUTE_MS);
+    expect(collector.checks()).toEqual([]);
+  },
+);
+
+test("an alarm that returns after enough was freed asks for no higher quota", async () => {
+  await world.settle();
+  const collector = world.collector();
+  void collector.run(world);
+  for (const _ of [1, 2, 3]) {
+    await raiseAlarm(400);
+    expect(collector.checks()).toEqual([]);
+  }
 });
 
 test("a file beyond the quota is rewritten, though what is free in it was not counted yet, and not in vain again", async () => {

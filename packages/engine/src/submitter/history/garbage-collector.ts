@@ -1,4 +1,11 @@
-import type { AbortOptions, Election, MetricsFactory, Random, TallyStorage } from "@quorate/ports";
+import type {
+  AbortOptions,
+  Check,
+  Election,
+  MetricsFactory,
+  Random,
+  TallyStorage,
+} from "@quorate/ports";
 import type { Options } from "../../shared/uses.ts";
 import { Problems } from "@quorate/runtime";
 import { overriding } from "../../shared/util/port-overrides.ts";
@@ -13,6 +20,7 @@ import {
 import { dropLone } from "./drop-lone.ts";
 import { garbageMetrics } from "./garbage-metrics.ts";
 import { QuotaEstimate } from "./quota-estimate.ts";
+import { SpaceShortage } from "./space-shortage.ts";
 
 export interface CollectorOptions extends CollectionOptions {
   /** This process's name in leader elections. It must be unique. */
@@ -52,6 +60,8 @@ export type GcReport = Readonly<Collection["done"]> & {
  */
 const TURN_MS = 10_000;
 
+const STALLED = "history in PostgreSQL lacks its newest revisions, and does not advance";
+
 const STEPS = {
   campaign: "electing a collector",
   collect: "collecting garbage",
@@ -68,6 +78,7 @@ export class GarbageCollector {
   readonly #deps: CollectorDependencies;
   readonly #metrics: ReturnType<typeof garbageMetrics>;
   readonly #problems: Problems;
+  readonly #shortage: SpaceShortage;
   #collecting: Promise<GcReport> | null = null;
   /** The size of etcd's file after the last defragmentation. It is ignored after an alarm. */
   #vainBytes = 0;
@@ -85,6 +96,7 @@ export class GarbageCollector {
     this.#deps = { ...dependencies, store: overriding(store, { storage }) };
     this.#problems = dependencies.problems ?? new Problems(dependencies);
     this.#metrics = garbageMetrics(dependencies.metrics);
+    this.#shortage = new SpaceShortage(options.retention.highMark);
   }
 
   /** The leader runs every `intervalMs`. On NOSPACE every instance runs, because a full etcd grants no election lease. */
@@ -98,6 +110,11 @@ export class GarbageCollector {
       this.#collecting = null;
     });
     return this.#collecting;
+  }
+
+  /** The readiness checks that fail: `etcd quota`, if collecting does not free enough space. */
+  checks(): readonly Check[] {
+    return this.#shortage.checks();
   }
 
   async #campaign(options: Options): Promise<void> {
@@ -187,6 +204,7 @@ export class GarbageCollector {
       const storage = await this.#deps.store.storage(options).catch(() => null);
       if (storage === null || options.signal.aborted) continue;
       this.#gauge(storage);
+      this.#shortage.noteStorage(storage, this.#deps.clock.monotonicMs());
       if (isFull(storage)) await this.#guardedRun(options);
     }
   }
@@ -213,7 +231,8 @@ export class GarbageCollector {
     const sinceMs = clock.monotonicMs();
     const collection = new Collection(this.#options, this.#deps, options);
     try {
-      const before = await this.#awaitTurn(options);
+      const found = await store.storage(options);
+      const before = isFull(found) ? await this.#awaitTurn(options) : found;
       this.#gauge(before);
       const skipped = await whyNotPurge(this.#deps, options);
       if (skipped === null) await collection.purgeTally(before);
@@ -221,6 +240,12 @@ export class GarbageCollector {
       this.#vainBytes = await collection.shrinkFile(isFull(before) ? 0 : this.#vainBytes);
       const after = await store.storage(options);
       this.#gauge(after);
+      // While history catches up, the next collection can compact more.
+      if (isFull(found) && collection.history !== "advancing") {
+        const obstacle = skipped ?? (collection.history === "stalled" ? STALLED : null);
+        const clearance = { fullBytes: found.dbSizeBytes, leftBytes: after.dbSizeBytes, obstacle };
+        this.#shortage.noteClearance(clearance, clock.monotonicMs());
+      }
       await this.#count(options);
       const durationMs = clock.monotonicMs() - sinceMs;
       const report = { durationMs, ...collection.done, before, after, skipped };
@@ -238,8 +263,6 @@ export class GarbageCollector {
    */
   async #awaitTurn(options: AbortOptions): Promise<TallyStorage> {
     const { store, clock, random } = this.#deps;
-    const storage = await store.storage(options);
-    if (!isFull(storage)) return storage;
     await clock.sleep(random.next() * TURN_MS, options);
     return await store.storage(options);
   }

@@ -1,13 +1,13 @@
 import type {
   Chain,
   ChangeSet,
+  Check,
   ClusterConfig,
   Election,
   FinalityMode,
   MetricsFactory,
   TallyStore,
 } from "@quorate/ports";
-import { runTogether } from "@quorate/runtime";
 import { Tasks, untilAborted } from "@quorate/runtime/internal";
 import type { SubmitterUses } from "../../delivery/uses.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
@@ -25,7 +25,7 @@ import { type CandidateOptions, holdRole, type Role } from "../role.ts";
 import { beaconWriter } from "./beacon.ts";
 import { checksOfRollback } from "./continuity.ts";
 import type { History, HistoryStatus } from "./history.ts";
-import { Projector } from "./projector.ts";
+import { Projector, TASK as PROJECTING } from "./projector.ts";
 import type { Retirer } from "./retirer.ts";
 import { SharedWatch } from "./shared-watch.ts";
 
@@ -42,9 +42,15 @@ export interface HistoryDependencies
   readonly metrics: MetricsFactory;
   readonly submitterMetrics: SubmitterMetrics;
   readonly onFatal: (error: unknown) => void;
-  readonly collector?: { run(options: Options): Promise<void> } | undefined;
+  readonly collector?: Collector | undefined;
   readonly retirer?: Pick<Retirer, "purgedAmong"> | undefined;
   readonly ledger?: LedgerSetup | undefined;
+}
+
+/** The garbage collector, as history runs it. */
+export interface Collector {
+  run(options: Options): Promise<void>;
+  checks?(): readonly Check[];
 }
 
 /** The options and ports that only the ledger's writer needs. */
@@ -54,7 +60,11 @@ export type LedgerSetup = Omit<WriterOptions, "finality"> &
     "files" | "sources" | "exchange" | "past" | "logSigner" | "anchors" | "sendAnchor"
   >;
 
+type Mode = "standby" | "no leader" | "elected" | "between leases";
+
 const ELECTION = "projector";
+/** How often a process without the lease reads who holds it, in ms. */
+const LEADER_POLL_MS = 2_000;
 /**
  * The number of revisions that etcd sends to a lagging watch in one reply. etcd rereads the watch's
  * whole backlog for each reply, so a long catch-up is expensive.
@@ -70,14 +80,24 @@ const GATHER_MS = 400;
 /**
  * Owns everything that keeps etcd's past and then frees its space. One elected submitter copies
  * history to PostgreSQL and writes the ledger. The collector runs in every submitter, and holds an
- * election of its own.
+ * election of its own. A process is in one of these modes:
+ *
+ * - `standby`: it copies nothing. Every process begins here.
+ * - `no leader`: no process is elected, as when a full etcd grants no lease. Space can be freed only
+ *   behind history, so every process copies it until one is elected. The ledger waits, because its
+ *   writer must write to etcd.
+ * - `elected`: it copies history, and writes the ledger.
+ * - `between leases`: it lost the lease while catching up, and works on while it campaigns again.
+ *   The process ends if another one is elected.
  */
 export class HistoryService implements History {
   readonly #options: HistoryOptions;
   readonly #deps: HistoryDependencies;
   readonly #tasks: Tasks;
-  /** The tasks that write to PostgreSQL. They may keep running between two leases. */
-  readonly #copying: Tasks;
+  /** The tasks that write to PostgreSQL. They are replaced on each return to `standby`. */
+  #copying: Tasks;
+  /** Resolves when the replaced tasks have ended. */
+  #replaced: Promise<void> = Promise.resolve();
   readonly #sharedWatch: SharedWatch;
   readonly #projector: Projector;
   readonly #writer: LedgerWriter | undefined;
@@ -85,7 +105,7 @@ export class HistoryService implements History {
   #config: ClusterConfig | null = null;
   /** The newest etcd revision that the process has seen. */
   #newestRevision = 0n;
-  #isCopying = false;
+  #mode: Mode = "standby";
 
   constructor(options: HistoryOptions, dependencies: HistoryDependencies) {
     this.#options = options;
@@ -127,6 +147,7 @@ export class HistoryService implements History {
       isCatchingUp: () => this.#isCatchingUp,
     };
     this.#tasks.start(role.name, (until) => holdRole(role, this.#options, this.#deps, until));
+    this.#tasks.start("election", (until) => this.#followElection(until));
     const { collector } = this.#deps;
     if (collector !== undefined) this.#tasks.start("collector", (until) => collector.run(until));
   }
@@ -147,12 +168,20 @@ export class HistoryService implements History {
     if (set.changes.some(({ kind }) => kind === "config")) this.#sharedWatch.detach();
   }
 
+  onGap(revision: bigint): void {
+    this.#noteRevision(revision);
+    this.#sharedWatch.detach();
+  }
+
   status(): HistoryStatus {
-    const { position } = this.#projector;
-    const detail = this.#isCopying ? `at revision ${position ?? 0n}` : "standing by";
-    const ledger = this.#writer && this.#isCopying ? [this.#writer.check()] : [];
-    const rollback = checksOfRollback(this.#projector.rollback, this.#deps.clock.nowMs());
-    const checks = [checkOf("projector", null, detail), ...rollback, ...ledger];
+    const idle = { position: null, rollback: null };
+    const { position, rollback } = this.#mode === "standby" ? idle : this.#projector;
+    const checks = [
+      checkOf("projector", null, describe(this.#mode, position)),
+      ...checksOfRollback(rollback, this.#deps.clock.nowMs()),
+      ...(this.#writer && this.#hasBeenElected ? [this.#writer.check()] : []),
+      ...(this.#deps.collector?.checks?.() ?? []),
+    ];
     return { position, isCatchingUp: this.#isCatchingUp, checks };
   }
 
@@ -170,18 +199,74 @@ export class HistoryService implements History {
 
   get #isCatchingUp(): boolean {
     const lacking = this.#newestRevision - (this.#projector.position ?? 0n);
-    return this.#isCopying && lacking > REPLY_REVISIONS;
+    return this.#mode !== "standby" && lacking > REPLY_REVISIONS;
   }
 
-  /** Starts the projector and the ledger's writer, which keep running between two leases. */
+  get #hasBeenElected(): boolean {
+    return this.#mode === "elected" || this.#mode === "between leases";
+  }
+
+  /** Resolves when the lease ends. The tasks that it has started keep running. */
   async #lead(signal: AbortSignal): Promise<void> {
+    await this.#replaced;
+    if (this.#mode === "standby") this.#startProjector();
+    if (!this.#hasBeenElected) this.#startLeaderTasks();
+    this.#mode = "elected";
+    await untilAborted({ signal });
+    this.#mode = "between leases";
+  }
+
+  #startProjector(): void {
+    this.#copying.start("projector", (until) => this.#projector.run(until));
+  }
+
+  #startLeaderTasks(): void {
     const writer = this.#writer;
     const wake = (): void => this.#projector.wake();
-    const writing = writer ? [{ run: (options: Options) => writer.run(wake, options) }] : [];
     const beacon = beaconWriter({ ...this.#deps, projector: this.#projector });
-    const parts = [this.#projector, this.#reputationKeeper, beacon, ...writing];
-    if (!this.#isCopying) this.#copying.start("projector", (until) => runTogether(parts, until));
-    this.#isCopying = true;
-    await untilAborted({ signal });
+    this.#copying.start("beacon", (until) => beacon.run(until));
+    this.#copying.start("reputations", (until) => this.#reputationKeeper.run(until));
+    if (writer) this.#copying.start("ledger", (until) => writer.run(wake, until));
   }
+
+  async #followElection(until: Options): Promise<void> {
+    const { clock, election } = this.#deps;
+    for (;;) {
+      await clock.sleep(LEADER_POLL_MS, until);
+      if (this.#mode === "elected") continue;
+      // The check `etcd` reports an outage, so a failed read only leaves the mode as it is.
+      const leader = await election.leader(ELECTION, until).catch(() => undefined);
+      until.signal.throwIfAborted();
+      if (leader === null) this.#onNoLeader();
+      else if (leader !== undefined && leader !== this.#options.candidate)
+        await this.#onOtherLeader();
+    }
+  }
+
+  #onNoLeader(): void {
+    if (this.#mode !== "standby") return;
+    this.#deps.logger.warn("no submitter is elected to copy history; copying it without a lease");
+    this.#mode = "no leader";
+    this.#startProjector();
+  }
+
+  async #onOtherLeader(): Promise<void> {
+    if (this.#mode === "between leases") throw new Error("the projector's lease was lost");
+    if (this.#mode !== "no leader") return;
+    const { logger, problems, submitterMetrics } = this.#deps;
+    logger.info("another submitter is elected to copy history; standing by");
+    this.#mode = "standby";
+    this.#replaced = this.#copying.stop(new Error("the projector is stopping"));
+    this.#copying = new Tasks(this.#deps);
+    await this.#replaced;
+    // A standby would otherwise report the stopped projector's last state for ever.
+    problems.noteTask(PROJECTING, null);
+    submitterMetrics.projectorRevision.set({}, 0);
+    submitterMetrics.projectorLag.set({}, 0);
+  }
+}
+
+function describe(mode: Mode, position: bigint | null): string {
+  if (mode === "standby") return "standing by";
+  return `at revision ${position ?? 0n}${mode === "no leader" ? ", without a lease" : ""}`;
 }

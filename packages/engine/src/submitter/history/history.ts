@@ -17,6 +17,8 @@ export interface History {
   onConfig(config: ClusterConfig): void;
   /** Call with each revision of the process's watch, in order. */
   onChanges(set: ChangeSet): void;
+  /** Call when the process's watch skips to this revision, after a compaction. */
+  onGap(revision: bigint): void;
   status(): HistoryStatus;
   /** Returns a tile of the ledger that was committed recently. Null means read the database. */
   recentTile(path: string): Uint8Array | null;

@@ -85,7 +85,7 @@ export interface ProjectorDependencies
 }
 
 /** The name under which failures are reported. */
-const TASK = "projecting history";
+export const TASK = "projecting history";
 /** Maximum change sets that wait for PostgreSQL before the watch is paused. */
 const WAITING_MAX = 1_000;
 /** Maximum memory of the waiting change sets: about two seconds of a saturated cluster. */

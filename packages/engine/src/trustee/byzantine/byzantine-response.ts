@@ -81,6 +81,12 @@ export class ByzantineResponse {
     for (const ban of [...this.#saved, ...claimed.values()]) this.#take(ban);
   }
 
+  /** Call when the node's watch skips revisions, with the bans that etcd holds afterwards. */
+  onGap(claimed: ReadonlyMap<PeerId, BanEntry>): void {
+    for (const ban of claimed.values()) this.#take(ban);
+    this.#job.wake();
+  }
+
   run(options: { readonly signal: AbortSignal }): Promise<void> {
     return this.#job.run(options);
   }

@@ -224,6 +224,13 @@ export class Cosigner implements BatchListener {
     if (this.#untilDueMs() === 0) this.#job.wake();
   }
 
+  /** Call when the node's watch skips revisions. The batches are then listed again. */
+  onGap(): void {
+    this.#asked.clear();
+    this.#hasAll = false;
+    this.#job.wake();
+  }
+
   /** Signs until aborted. */
   run(options: { readonly signal: AbortSignal }): Promise<void> {
     for (const txId of certifiedAbortsIn(this.#deps.journal)) this.#certified.add(txId);

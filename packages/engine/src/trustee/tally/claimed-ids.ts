@@ -18,6 +18,11 @@ export class ClaimedIds {
     return this.#txIds.size;
   }
 
+  /** Call when the change stream skips revisions. The next scan of stored ids counts them again. */
+  onGap(): void {
+    this.#txIds.clear();
+  }
+
   onChanges({ changes }: ChangeSet): void {
     for (const change of changes) {
       if (change.kind !== "status") continue;

@@ -62,6 +62,10 @@ export class EarlierIds {
   #isJournalComplete = false;
   /** False if `load` may have left a part of the index unread. */
   #hasLoadedAll = true;
+  /** Where the change stream continued after it last skipped revisions. */
+  #skippedThrough: bigint | null = null;
+  /** Aborting this starts the background scan over. */
+  #scan = new AbortController();
   readonly #searched = Promise.withResolvers<void>();
   readonly #swept = Promise.withResolvers<void>();
 
@@ -94,6 +98,27 @@ export class EarlierIds {
    * @param onFound called with ids that are being voted on, once they are in the tally cache
    */
   async sweep(
+    startRevision: bigint,
+    onFound: (txIds: readonly TxId[]) => void,
+    options: Options,
+  ): Promise<void> {
+    while (!options.signal.aborted) {
+      this.#scan = new AbortController();
+      this.#isJournalComplete = false;
+      const signal = AbortSignal.any([options.signal, this.#scan.signal]);
+      await this.#sweepFrom(this.#skippedThrough ?? startRevision, onFound, { signal });
+    }
+  }
+
+  /** Reads the ids again as at start-up, because the change stream has skipped to this revision. */
+  async reload(revision: bigint, options: AbortOptions): Promise<void> {
+    this.#skippedThrough = revision;
+    this.#hasLoadedAll = false;
+    this.#scan.abort(new Error("the scan of stored ids starts over"));
+    await this.load(options);
+  }
+
+  async #sweepFrom(
     startRevision: bigint,
     onFound: (txIds: readonly TxId[]) => void,
     options: Options,
