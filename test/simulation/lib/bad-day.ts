@@ -22,12 +22,12 @@ function membersOf({ nodes, tally }: World): NodeSeat[] {
   return nodes.filter(({ identity }) => tally.config.set.byPeerId.has(identity.peerId));
 }
 
-function newIds({ clock }: World, count: number): string[] {
+export function newIds({ clock }: World, count: number): string[] {
   return Array.from({ length: count }, (_, i) => `tx-${Math.round(clock.monotonicMs())}-${i}`);
 }
 
 /** Some 50 ids a second. Each client asks until it has an answer. */
-async function vote(
+export async function vote(
   world: World,
   voters: readonly NodeSeat[],
   txIds: readonly string[],

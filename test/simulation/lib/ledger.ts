@@ -74,9 +74,14 @@ export class LedgerServers {
   }
 
   get #exchange() {
-    const publish = (nodeId, text) => this.#world.tally.publish([{ kind: "ledger", nodeId, text }]);
+    const { tally } = this.#world;
+    const publish = (nodeId, text) => {
+      tally.quota.admitWrite();
+      if (nodeId === null) this.#request = text;
+      tally.publish([{ kind: "ledger", nodeId, text }]);
+    };
     return {
-      request: (text: string) => publish(null, (this.#request = text)),
+      request: (text: string) => publish(null, text),
       readRequest: () => this.#request,
       reply: publish,
     };

@@ -6,6 +6,7 @@ import type { Incident } from "./bad-day.ts";
 import { drawFaults, type Fault } from "./faults/faults.ts";
 import type { Mishap } from "./retirement.ts";
 import type { Rollback } from "./rollback.ts";
+import type { StorageTrouble } from "./storage.ts";
 
 export const BYZANTINE_KINDS = [
   /** Two values to everybody. */
@@ -86,6 +87,8 @@ export interface Plan {
   readonly incidents?: readonly Incident[];
   /** If present, the run is this overload. */
   readonly overload?: Overload;
+  /** If present, the collector runs, and etcd has this trouble with its storage. */
+  readonly storage?: StorageTrouble;
 }
 
 /** Trustees and thresholds that keep 2t > N. */

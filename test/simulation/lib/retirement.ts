@@ -9,6 +9,7 @@ import { drawFaults, faultOf } from "./faults/faults.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { calmPlan, drawPlan, type Plan } from "./plan.ts";
 import { rollbackPlan } from "./rollback.ts";
+import { isStorageSeed, storagePlan } from "./storage.ts";
 import type { World } from "./world.ts";
 
 const VOTERS = [0, 1, 2];
@@ -48,11 +49,15 @@ export function retirementPlan(seed: number, mishaps: readonly Mishap[] = MISHAP
   });
 }
 
-/** Every tenth seed of `npm run sim` plays retirement, and one in twenty each a bad day, an overload and rollbacks. */
+/**
+ * Every tenth seed of `npm run sim` plays retirement, and one in twenty each a bad day, an overload,
+ * rollbacks, and a trouble with etcd's storage.
+ */
 export function planOf(seed: number): Plan {
   if (seed % 10 === 0) return retirementPlan(seed);
   if (seed % 20 === 9) return rollbackPlan(seed);
   if (isOverloadSeed(seed)) return overloadPlan(seed);
+  if (isStorageSeed(seed)) return storagePlan(seed);
   return seed % 20 === 15 ? badDayPlan(seed) : drawPlan(seed);
 }
 

@@ -12,6 +12,7 @@ import { playRetirement } from "./retirement.ts";
 import { playRollbacks } from "./rollback.ts";
 import { textOf } from "./seat.ts";
 import { unsettled } from "./settled.ts";
+import { playStorage } from "./storage.ts";
 import { SubmitterSeat } from "./submitter-seat.ts";
 import { World, type WorldOptions } from "./world.ts";
 
@@ -80,10 +81,12 @@ function playOf({
   rollbacks,
   incidents,
   overload,
+  storage,
 }: Plan): (world: World) => Promise<void> {
   if (mishaps) return playRetirement;
   if (rollbacks) return playRollbacks;
   if (overload) return playOverloaded;
+  if (storage) return playStorage;
   return incidents ? playBadDay : stormAndCalm;
 }
 

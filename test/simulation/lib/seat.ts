@@ -1,5 +1,6 @@
 import { TrustedCharters } from "@quorate/engine";
 import type { Chain, LogFields, Logger } from "@quorate/ports";
+import { CompactedError } from "@quorate/ports/internal";
 import {
   chainError,
   databaseError,
@@ -183,7 +184,11 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
         { ...common, store, chain, addressOf, file: this.#charterFile },
       ),
       metrics: quietMetrics,
-      onFatal: (error: unknown) => this.#fall(process, `fatal: ${textOf(error)}`),
+      onFatal: (error: unknown) => {
+        if (error instanceof CompactedError && process.isAlive)
+          witness.accuse("settles", `a compaction has ended ${process.name}`);
+        this.#fall(process, `fatal: ${textOf(error)}`);
+      },
     };
   }
 }

@@ -87,7 +87,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
       {
         ...ports,
         ...common,
-        ...(world.plan.mishaps && { retirer, collector }),
+        ...((world.plan.mishaps || world.plan.storage) && { retirer, collector }),
         ledger: world.ledger?.ofWriter(`${this.name}.${this.run}`, this.ledgerLinks(process)),
         election: store,
         audit: withProjectorFaultPoints(spoilt.audit, fault),
