@@ -38,7 +38,9 @@ export const outcomeEntry = z.object({
   chain: z
     .object({ txHash: text.nullable(), blockNumber: decimal })
     .nullable()
-    .describe("Where the result was recorded. Null for an abort."),
+    .describe(
+      "Where the result was recorded. Null for an abort, and if the endpoints omitted the event.",
+    ),
   reason: text
     .nullable()
     .describe("Why the id was aborted. Null for a result, and if the tally no longer says."),

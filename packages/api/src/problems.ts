@@ -47,6 +47,10 @@ export const REMEDIES = {
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
+  OutcomeFeedStalled:
+    "Fix the cause that quorate status names. The feed then continues, and omits nothing.",
+  OutcomeForged:
+    "Treat it as a theft of keys: pause the consumers, and call the other trustees. Make sure that the id was not also paid under a new one.",
   PaymentRefuted:
     "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner. See: quorate guard check",
   PaymentsReverting:
@@ -137,7 +141,11 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
 const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["records", "UnexplainedRecord"],
   ["unjudged records", "RecordsUnjudged"],
+  ["outcome feed", "OutcomeFeedStalled"],
+  ["forged outcomes", "OutcomeForged"],
 ]);
+
+const THEFTS: readonly string[] = ["UnexplainedRecord", "OutcomeForged", "PaymentRefuted"];
 
 /**
  * Converts the failing checks of `/ready` to problems.
@@ -151,7 +159,7 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
     if (ok) return [];
     // A contract record that the trustees never decided suggests stolen keys. It is therefore
     // critical, even though the node stays ready.
-    const isCritical = !advisory || alert === "UnexplainedRecord";
+    const isCritical = !advisory || THEFTS.includes(alert);
     const found = problemOf(isCritical ? "critical" : "warning", alert, cause);
     if (remedyFor(diagnosis) !== undefined) return diagnosed(found, diagnosis);
     const logRemedy = hasLog ? LOG_REMEDY_OF_CHECK.get(name) : undefined;
@@ -226,7 +234,7 @@ export const unknownProblems = ({ message }: Error): Problem[] => [
  * usually cause them.
  */
 function placeOf({ severity, alert }: Problem): number {
-  if (alert === "UnexplainedRecord" || alert === "PaymentRefuted") return -1;
+  if (THEFTS.includes(alert)) return -1;
   if (severity === "warning") return 2;
   return alert === "SubmissionsStuck" ? 1 : 0;
 }

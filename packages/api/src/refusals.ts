@@ -159,7 +159,10 @@ const FEED = {
     message:
       "this node's feed was rebuilt or restored after it gave out this cursor: read from the start, and skip the outcomes whose key and kind you have stored",
   },
-  FEED_UNAVAILABLE: detailed(503, "the node can't read the file of its outcome feed"),
+  FEED_UNAVAILABLE: detailed(
+    503,
+    "the node can't read the file of its outcome feed, or has too many readers",
+  ),
 } as const satisfies Record<string, Row>;
 
 const SUBMITTER = {

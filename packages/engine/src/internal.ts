@@ -9,3 +9,5 @@ export {
   describeRollback,
   judgeContinuity,
 } from "./submitter/history/continuity.ts";
+export { type IdSource, ledgerIds } from "./trustee/feed/id-sources.ts";
+export { type FeedPorts, OutcomeFeed } from "./trustee/feed/outcome-feed.ts";

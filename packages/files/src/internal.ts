@@ -1,3 +1,4 @@
 export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./journals/review-file.ts";
 export { createVoteJournal, type JournalOwner } from "./journals/vote-journal.ts";
 export { lineOfKey } from "./json.ts";
+export { createFeedFile, FEED_FILE, feedPathOf } from "./journals/feed-file.ts";

@@ -9,7 +9,7 @@ type Outcome<R extends Route> = Answer<R> | Refusal | string;
 
 export type Handler<R extends Route> = (
   request: Checked<R>,
-  reply: Pick<FastifyReply, "code" | "header">,
+  reply: Pick<FastifyReply, "code" | "header"> & Partial<Pick<FastifyReply, "raw">>,
   headers?: FastifyRequest["headers"],
 ) => Outcome<R> | Promise<Outcome<R>>;
 

@@ -332,7 +332,7 @@ function standsAt(bytes: Uint8Array, seq: number, { revision, step }: Place): bo
  * Tests for a `decisions` or `final` entry without parsing it. The type follows four short fields,
  * so it is within the first 128 bytes.
  */
-const namesResults = (bytes: Uint8Array): boolean =>
+export const namesResults = (bytes: Uint8Array): boolean =>
   /,"type":"(decisions|final)",/.test(String.fromCharCode(...bytes.subarray(0, 128)));
 
 /**

@@ -1,4 +1,5 @@
 import { createAnchorReader } from "@quorate/chain-evm";
+import { ledgerIds } from "@quorate/engine/internal";
 import { spentIndexPathOf } from "@quorate/files/journals";
 import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import type { NodeSettings } from "@quorate/settings";
@@ -35,6 +36,7 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   return {
     ports: { ...(parts.wrap?.(own) ?? own), ledger, spent: { index, mark: store } },
     review: { listDecided: (page, options) => store.listDecided(page, options), etcd: store },
+    ledgerIds: ledger && ledgerIds(ledger.files, sources),
     requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),
     ledgerOf: ({ witness }) =>
       ledger && { files: ledger.files, store, onDamage: (error) => witness?.noteDamage(error) },

@@ -2,7 +2,7 @@ import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { logMetrics, recoverOnce } from "@quorate/engine";
-import { withLists } from "@quorate/engine/internal";
+import { ledgerIds, withLists } from "@quorate/engine/internal";
 import { LogOrdering, withReleasedMethods } from "@quorate/ordering/internal";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 import { composeAnchoring } from "./compose-anchors.ts";
@@ -38,6 +38,7 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
     logStatus: () => log.status(),
     ports: { ...portsOf(log, parts), createCourier },
     review: { listDecided: store.listDecided, isBehind: () => log.isBehind },
+    ledgerIds: ledgerIds(store.state.ledger, []),
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),
     findRecords,

@@ -17,7 +17,13 @@ import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
-import { createReviewFile, createVoteJournal, reviewPathOf } from "@quorate/files/internal";
+import {
+  createFeedFile,
+  createReviewFile,
+  createVoteJournal,
+  feedPathOf,
+  reviewPathOf,
+} from "@quorate/files/internal";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import {
   addEventRoute,
@@ -61,10 +67,11 @@ import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { createOutcomeJournal } from "./journals/outcome-journal.ts";
+import { addOutcomeRoute } from "./http/outcome-route.ts";
 import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { recentEvents } from "./http/recent-events.ts";
 import { addRoutes } from "./http/routes.ts";
-import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
+import { addSubmitterRoutes, submitterIds, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
 import { ObserverDesk } from "./observers/observer-desk.ts";
@@ -187,6 +194,11 @@ export function composeNode(
         ...order.review,
         file: createReviewFile(reviewPathOf(settings.journalFile), owner),
       },
+      feed: {
+        ...order.review,
+        file: createFeedFile(feedPathOf(settings.journalFile), owner),
+        sources: [order.ledgerIds ?? [], submitterIds(submitter) ?? []].flat(),
+      },
       bans: journalAt(bansFile, "the journal of bans"),
       openOldIds: async (sha256) => (oldIds ??= await OldIdList.open(settings.oldIdsFile, sha256)),
       onFatal: fatal.resolve,
@@ -253,6 +265,7 @@ export function composeNode(
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
+    addOutcomeRoute(app, { ...owner, nodeId, feed: () => node.outcomeFeed });
     desk.addRoutes(app);
     addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
     if (ledger) addLedgerRoutes(app, ledger);

@@ -1,6 +1,6 @@
 import type { Certificate, TxId, Verify } from "@quorate/core";
 import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
-import type { OwnLogPorts, ReviewPorts } from "@quorate/engine/internal";
+import type { IdSource, OwnLogPorts, ReviewPorts } from "@quorate/engine/internal";
 import type { addLedgerRoutes } from "@quorate/ledger-io";
 import type {
   AccusationJournal,
@@ -56,6 +56,8 @@ export interface ComposedOrder {
    * list old decisions, and show whether the tally may lack some.
    */
   readonly review: Omit<ReviewPorts, "file">;
+  /** The ledger as a source of ids for the outcome feed, if the node keeps one. */
+  readonly ledgerIds: IdSource | undefined;
   /** Asks for abort certificates that this node has missed. */
   readonly requestAborts: (txIds: readonly TxId[], options: Options) => Promise<void>;
   /**

@@ -25,3 +25,11 @@ export type {
   SeenEtcd,
   TallyContinuity,
 } from "./servers/continuity.ts";
+export type {
+  FeedCoverage,
+  FeedEntry,
+  FeedFile,
+  FeedOutcome,
+  FeedPlace,
+  FinalRecord,
+} from "./journals/feed-file.ts";

@@ -1,2 +1,2 @@
 export { runTasks, type Task, Tasks, untilAborted } from "./tasks.ts";
-export { firstDiagnosis } from "./problems.ts";
+export { errorOf, firstDiagnosis } from "./problems.ts";

@@ -3,6 +3,7 @@ import { namedOpenApiDocument } from "@quorate/api/internal";
 import { addEventRoute, type EventFeed } from "@quorate/http";
 import { expect, it } from "vitest";
 import { addCertificateRoute } from "./certificate-route.ts";
+import { addOutcomeRoute } from "./outcome-route.ts";
 import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
@@ -19,6 +20,7 @@ it("the node serves the routes of its contract and no others, and tells that con
   server.addRoutes((app) => {
     addEventRoute(app, {} as EventFeed);
     addCertificateRoute(app, () => undefined);
+    addOutcomeRoute(app, { cluster: "0x", nodeId: "n", feed: () => undefined });
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
     new ObserverDesk({ notices: { listen: () => {} } }).addRoutes(app);

@@ -22,10 +22,12 @@ import {
   type PeerId,
   parseJson,
   parseNodeId,
+  parseTxId,
   type TxId,
   unwrap,
   type Violation,
 } from "@quorate/core";
+import type { IdSource } from "@quorate/engine/internal";
 import { type OpsServer, serve } from "@quorate/http";
 import { proxyAdvice } from "@quorate/ports";
 
@@ -134,6 +136,26 @@ async function submission(
   if (answer.ok) return answer.body;
   if (answer.httpStatus === 404) return refuse("NEVER_QUEUED", { txId: name });
   return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
+}
+
+/** The submitter's submissions, as a source of ids for the outcome feed. Undefined without a URL. */
+export function submitterIds(link: SubmitterLink): IdSource | undefined {
+  if (link.url === null) return undefined;
+  return {
+    name: "the submitter",
+    async *pages() {
+      const search = new URLSearchParams({ order: "newest", limit: "500" });
+      for (;;) {
+        const path = `/v1/submissions?${search.toString()}`;
+        const answer = await ask(link, path, routes.submissions.answer);
+        if (!answer.ok) throw new Error(answer.problem);
+        const { submissions, next } = answer.body;
+        yield submissions.map(({ txId }) => unwrap(parseTxId(txId)));
+        if (next === null) return;
+        search.set("after", next);
+      }
+    },
+  };
 }
 
 /** Fetches a page of violations from the submitter's history. This node verifies none of them. */

@@ -89,6 +89,12 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): FullOut
           outcome.kind === "result" ? { txId, value: outcome.value } : [],
         );
     },
+    *finalAborts() {
+      for (const page of files?.index.pages() ?? [])
+        yield page.flatMap(({ txId, outcome }) =>
+          outcome.kind === "abort" && outcome.final ? txId : [],
+        );
+    },
     certifiedAborts: () => {
       const candidates = new Set([...(files?.index.certifiedAborts() ?? []), ...unwritten.keys()]);
       return [...candidates].filter((txId) => {

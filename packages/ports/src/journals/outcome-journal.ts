@@ -50,6 +50,8 @@ export interface OutcomeJournal {
   certifiedAborts?(): readonly TxId[];
   /** Yields the signed results that have not been removed, in pages. A page may be empty. */
   results?(): Iterable<readonly ResultItem[]>;
+  /** Yields the ids whose abort is final, in pages. A page may be empty. */
+  finalAborts?(): Iterable<readonly TxId[]>;
   /**
    * The highest block number passed to `remove`. The contract holds every removed result at this
    * block.

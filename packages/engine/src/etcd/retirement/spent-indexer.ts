@@ -2,13 +2,17 @@ import { DEFAULT_RETENTION, type Value } from "@quorate/core";
 import { BlockSpan } from "@quorate/core/internal";
 import {
   type Chain,
-  ChainError,
   type Hex,
   type RecordedKeys,
   type SpentCoverage,
   type SpentIndex,
 } from "@quorate/ports";
-import { min, type RecordedSpan, readRecorded } from "../../shared/contract/read-recorded.ts";
+import {
+  mayBeDeployedAt,
+  min,
+  type RecordedSpan,
+  readRecorded,
+} from "../../shared/contract/read-recorded.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
 
@@ -44,9 +48,6 @@ const KEYS_OF_A_BUSY_READ = 100;
  * is one step a second, or about four requests to each endpoint.
  */
 const PACE = { burstReads: 1_000, burstMs: 50, steadyMs: 1_000 } as const;
-
-/** The errors that a read can have if some endpoint answers it with a refusal. */
-const REFUSALS: readonly ChainError["code"][] = ["STATE_PRUNED", "RPC_ERROR", "RPC_DISAGREE"];
 
 type Direction = "newer" | "older";
 
@@ -160,19 +161,10 @@ export class SpentIndexer {
 
   /**
    * Returns the initial block range of a new index. If the contract was deployed after the final
-   * block, there are no older events to search for. An endpoint may refuse a pruned state in any
-   * words, so every refusal counts as "deployed". If that is wrong, it only costs a longer search.
+   * block, there are no older events to search for.
    */
   async #begin(final: bigint, options: Options): Promise<SpentCoverage> {
-    const isDeployed = await this.#deps.chain
-      .charterInForce(final, { ...options, agreed: true })
-      .then(
-        (charter) => charter !== null,
-        (error: unknown) => {
-          if (error instanceof ChainError && REFUSALS.includes(error.code)) return true;
-          throw error;
-        },
-      );
+    const isDeployed = await mayBeDeployedAt(this.#deps.chain, final, options);
     return { fromBlock: isDeployed ? final + 1n : 0n, throughBlock: final, currentAtMs: 0 };
   }
 

@@ -45,8 +45,9 @@ export interface Caution {
   readonly needsIndex?: boolean;
 }
 
+export const INDEXING_JOB = "indexing spent keys";
 const JOBS = {
-  indexing: "indexing spent keys",
+  indexing: INDEXING_JOB,
   marking: "reading which results were removed from etcd",
   asking: "asking the contract for spent keys",
 } as const;

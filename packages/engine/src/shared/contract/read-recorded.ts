@@ -1,5 +1,5 @@
 import type { BlockSpan } from "@quorate/core/internal";
-import type { Chain, RecordedKeys } from "@quorate/ports";
+import { type Chain, ChainError, type RecordedKeys } from "@quorate/ports";
 import type { Options } from "../uses.ts";
 
 /**
@@ -50,6 +50,26 @@ export async function readRecorded(
     return span.onServed(blocks, read.keys.length) ? read : null;
   } catch (error) {
     span.onFailed(blocks);
+    throw error;
+  }
+}
+
+/** The errors that a read can have if some endpoint answers it with a refusal. */
+const REFUSALS: readonly ChainError["code"][] = ["STATE_PRUNED", "RPC_ERROR", "RPC_DISAGREE"];
+
+/**
+ * Whether the contract may have records up to this block. An endpoint may refuse a pruned state in
+ * any words, so every refusal counts as "deployed". If that is wrong, it only costs a longer search.
+ */
+export async function mayBeDeployedAt(
+  chain: Pick<Chain, "charterInForce">,
+  block: bigint,
+  options: Options,
+): Promise<boolean> {
+  try {
+    return (await chain.charterInForce(block, { ...options, agreed: true })) !== null;
+  } catch (error) {
+    if (error instanceof ChainError && REFUSALS.includes(error.code)) return true;
     throw error;
   }
 }

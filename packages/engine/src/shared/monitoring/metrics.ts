@@ -115,6 +115,23 @@ export function nodeMetrics(factory: MetricsFactory) {
       name: "records_unjudged_seconds",
       help: "Time since this node last finished checking every final record of the contract.",
     }),
+    feedEntries: factory.gauge({
+      name: "outcome_feed_entries",
+      help: "Final results and final aborts that this node's outcome feed lists.",
+    }),
+    feedWaiting: factory.gauge({
+      name: "outcome_feed_waiting",
+      help: "Outcomes that the feed can't list yet: results whose id it searches for, and aborts that are not final.",
+      ...oneLabel("kind", ["result", "abort"]),
+    }),
+    feedStalled: factory.gauge({
+      name: "outcome_feed_stalled",
+      help: "1 while the node can't advance its outcome feed.",
+    }),
+    feedForged: factory.gauge({
+      name: "outcome_feed_forged",
+      help: "Ids that the outcome feed has found in the last 24 hours to have both a record and a final abort.",
+    }),
   };
 }
 

@@ -16,29 +16,39 @@ export interface RecordReaderDependencies extends Uses<"clock" | "problems"> {
  */
 const PAUSE_MS = { current: 10_000, catchingUp: 1_000 } as const;
 
+export const READER_JOB = "reading the contract's records";
+
 /**
- * Reads the contract's final records and passes them to `RecordReview`. It runs only on a node
- * without etcd mode's index of recorded ids, which would otherwise supply them.
+ * Reads the contract's final records for `RecordReview` and the outcome feed. It runs only on a
+ * node without etcd mode's index of recorded ids, which would otherwise supply them.
  */
 export class RecordReader implements Running {
   readonly #finality: FinalityMode;
   readonly #deps: RecordReaderDependencies;
   readonly #span = new BlockSpan();
+  readonly #job: Job;
   #isCatchingUp = false;
 
   constructor(finality: FinalityMode, dependencies: RecordReaderDependencies) {
     this.#finality = finality;
     this.#deps = dependencies;
-  }
-
-  run(options: Options): Promise<void> {
     const plan = {
-      name: "reading the contract's records",
+      name: READER_JOB,
       everyMs: () => (this.#isCatchingUp ? PAUSE_MS.catchingUp : PAUSE_MS.current),
       work: (call: Options) => this.#readNext(call),
       advisory: true,
     };
-    return new Job(plan, this.#deps).run(options);
+    this.#job = new Job(plan, dependencies);
+  }
+
+  run(options: Options): Promise<void> {
+    return this.#job.run(options);
+  }
+
+  /** Call when the contract has new records at this final block, so that they are read at once. */
+  onConfirmed(block: bigint): void {
+    const isKnown = block <= (this.#deps.review.throughBlock ?? block);
+    if (!isKnown && !this.#isCatchingUp) this.#job.wake();
   }
 
   async #readNext(options: Options): Promise<void> {

@@ -1,0 +1,202 @@
+import { type AbortReason, type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import type { FeedCoverage, FeedFile, FeedOutcome, FinalRecord } from "@quorate/ports/internal";
+import { News } from "@quorate/runtime";
+import type { Uses } from "../../shared/uses.ts";
+
+export interface FeedOptions {
+  readonly clusterId: ClusterId;
+  /** Whether the node is configured with only one chain endpoint. */
+  readonly singleEndpoint: boolean;
+}
+
+export interface FinalAbort {
+  readonly txId: TxId;
+  readonly reason: AbortReason | null;
+}
+
+interface WriterDependencies extends Uses<"clock" | "logger"> {
+  readonly file: FeedFile;
+}
+
+/**
+ * Maximum ids in memory, about 10 MB. They are written within seconds, so only a failing disk leads
+ * to this many. A dropped id is searched for when its record appears.
+ */
+const IDS_MAX = 50_000;
+
+/**
+ * The only writer of the feed's file. It lists each outcome at most once, however often it is
+ * given one, so its callers may repeat any work after a crash.
+ *
+ * The contract holds only an id's key, so a result has two halves, which arrive in either order:
+ * its id and its final record. The first half waits in the file, and the second one lists it.
+ */
+export class FeedWriter {
+  /** Tells of new entries, once they are durable. */
+  readonly news = new News();
+  readonly #options: FeedOptions;
+  readonly #deps: WriterDependencies;
+  /**
+   * The ids of recent claims, by key. On a fast chain most get their record before they are
+   * written, which saves two writes for each.
+   */
+  #newIds = new Map<Hex, TxId>();
+  #olderIds = new Map<Hex, TxId>();
+  #size = 0;
+  #coverage: FeedCoverage | null = null;
+
+  constructor(options: FeedOptions, dependencies: WriterDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+  }
+
+  /** The number of durable entries. Only these may be served. */
+  get size(): number {
+    return this.#size;
+  }
+
+  get coverage(): FeedCoverage | null {
+    return this.#coverage;
+  }
+
+  async open(): Promise<void> {
+    await this.#deps.file.open();
+    this.#size = this.#deps.file.size();
+    this.#coverage = this.#deps.file.coverage();
+  }
+
+  keyOf(txId: TxId): Hex {
+    return recordKeyOf(this.#options.clusterId, txId);
+  }
+
+  has(txId: TxId, kind: FeedOutcome["kind"]): boolean {
+    return this.#deps.file.entriesOf(this.keyOf(txId)).some((entry) => entry.kind === kind);
+  }
+
+  /** Remembers an id that may get a record. It touches no file. */
+  noteId(txId: TxId): void {
+    if (this.#newIds.size + this.#olderIds.size < IDS_MAX) this.#newIds.set(this.keyOf(txId), txId);
+  }
+
+  /** Writes the ids that were in memory at the previous call, and still are. */
+  async storeOlderIds(): Promise<void> {
+    const { file } = this.#deps;
+    const ids = this.#olderIds;
+    await this.#write(() => {
+      for (const [key, txId] of ids) {
+        const record = file.getUnnamed(key);
+        if (record !== undefined) this.#listUnnamed(record, txId);
+        else if (file.entriesOf(key).length === 0) file.putId(key, txId);
+      }
+    });
+    this.#olderIds = this.#newIds;
+    this.#newIds = new Map();
+  }
+
+  /** Lists the records whose ids are known, and keeps the others as unnamed records. */
+  async addRecords(records: readonly FinalRecord[], coverage: FeedCoverage): Promise<void> {
+    const { file } = this.#deps;
+    file.transact(() => {
+      for (const record of records) this.#addRecord(record);
+      file.setCoverage(coverage);
+    });
+    this.#coverage = coverage;
+    for (const { key } of records) {
+      this.#newIds.delete(key);
+      this.#olderIds.delete(key);
+    }
+    await this.#publish();
+  }
+
+  /**
+   * Lists the unnamed records that belong to these ids. An id must hash to its record's key, so it
+   * may come from an untrusted source.
+   * @returns how many were listed
+   */
+  async name(txIds: readonly TxId[]): Promise<number> {
+    const { file } = this.#deps;
+    let listed = 0;
+    await this.#write(() => {
+      for (const txId of txIds) {
+        const record = file.getUnnamed(this.keyOf(txId));
+        if (record === undefined) continue;
+        this.#listUnnamed(record, txId);
+        listed++;
+      }
+    });
+    return listed;
+  }
+
+  /** The ids in memory, whose records may have come first. */
+  recentIds(): readonly TxId[] {
+    return [...this.#olderIds.values(), ...this.#newIds.values()];
+  }
+
+  /** Lists unnamed records without their ids. */
+  listWithoutIds(records: readonly FinalRecord[]): Promise<void> {
+    return this.#write(() => {
+      for (const record of records) this.#listUnnamed(record, null);
+    });
+  }
+
+  addAborts(aborts: readonly FinalAbort[]): Promise<void> {
+    const { file } = this.#deps;
+    const { singleEndpoint } = this.#options;
+    return this.#write(() => {
+      for (const { txId, reason } of aborts) {
+        const key = this.keyOf(txId);
+        const abort = { key, txId, reason, singleEndpoint, value: null, block: null, txHash: null };
+        this.#list({ ...abort, kind: "abort" }, file.entriesOf(key));
+        file.takeId(key);
+        const record = file.getUnnamed(key);
+        if (record !== undefined) this.#listUnnamed(record, txId);
+      }
+    });
+  }
+
+  #addRecord(record: FinalRecord): void {
+    const { file } = this.#deps;
+    const { key } = record;
+    const listed = file.entriesOf(key);
+    if (listed.some(({ kind }) => kind === "result")) return;
+    const recent = this.#newIds.get(key) ?? this.#olderIds.get(key);
+    const txId = file.takeId(key) ?? recent ?? listed[0]?.txId;
+    if (txId) this.#list({ ...record, kind: "result", txId, reason: null }, listed);
+    else file.putUnnamed(record);
+  }
+
+  #listUnnamed(record: FinalRecord, txId: TxId | null): void {
+    const { file } = this.#deps;
+    file.deleteUnnamed(record.key);
+    this.#list({ ...record, kind: "result", txId, reason: null }, file.entriesOf(record.key));
+  }
+
+  /** @param listed the entries that already have the outcome's key */
+  #list(outcome: Omit<FeedOutcome, "forgedAtMs">, listed: readonly FeedOutcome[]): void {
+    const { file, clock, logger } = this.#deps;
+    if (listed.some(({ kind }) => kind === outcome.kind)) return;
+    const isForged = listed.length > 0;
+    file.append({ ...outcome, forgedAtMs: isForged ? Math.floor(clock.nowMs()) : null });
+    if (isForged)
+      logger.error("an id has both a record and a final abort: trustees' keys may be stolen", {
+        txId: outcome.txId,
+        key: outcome.key,
+      });
+  }
+
+  async #write(writes: () => void): Promise<void> {
+    this.#deps.file.transact(writes);
+    await this.#publish();
+  }
+
+  /** Makes the committed entries durable, and only then serves them. */
+  async #publish(): Promise<void> {
+    const { file } = this.#deps;
+    const size = file.size();
+    if (size === this.#size) return;
+    await file.sync();
+    this.#size = Math.max(this.#size, size);
+    this.news.tell();
+  }
+}

@@ -1,0 +1,103 @@
+import { fromBase64, type TxId } from "@quorate/core";
+import { headIn, readText, type ShardHead, shardsOf, txIdsOf } from "@quorate/ledger";
+import { namesResults } from "@quorate/ledger/internal";
+import type {
+  LedgerFiles,
+  LedgerStore,
+  OutcomeJournal,
+  TallyRetirement,
+  TransactionLists,
+} from "@quorate/ports";
+import { TILE_WIDTH } from "@quorate/tlog";
+import { PAGE, pagesOf } from "../../shared/tally/open-index.ts";
+import { Sources } from "../../shared/ledger/sources.ts";
+import type { Options } from "../../shared/uses.ts";
+
+/** A place that knows ids of results. It need not be trusted, because an id must hash to its key. */
+export interface IdSource {
+  /** Names the source in messages, such as "the ledger". */
+  readonly name: string;
+  /** Yields all its ids, the newest first if it can. They may include ids without a result. */
+  pages(options: Options): AsyncIterable<readonly TxId[]>;
+}
+
+/** The results that this trustee has signed, and has not yet seen in the contract. */
+export function journalIds(journal: Pick<OutcomeJournal, "results">): IdSource {
+  return {
+    name: "the outcome journal",
+    async *pages() {
+      for (const page of journal.results?.() ?? []) yield page.map(({ txId }) => txId);
+    },
+  };
+}
+
+/** The tally's unfinished ids, which are few, and then all ids that have a decision. */
+export function tallyIds(
+  store: TransactionLists,
+  listDecided: TallyRetirement["listDecided"],
+): IdSource {
+  return {
+    name: "the tally",
+    async *pages(options) {
+      for await (const page of pagesOf(store, "listOpen", options))
+        yield page.map(({ txId }) => txId);
+      yield* decidedIds(listDecided, options);
+    },
+  };
+}
+
+export async function* decidedIds(
+  listDecided: TallyRetirement["listDecided"],
+  options: Options,
+): AsyncGenerator<readonly TxId[]> {
+  let after: string | null = null;
+  do {
+    const { txIds, next } = await listDecided({ after, limit: PAGE }, options);
+    yield txIds;
+    after = next;
+  } while (after !== null);
+}
+
+/**
+ * The ids in the node's copy of the ledger, and then those that the copy has yet to fetch.
+ * @param others where the copy is fetched from. Empty in BFT mode, where each node writes its own
+ */
+export function ledgerIds(own: LedgerStore, others: readonly LedgerFiles[]): IdSource {
+  const sources = new Sources(others);
+  return {
+    name: "the ledger",
+    async *pages(options) {
+      const stored = await own.head(options);
+      const head = stored && { ...stored, root: fromBase64(stored.root) ?? new Uint8Array() };
+      if (head !== null) yield* idsBetween(own, null, head, options);
+      if (others.length === 0) return;
+      const newer: AsyncIterable<readonly TxId[]>[] = [];
+      await sources.use(async (source) => {
+        const target = headIn((await readText(source, "checkpoint", options)) ?? "");
+        if (target !== null) newer.push(idsBetween(source, head, target, options));
+      }, options);
+      for (const pages of newer) yield* pages;
+    },
+  };
+}
+
+/** Yields the decided ids in the entries after one head and up to another, the newest first. */
+async function* idsBetween(
+  files: LedgerFiles,
+  after: ShardHead | null,
+  head: ShardHead,
+  options: Options,
+): AsyncGenerator<readonly TxId[]> {
+  const shards = await shardsOf(files, head, { ...options, fromYear: after?.year });
+  for (const shard of shards.toReversed()) {
+    const start = shard.head.year === after?.year ? after.size : 0;
+    for (let end = shard.head.size; end > start; ) {
+      const from = Math.max(start, end - 1 - ((end - 1) % TILE_WIDTH));
+      const entries = await shard.bundleFrom(from);
+      yield entries.flatMap((bytes, i) =>
+        namesResults(bytes) ? txIdsOf(shard.parse(bytes, from + i).entry.claim) : [],
+      );
+      end = from;
+    }
+  }
+}

@@ -1,0 +1,242 @@
+import type { TxId, Value } from "@quorate/core";
+import type { ChangeSet, Check, OutcomeJournal, TallyFeed, TransactionLists } from "@quorate/ports";
+import type { FeedEntry, FeedFile, FeedPlace } from "@quorate/ports/internal";
+import { Job, type Running, runTogether } from "@quorate/runtime";
+import { errorOf } from "@quorate/runtime/internal";
+import type { RecordedSpan } from "../../shared/contract/read-recorded.ts";
+import type { Options } from "../../shared/uses.ts";
+import type { ReviewPorts } from "../records/record-review.ts";
+import type { NodeUses } from "../uses.ts";
+import { ABORT_JOBS, FeedAborts } from "./feed-aborts.ts";
+import { FeedRecords, RECORD_JOBS, type RecordsDependencies } from "./feed-records.ts";
+import { type FeedOptions, FeedWriter } from "./feed-writer.ts";
+import { IdSearch, SEARCH_JOB } from "./id-search.ts";
+import { type IdSource, journalIds, tallyIds } from "./id-sources.ts";
+
+/** What a node needs to keep an outcome feed. */
+export interface FeedPorts extends Pick<ReviewPorts, "listDecided" | "isBehind"> {
+  readonly file: FeedFile;
+  /** The sources of ids besides the node's journal and tally, in the order in which to read them. */
+  readonly sources: readonly IdSource[];
+}
+
+export interface FeedDependencies
+  extends FeedPorts,
+    Pick<RecordsDependencies, "chain">,
+    NodeUses<"clock" | "logger" | "problems" | "view" | "metrics"> {
+  readonly store: Pick<TallyFeed, "read"> & TransactionLists;
+  readonly outcomes: OutcomeJournal;
+  readonly confirmed: (txId: TxId) => Value | null;
+  readonly requestCertificate: (txId: TxId) => void;
+  /** The job that reads the contract's new records. Its failure explains why none arrive. */
+  readonly readerJob: string;
+}
+
+export type FeedRead =
+  | {
+      readonly kind: "page";
+      readonly entries: readonly FeedEntry[];
+      /** The place of the last entry, or that at which the page began if it is empty. */
+      readonly next: FeedPlace;
+      readonly isCaughtUp: boolean;
+    }
+  /** The file has no such place, because it is not the file that had it. */
+  | { readonly kind: "outdated" }
+  | { readonly kind: "unavailable"; readonly why: string };
+
+const JOBS = {
+  opening: "opening the outcome feed",
+  keeping: "storing the outcome feed's ids",
+} as const;
+const ALL_JOBS = [JOBS, RECORD_JOBS, ABORT_JOBS].flatMap(Object.values<string>).concat(SEARCH_JOB);
+
+/** How often ids are written and the status is refreshed, in ms. */
+const KEEP_MS = 5_000;
+/** A problem fails the check once it has lasted this long, in ms. That ignores a server's restart. */
+const LASTING_MS = 10_000;
+/** How long a forged outcome is reported, in ms. Its entry keeps the flag for ever. */
+const FORGED_MS = 86_400_000;
+
+/**
+ * A node's durable list of final results and final aborts, each once, in an order that never
+ * changes. It only listens to the rest of the node, so no vote or signature waits for it, and the
+ * node runs on if its file fails.
+ *
+ *     final records ──→ FeedRecords ──┐
+ *     claims, IdSearch ── their ids ──┼─→ FeedWriter ─→ file ─→ read
+ *     outcome journal ─→ FeedAborts ──┘
+ */
+export class OutcomeFeed implements Running {
+  readonly #deps: FeedDependencies;
+  readonly #writer: FeedWriter;
+  readonly #records: FeedRecords;
+  readonly #aborts: FeedAborts;
+  readonly #search: IdSearch;
+  #state: "new" | "open" | "stopped" = "new";
+  #forged: readonly FeedEntry[] = [];
+  /** When the present problem began, by the monotonic clock. */
+  #problemSinceMs: number | null = null;
+
+  constructor(options: FeedOptions, dependencies: FeedDependencies) {
+    this.#deps = dependencies;
+    const { store, outcomes, listDecided, sources, isBehind = () => false } = dependencies;
+    const writer = new FeedWriter(options, dependencies);
+    const onStored = (): void => this.#search.wake();
+    const records = new FeedRecords(options, { ...dependencies, writer, onStored });
+    const parts = { ...dependencies, writer, records, isBehind };
+    const nearSources = [journalIds(outcomes), tallyIds(store, listDecided)];
+    this.#writer = writer;
+    this.#records = records;
+    this.#aborts = new FeedAborts(parts);
+    this.#search = new IdSearch({ ...parts, nearSources, farSources: sources });
+  }
+
+  async run(options: Options): Promise<void> {
+    const keeping = {
+      name: JOBS.keeping,
+      everyMs: (): number => KEEP_MS,
+      work: (): Promise<void> => this.#keep(),
+      advisory: true,
+    };
+    const opened = new AbortController();
+    const opening = {
+      name: JOBS.opening,
+      everyMs: (): null => null,
+      work: async (): Promise<void> => {
+        await this.#writer.open();
+        this.#deps.problems.advise(JOBS.opening, null);
+        opened.abort();
+      },
+      advisory: true,
+    };
+    const untilOpen = { signal: AbortSignal.any([options.signal, opened.signal]) };
+    await new Job(opening, this.#deps).run(untilOpen);
+    if (options.signal.aborted) return;
+    this.#state = "open";
+    const parts = [this.#records, this.#aborts, this.#search, new Job(keeping, this.#deps)];
+    await runTogether(parts, options);
+  }
+
+  /** Call after `run` has ended. It answers the readers that wait. */
+  async close(): Promise<void> {
+    const wasOpen = this.#state === "open";
+    this.#state = "stopped";
+    this.#writer.news.tell();
+    try {
+      // Two calls write all ids in memory.
+      if (wasOpen) await this.#writer.storeOlderIds().then(() => this.#writer.storeOlderIds());
+    } catch {
+      // The next process searches for the ids that it lacks.
+    }
+    await this.#deps.file.close();
+  }
+
+  /** Call with each revision. Like the next four methods, it does not touch the feed's file. */
+  onChanges(set: ChangeSet): void {
+    for (const change of set.changes)
+      if (change.kind === "claim" && change.value !== null) this.#writer.noteId(change.txId);
+    this.#aborts.onChanges(set);
+  }
+
+  /** Call when the node has missed changes of the tally. */
+  onGap(): void {
+    this.#aborts.scanAgain();
+  }
+
+  onRecorded(span: RecordedSpan): void {
+    this.#records.onRecorded(span);
+  }
+
+  /** Call with ids that the contract holds at this final block. */
+  onConfirmed(txIds: ReadonlySet<TxId>, block: bigint): void {
+    this.#records.onConfirmed(txIds, block);
+  }
+
+  onFinalAborts(txIds: readonly TxId[]): void {
+    for (const txId of txIds) this.#aborts.onAborted(txId);
+  }
+
+  /** @param after null to read from the start */
+  read(after: FeedPlace | null, limit: number): FeedRead {
+    const { file } = this.#deps;
+    if (this.#state !== "open") return { kind: "unavailable", why: this.#whyClosed() };
+    try {
+      const { size } = this.#writer;
+      const position = after?.position ?? 0;
+      const stamp = position <= size ? file.stampAt(position) : undefined;
+      if (stamp === undefined || stamp !== (after?.stamp ?? stamp)) return { kind: "outdated" };
+      const entries = file.entries(position, Math.min(size, position + limit));
+      const next = entries.at(-1) ?? { position, stamp };
+      return {
+        kind: "page",
+        entries,
+        next,
+        isCaughtUp: next.position === size && this.#isComplete,
+      };
+    } catch (error) {
+      return { kind: "unavailable", why: errorOf(error).message };
+    }
+  }
+
+  /** Resolves when there are new entries, when the feed is closed, or when the signal aborts. */
+  nextEntries(options: Options): Promise<void> {
+    return this.#writer.news.next(options);
+  }
+
+  /** Why the feed can't advance, or null if it can. */
+  get problem(): string | null {
+    const { problems, readerJob } = this.#deps;
+    const stale = this.#state === "open" ? this.#records.problem : null;
+    const failures = problems.ofTasks(stale === null ? ALL_JOBS : [...ALL_JOBS, readerJob]);
+    const texts = [stale, ...failures.map(({ text }) => text), this.#search.problem];
+    return texts.filter((text) => text !== null).join("; ") || null;
+  }
+
+  /**
+   * Returns the checks that fail, and refreshes the metric of the problem. They are advisory,
+   * because a node votes without its feed.
+   */
+  checks(): readonly Check[] {
+    const { clock, metrics } = this.#deps;
+    const { problem } = this;
+    const nowMs = clock.monotonicMs();
+    this.#problemSinceMs = problem === null ? null : (this.#problemSinceMs ?? nowMs);
+    const isLasting = nowMs - (this.#problemSinceMs ?? nowMs) >= LASTING_MS;
+    metrics.feedStalled.set({}, Number(isLasting));
+    const details = {
+      "outcome feed": isLasting ? problem : null,
+      "forged outcomes": this.#describeForged(),
+    };
+    return Object.entries(details).flatMap(([name, detail]) =>
+      detail === null ? [] : { name, ok: false, advisory: true, detail },
+    );
+  }
+
+  get #isComplete(): boolean {
+    const { file, isBehind } = this.#deps;
+    const isWritten = file.lastUnnamed() === null && file.size() === this.#writer.size;
+    return isWritten && this.#records.isComplete && this.#aborts.isComplete && !isBehind?.();
+  }
+
+  #whyClosed(): string {
+    if (this.#state === "stopped") return "the node is stopping";
+    return this.problem ?? "the node is still opening its outcome feed";
+  }
+
+  async #keep(): Promise<void> {
+    const { file, clock, metrics } = this.#deps;
+    this.#forged = file.forgedSince(clock.nowMs() - FORGED_MS);
+    metrics.feedEntries.set({}, this.#writer.size);
+    metrics.feedForged.set({}, this.#forged.length);
+    metrics.feedWaiting.set({ kind: "result" }, file.countUnnamed());
+    metrics.feedWaiting.set({ kind: "abort" }, this.#aborts.pending);
+    await this.#writer.storeOlderIds();
+  }
+
+  #describeForged(): string | null {
+    const [first] = this.#forged;
+    if (first === undefined) return null;
+    const more = this.#forged.length > 1 ? `, as do ${this.#forged.length - 1} more ids` : "";
+    return `${first.txId} has both a record in the contract and a final abort${more}`;
+  }
+}

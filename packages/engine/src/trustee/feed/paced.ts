@@ -1,0 +1,24 @@
+import type { Clock } from "@quorate/ports";
+import type { Options } from "../../shared/uses.ts";
+
+/** The maximum pause, in ms, so that one slow answer does not suspend a scan for minutes. */
+const REST_MS_MAX = 2_000;
+
+/**
+ * Yields the pages of a background scan. After each it pauses for `restFactor` times as long as
+ * reading and using the page took, which leaves the rest of the time to voting.
+ */
+export async function* paced<Page>(
+  pages: AsyncIterable<Page> | Iterable<Page>,
+  restFactor: number,
+  clock: Clock,
+  options: Options,
+): AsyncGenerator<Page> {
+  let beganMs = clock.monotonicMs();
+  for await (const page of pages) {
+    yield page;
+    const restMs = (clock.monotonicMs() - beganMs) * restFactor;
+    await clock.sleep(Math.min(restMs, REST_MS_MAX), options);
+    beganMs = clock.monotonicMs();
+  }
+}

@@ -1,0 +1,252 @@
+import { randomInt } from "node:crypto";
+import { appendFileSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
+import {
+  type AbortReason,
+  assert,
+  NewerFormatError,
+  parseTxId,
+  parseWideValue,
+  unwrap,
+} from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import type { FeedEntry, FeedFile, FinalRecord } from "@quorate/ports/internal";
+import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { JournalOwner } from "./vote-journal.ts";
+
+const REBUILD =
+  "stop the node, and move the file and its -wal file aside: the node then builds a new feed, which programs must read from the start";
+
+export const feedPathOf = (journalFile: string): string => `${journalFile}.feed`;
+
+/** Keys are hashes, so an index of their first bytes finds them as well, at a third of the size. */
+const KEY_PREFIX = "substr(key, 1, 6)";
+
+export const FEED_FILE: SqliteFormat = {
+  name: "the outcome feed",
+  migrations: [
+    `CREATE TABLE entry (
+       position INTEGER PRIMARY KEY,
+       stamp INTEGER NOT NULL,
+       kind TEXT NOT NULL,
+       key BLOB NOT NULL,
+       tx_id TEXT,
+       value TEXT,
+       block INTEGER,
+       tx_hash BLOB,
+       reason TEXT,
+       single_endpoint INTEGER NOT NULL,
+       forged_at_ms INTEGER
+     );
+     CREATE INDEX by_key ON entry (${KEY_PREFIX});
+     CREATE INDEX forged ON entry (forged_at_ms) WHERE forged_at_ms IS NOT NULL;
+     CREATE TABLE id (key BLOB PRIMARY KEY, tx_id TEXT NOT NULL) WITHOUT ROWID;
+     CREATE TABLE unnamed (
+       number INTEGER PRIMARY KEY AUTOINCREMENT,
+       key BLOB NOT NULL UNIQUE,
+       value TEXT NOT NULL,
+       block INTEGER,
+       tx_hash BLOB,
+       single_endpoint INTEGER NOT NULL
+     );
+     CREATE TABLE feed (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       cluster TEXT NOT NULL,
+       stamp INTEGER NOT NULL,
+       from_block INTEGER,
+       through_block INTEGER,
+       has_deployment INTEGER
+     );`,
+  ],
+  remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
+};
+
+type Row = Record<string, unknown>;
+
+/** SQLite stores a number below 2^47 in six bytes. */
+const newStamp = (): number => randomInt(2 ** 47);
+const bytesOf = (hex: Hex): Buffer => Buffer.from(hex.slice(2), "hex");
+const hexOf = (bytes: unknown): Hex => `0x${Buffer.from(bytes as Uint8Array).toString("hex")}`;
+
+/** Stores a node's outcome feed in an SQLite file, which only that node can open while it runs. */
+export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFile {
+  let file: { readonly database: DatabaseSync; readonly log: FileHandle } | null = null;
+  const statements = new Map<string, StatementSync>();
+
+  const opened = (): NonNullable<typeof file> => {
+    assert(file !== null, "the outcome feed is open");
+    return file;
+  };
+
+  /** Any use can hit a damaged page or a full disk, so each failure names the file and the remedy. */
+  const named = (cause: unknown): SqliteFileError =>
+    cause instanceof SqliteFileError ? cause : new SqliteFileError(path, FEED_FILE, cause);
+
+  const query = (sql: string, ...values: SQLInputValue[]): Row[] => {
+    try {
+      let statement = statements.get(sql);
+      if (statement === undefined) {
+        statement = opened().database.prepare(sql);
+        statements.set(sql, statement);
+      }
+      return statement.all(...values);
+    } catch (cause) {
+      throw named(cause);
+    }
+  };
+
+  const numberIn = (sql: string, ...values: SQLInputValue[]): number | undefined =>
+    (query(sql, ...values)[0]?.["n"] as number | null | undefined) ?? undefined;
+
+  return {
+    open: async () => {
+      file ??= await openFile(path, cluster).catch((cause: unknown) => {
+        throw cause instanceof NewerFormatError ? cause : named(cause);
+      });
+    },
+    transact: (writes) => {
+      try {
+        atomically(opened().database, writes);
+      } catch (cause) {
+        throw named(cause);
+      }
+    },
+    // `synchronous = FULL` would make SQLite sync on the event loop, where votes would wait for it.
+    sync: () =>
+      opened()
+        .log.datasync()
+        .catch((cause: unknown) => {
+          throw named(cause);
+        }),
+    close: async () => {
+      const closing = file;
+      file = null;
+      statements.clear();
+      closing?.database.close();
+      await closing?.log.close();
+    },
+
+    size: () => numberIn("SELECT max(position) AS n FROM entry") ?? 0,
+    stampAt: (position) =>
+      position === 0
+        ? numberIn("SELECT stamp AS n FROM feed")
+        : numberIn("SELECT stamp AS n FROM entry WHERE position = ?", position),
+    entries: (after, through) => {
+      const sql = "SELECT * FROM entry WHERE position > ? AND position <= ? ORDER BY position";
+      return query(sql, after, through).map(entryOf);
+    },
+    entriesOf: (key) => {
+      const sql = `SELECT * FROM entry WHERE ${KEY_PREFIX} = substr(?1, 1, 6) AND key = ?1`;
+      return query(sql, bytesOf(key)).map(entryOf);
+    },
+    forgedSince: (timeMs) =>
+      query("SELECT * FROM entry WHERE forged_at_ms > ? ORDER BY forged_at_ms", timeMs).map(
+        entryOf,
+      ),
+    append: (outcome) =>
+      void query(
+        "INSERT INTO entry VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        newStamp(),
+        outcome.kind,
+        bytesOf(outcome.key),
+        outcome.txId,
+        outcome.value?.toString() ?? null,
+        outcome.block,
+        outcome.txHash && bytesOf(outcome.txHash),
+        outcome.reason,
+        Number(outcome.singleEndpoint),
+        outcome.forgedAtMs,
+      ),
+
+    coverage: () => {
+      const [row] = query("SELECT * FROM feed WHERE through_block IS NOT NULL");
+      if (row === undefined) return null;
+      return {
+        fromBlock: BigInt(row["from_block"] as number),
+        throughBlock: BigInt(row["through_block"] as number),
+        hasDeployment: row["has_deployment"] === 1,
+      };
+    },
+    setCoverage: ({ fromBlock, throughBlock, hasDeployment }) => {
+      const sql = "UPDATE feed SET from_block = ?, through_block = ?, has_deployment = ?";
+      query(sql, fromBlock, throughBlock, Number(hasDeployment));
+    },
+
+    putId: (key, txId) => void query("INSERT OR IGNORE INTO id VALUES (?, ?)", bytesOf(key), txId),
+    takeId: (key) => {
+      const [row] = query("SELECT tx_id FROM id WHERE key = ?", bytesOf(key));
+      if (row === undefined) return undefined;
+      query("DELETE FROM id WHERE key = ?", bytesOf(key));
+      return unwrap(parseTxId(row["tx_id"]));
+    },
+
+    putUnnamed: ({ key, value, block, txHash, singleEndpoint }) =>
+      void query(
+        "INSERT OR IGNORE INTO unnamed VALUES (NULL, ?, ?, ?, ?, ?)",
+        bytesOf(key),
+        value.toString(),
+        block,
+        txHash && bytesOf(txHash),
+        Number(singleEndpoint),
+      ),
+    getUnnamed: (key) =>
+      query("SELECT * FROM unnamed WHERE key = ?", bytesOf(key)).map(recordOf)[0],
+    deleteUnnamed: (key) => void query("DELETE FROM unnamed WHERE key = ?", bytesOf(key)),
+    listUnnamed: (through, limit) => {
+      const sql = "SELECT * FROM unnamed WHERE number <= ? ORDER BY number LIMIT ?";
+      return query(sql, through, limit).map(recordOf);
+    },
+    lastUnnamed: () => numberIn("SELECT max(number) AS n FROM unnamed") ?? null,
+    countUnnamed: () => numberIn("SELECT count(*) AS n FROM unnamed") ?? 0,
+  };
+}
+
+async function openFile(
+  path: string,
+  cluster: string,
+): Promise<{ database: DatabaseSync; log: FileHandle }> {
+  appendFileSync(path, "", { mode: 0o600 });
+  const database = openSqlite(path, FEED_FILE, "exclusive");
+  let log: FileHandle | undefined;
+  try {
+    database
+      .prepare("INSERT OR IGNORE INTO feed (id, cluster, stamp) VALUES (1, ?, ?)")
+      .run(cluster, newStamp());
+    if (database.prepare("SELECT 1 FROM feed WHERE cluster = ?").get(cluster) === undefined)
+      throw new Error("the file belongs to another cluster");
+    log = await open(`${database.location()}-wal`, "r+");
+    await log.datasync();
+    return { database, log };
+  } catch (error) {
+    database.close();
+    await log?.close();
+    throw error;
+  }
+}
+
+function originOf(row: Row): Omit<FinalRecord, "value"> {
+  return {
+    key: hexOf(row["key"]),
+    block: row["block"] === null ? null : BigInt(row["block"] as number),
+    txHash: row["tx_hash"] === null ? null : hexOf(row["tx_hash"]),
+    singleEndpoint: row["single_endpoint"] === 1,
+  };
+}
+
+function recordOf(row: Row): FinalRecord {
+  return { ...originOf(row), value: unwrap(parseWideValue(row["value"])) };
+}
+
+function entryOf(row: Row): FeedEntry {
+  return {
+    position: row["position"] as number,
+    stamp: row["stamp"] as number,
+    kind: row["kind"] as FeedEntry["kind"],
+    txId: row["tx_id"] === null ? null : unwrap(parseTxId(row["tx_id"])),
+    value: row["value"] === null ? null : unwrap(parseWideValue(row["value"])),
+    reason: row["reason"] as AbortReason | null,
+    forgedAtMs: row["forged_at_ms"] as number | null,
+    ...originOf(row),
+  };
+}
