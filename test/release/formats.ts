@@ -4,6 +4,7 @@
 import { writeBridgeFile } from "./lib/bridge-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
 import { writeEtcdSize } from "./lib/etcd-size.ts";
+import { writeFeedFile } from "./lib/feed-file.ts";
 import { LOG_NODE, NODE } from "./lib/file-readers.ts";
 import {
   after,
@@ -141,6 +142,12 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...sqlite("votes.journal.records", "made/votes.journal.records", "the review of records"),
     versions: { "0.3.0": 1 },
+  },
+  {
+    ...sqlite("votes.journal.feed", "made/votes.journal.feed", "the outcome feed"),
+    versions: { "0.6.0": 1 },
+    note: "Older releases ignore it. The node votes on if it can't open this file",
+    write: writeFeedFile,
   },
   {
     ...sqlite("observer.db", `${NODE}/observer.db`, "the observer's state"),

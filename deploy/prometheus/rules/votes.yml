@@ -134,3 +134,20 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} can't tell whether the cluster has decided each record"
           description: "It might not notice a forged record. Its check 'records' says why. Remove the cause, or look into the records: quorate records list"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#RecordsUnjudged"
+      - alert: OutcomeForged
+        expr: outcome_feed_forged > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has found ids with both a record and a final abort"
+          description: "The contract holds records for {{ $value }} ids whose abort is final. Treat it as a theft of keys: pause the consumers, and call the other trustees. Make sure that the id was not also paid under a new one."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#OutcomeForged"
+      - alert: OutcomeFeedStalled
+        expr: outcome_feed_stalled == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} can't advance its outcome feed"
+          description: "Programs that read this node's feed get some outcomes late. Fix the cause that quorate status names. The feed then continues, and omits nothing."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#OutcomeFeedStalled"

@@ -227,6 +227,24 @@ tests:
       - expr: count(ALERTS{alertname="TransactionAborted", alertstate="firing"})
         eval_time: 9m
         exp_samples: [{ labels: '{}', value: 1 }]
+  - name: 'a forged outcome fires at once, and a stalled feed after five minutes'
+    interval: 15s
+    input_series:
+      - { series: 'outcome_feed_forged{instance="a"}', values: '0x4 1x40' }
+      - { series: 'outcome_feed_stalled{instance="a"}', values: '0x3 1x40' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="OutcomeForged", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="OutcomeForged", alertstate="firing"})
+        eval_time: 75s
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count(ALERTS{alertname="OutcomeFeedStalled", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="OutcomeFeedStalled", alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: '{}', value: 1 }]
   - name: 'an unexplained record fires at once, and an unjudged one after ten minutes'
     interval: 15s
     input_series:

@@ -7,6 +7,7 @@ import { LATER_READERS } from "./later-readers.ts";
 import { PAYMENT_READERS } from "./payment-readers.ts";
 import { has, isSince, type Release, type Tag } from "./releases.ts";
 import { DEPOSIT_READERS } from "./deposit-book.ts";
+import { FEED_READERS } from "./feed-file.ts";
 import { HISTORY_READERS } from "./route-history.ts";
 import { APPROVAL_WIRE_READERS, WIRE_READERS } from "./wire-readers.ts";
 
@@ -19,6 +20,7 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(has(release, "route-end") && ENDED_ROUTE_READERS),
   ...(isSince(release, "0.4.0") && WIRE_READERS),
   ...(isSince(release, "0.5.0") && HISTORY_READERS),
+  ...(isSince(release, "0.6.0") && FEED_READERS),
   ...(isSince(release, "0.5.0") && DEPOSIT_READERS),
   ...(isSince(release, "0.6.0") && ETCD_SIZE_READERS),
   ...(has(release, "approvals") && { ...APPROVAL_READERS, ...APPROVAL_WIRE_READERS }),

@@ -29,6 +29,7 @@ export interface Verdict {
 const HEADLINES: Readonly<Record<string, string>> = {
   PaymentRefuted: "Theft suspected: a payment has no matching deposit",
   UnexplainedRecord: "Theft suspected: the contract has a record without votes",
+  OutcomeForged: "Theft suspected: the contract has a record for an aborted id",
   DangerousGuardChange: "A guard's owner has announced a dangerous change",
   GuardPaused: "A bridge is paused",
   EtcdClusterUnhealthy: "etcd does not work",

@@ -1,6 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { REVIEW_FILE, reviewPathOf } from "@quorate/files/internal";
+import { FEED_FILE, feedPathOf, REVIEW_FILE, reviewPathOf } from "@quorate/files/internal";
 import {
   ACCUSATIONS_REMEDY,
   bansPathOf,
@@ -39,6 +39,7 @@ export async function checkKeptFiles(
       verifyDatabase(journalFile, VOTE_JOURNAL);
       verifyDatabase(spentIndexPathOf(journalFile), SPENT_INDEX);
       verifyDatabase(reviewPathOf(journalFile), REVIEW_FILE);
+      verifyDatabase(feedPathOf(journalFile), FEED_FILE);
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);

@@ -14,11 +14,12 @@ const SEARCH_MS = 30_000;
  * index of the results on the chain.
  */
 const STEPS_A_DAY = 86_400n;
-const CONSEQUENCE = "or this node can't vote during a chain outage once results leave etcd";
+const CONSEQUENCE =
+  "or this node's outcome feed lacks earlier results. In etcd mode it also can't vote during a chain outage once results leave etcd";
 
 /**
  * Checks that each endpoint serves the recorder's old and new events, from which a node builds its
- * index of the results on the chain.
+ * outcome feed, and in etcd mode its index of the results on the chain.
  */
 export async function checkChainLogs(
   { rpcUrls, contractAddress }: Pick<NodeSettings["chain"], "rpcUrls" | "contractAddress">,
@@ -45,7 +46,7 @@ export async function checkChainLogs(
     const days = (newest - oldest) / span / STEPS_A_DAY;
     if (days === 0n) return ok(`${host} serves those of blocks ${oldest} and ${newest}`);
     return warn(
-      `${host} serves about ${span} blocks a request, so a new index of spent keys takes over ${days * 24n} hours`,
+      `${host} serves about ${span} blocks a request, so a new node reads old logs for over ${days * 24n} hours`,
       "put an endpoint with a wider limit into chain.rpcUrls",
     );
   };
