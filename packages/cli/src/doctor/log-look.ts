@@ -25,6 +25,7 @@ import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
 import { checkContract } from "./contract.ts";
 import { checkVersions, readClocks } from "./etcd-look.ts";
+import { checkChainLogs } from "./events/chain-logs.ts";
 import { checkSecretFile } from "./key-file.ts";
 import { reach } from "./network.ts";
 import { RPC_TIMEOUT_MS } from "./submitter-look.ts";
@@ -169,7 +170,8 @@ async function checkDelivery(
       // result.
       return [{ ...one, level: one.level === "ok" ? "ok" : "warn", detail: account + one.detail }];
     };
-    return [contract, ...checks.flatMap(forNode)];
+    const logs = contract.level === "ok" ? await checkChainLogs(settings.chain, clock) : [];
+    return [contract, ...checks.flatMap(forNode), ...logs];
   } finally {
     await Promise.allSettled([chain, ...endpoints].map((one) => one.stop()));
   }
