@@ -64,6 +64,12 @@ export const TYPE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "0.2.0 @quorate/observer Connections.source.verify is new and required",
   ],
 
+  "The release said that `ExactNodeClient` may gain methods. Its `NodeClient` had no `outcomes`, and only seems to require it, because it is derived from today's `ExactNodeClient` here.":
+    [
+      "0.5.0 @quorate/api ExactNodeClient.outcomes is new and required",
+      "0.5.0 @quorate/api NodeClient.outcomes is now optional",
+    ],
+
   "Only Quorate calls these, with values that only Quorate makes.": [
     "0.1.0 @quorate/network-libp2p createGossip().link.attach(0).services has changed",
     "0.1.0 @quorate/ordering TrusteesLog.ledger.apply(0).anchored is new and required",
