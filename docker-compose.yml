@@ -344,7 +344,7 @@ services:
   # The only way to the pages of the four services below. It asks for a password.
   gate:
     <<: *quorate
-    image: ${NGINX_IMAGE:-nginx:1.28.0-bookworm}
+    image: ${NGINX_IMAGE:-nginx:1.30-trixie}
     mem_limit: 64m
     entrypoint: ["nginx", "-e", "stderr", "-c", "/etc/gate.conf"]
     stop_signal: SIGTERM
@@ -360,7 +360,7 @@ services:
       <<: *healthcheck
       test: ["CMD", "bash", "-c", ": </dev/tcp/127.0.0.1/9090"]
   prometheus:
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.55.1}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.13.2}
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
@@ -431,16 +431,24 @@ services:
       retries: 3
       start_period: 60s
   jaeger:
-    image: ${JAEGER_IMAGE:-jaegertracing/all-in-one:1.62.0}
+    image: ${JAEGER_IMAGE:-jaegertracing/jaeger:2.20.0}
     restart: unless-stopped
     stop_grace_period: 30s
     mem_limit: 1g
-    # Bounded: what is older is forgotten.
-    command: ["--memory.max-traces=20000"]
+    # It keeps the newest 20,000 traces. JAEGER_IMAGE may also name an all-in-one image of Jaeger 1, which has
+    # another program, flag and health port.
+    entrypoint:
+      - sh
+      - -c
+      - |
+        [ -x /cmd/jaeger/jaeger-linux ] || exec /go/bin/all-in-one-linux --memory.max-traces=20000 "$$@"
+        [ $$# -gt 0 ] || set -- --set=extensions.jaeger_storage.backends.some_storage.memory.max_traces=20000
+        exec /cmd/jaeger/jaeger-linux "$$@"
+      - jaeger
     networks: [inner]
     healthcheck:
       <<: *healthcheck
-      test: ["CMD", "wget", "-q", "-O", "-", "http://127.0.0.1:14269/"]
+      test: ["CMD-SHELL", "wget -q -O - http://127.0.0.1:13133/status || wget -q -O - http://127.0.0.1:14269/"]
 
 networks:
   # For servers that ask for no password. The machine has no address in this network, so only containers reach them.

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -17,6 +18,7 @@ interface Service {
   readonly ports?: readonly string[];
   readonly secrets?: readonly string[];
   readonly volumes?: readonly string[];
+  readonly entrypoint?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly healthcheck?: { readonly test?: readonly string[]; readonly retries?: number };
 }
@@ -115,6 +117,16 @@ describe("docker-compose.yml", () => {
       expect(file.services[name]?.networks, name).toEqual(["inner"]);
       expect(file.services[name]?.ports, name).toBeUndefined();
     }
+  });
+
+  it.each([
+    ["/cmd/jaeger/jaeger-linux", /^--set=\S+\.memory\.max_traces=20000$/],
+    ["/go/bin/all-in-one-linux", /^--memory\.max-traces=20000$/],
+  ])("bounds the traces of the Jaeger whose program is %s", (program, flag) => {
+    const [shell = "", option = "", script = ""] = file.services["jaeger"]?.entrypoint ?? [];
+    // The image's program is played by echo, and the other release's is absent.
+    const played = script.replaceAll("$$", "$").replaceAll(program, "/bin/echo");
+    expect(execFileSync(shell, [option, played], { encoding: "utf8" }).trim()).toMatch(flag);
   });
 
   it("names a volume for all that must outlive a container, and uses each", () => {
