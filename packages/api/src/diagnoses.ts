@@ -51,6 +51,8 @@ export const DIAGNOSED_REMEDIES = {
     "PostgreSQL runs, but the submitter's role lacks a privilege. Grant it, or run sql/grants.sql again.",
   "postgres-read-only":
     "PostgreSQL runs, but is set read-only. Finish the switchover to a server in postgres.url, or reset default_transaction_read_only. If the setting is not meant for Quorate, set postgres.overrideReadOnly.",
+  "postgres-replica":
+    "PostgreSQL runs, but its commits wait for a synchronous replica. Start or repair the replica. Removing it from synchronous_standby_names also ends the wait, but a failover can then lose commits. Decided results wait in etcd.",
   "postgres-schema":
     "PostgreSQL runs, but lacks the database or tables of this release. Check postgres.url and postgres.schema with: quorate doctor --config submitter.json",
   "postgres-sequences":

@@ -14,6 +14,7 @@ export type {
 } from "./journals/review-file.ts";
 export { CompactedError } from "./servers/compacted-error.ts";
 export { distinctEndpoints } from "./servers/distinct-endpoints.ts";
+export { postgresParameters } from "./servers/postgres-url.ts";
 export { currentSecurity } from "./servers/security.ts";
 export { DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
 export type { MemberFault, MemberHealth } from "./servers/member-health.ts";

@@ -531,6 +531,9 @@ const postgres = z
     capacityBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
       help: "the disk space that the database may use, which PostgreSQL does not report; used only to estimate the days until it is full",
     }),
+    connectionsMax: whole(1, 1_000).optional().meta({
+      help: "the maximum size of the submitter's connection pool; if unset, 10. Under a role's or database's connection limit, the pool shrinks to leave 3 connections for doctor and backup",
+    }),
     overrideReadOnly: z.boolean().optional().meta({
       help: "write even where default_transaction_read_only is on; that setting then can't fence the server for a switchover",
     }),

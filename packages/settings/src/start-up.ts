@@ -31,6 +31,12 @@ export class StartUp {
     return this.#diagnosis;
   }
 
+  /** Reports why the current step is waiting, until the step ends or another reason is reported. */
+  noteWait(reason: Error): void {
+    this.#waitsFor = `waiting: ${reason.message}`;
+    this.#diagnosis = diagnosisOf(reason);
+  }
+
   /** Marks the start as complete. */
   done(): void {
     this.#waitsFor = null;
@@ -45,12 +51,12 @@ export class StartUp {
     for (let waitMs = WAIT_MS_MIN; ; waitMs = Math.min(2 * waitMs, WAIT_MS_MAX)) {
       try {
         await step();
+        this.#waitsFor &&= "still starting";
         this.#diagnosis = undefined;
         return;
       } catch (error) {
         if (signal?.aborted === true || !isRetryable(error)) throw error;
-        this.#waitsFor = `waiting: ${error.message}`;
-        this.#diagnosis = diagnosisOf(error);
+        this.noteWait(error);
         if (pace.isDue(error.message, this.#clock.monotonicMs()))
           this.#logger.warn("waiting for a server", { error: error.message });
       }

@@ -1,8 +1,7 @@
-import { precharterMessage } from "@quorate/core";
-import type { AbortOptions, Logger } from "@quorate/ports";
+import { LogPace, precharterMessage } from "@quorate/core";
+import type { AbortOptions, Logger, StoreError } from "@quorate/ports";
 import { Pool } from "pg";
-import { withConnection } from "./connect/one-connection.ts";
-import type { PostgresServer } from "./connect/server.ts";
+import { type TaskParameters, withConnection } from "./connect/one-connection.ts";
 import {
   ADDITIONS_VERSION,
   additionsFrom,
@@ -16,6 +15,12 @@ import { readDependents } from "./operator/dependents.ts";
 import { shareNewTable } from "./operator/grants.ts";
 import { whileSetAside } from "./operator/set-aside.ts";
 import { booleanOf, numberOf, textOf } from "./row.ts";
+import {
+  beginWithSchemaLock,
+  isSchemaChanging,
+  SCHEMA_LOCK_TIMEOUT_MS,
+  schemaLockKey,
+} from "./schema-lock.ts";
 import { DEFAULT_SCHEMA } from "./schema-name.ts";
 import { type Queries, type Session, withSession } from "./session.ts";
 import { lasting, toStoreError } from "./store-error.ts";
@@ -24,7 +29,7 @@ import { lasting, toStoreError } from "./store-error.ts";
  * The database user must be allowed to create the schema or, if the schema exists, to create tables
  * in it.
  */
-export interface MigrateParameters extends PostgresServer, AbortOptions {
+export interface MigrateParameters extends Omit<TaskParameters, "schema"> {
   /** The cluster's schema, see `schemaOf`. Default `quorate`. */
   readonly schema?: string;
   readonly logger: Logger;
@@ -35,8 +40,6 @@ export interface MigrateParameters extends PostgresServer, AbortOptions {
   readonly beforeMigrating?: () => Promise<void>;
 }
 
-/** How long a migration waits for another session's lock. Its statements have no timeout. */
-const LOCK_TIMEOUT_MS = 60_000;
 /**
  * The lock timeout for optional, backward-compatible schema additions. It is short, because a
  * running submitter's writes would queue behind the lock request.
@@ -107,32 +110,37 @@ export async function readSchemaState(queries: Queries): Promise<SchemaState> {
 /**
  * Creates the schema, or migrates an older one. Either is one transaction, so a process that is
  * killed leaves the schema as it was. Any number of processes may call this at once: one does the
- * work and the others wait for it.
+ * work and the others wait for it. A schema that is up to date needs no lock.
  * @returns whether this call created it
  * @throws StoreError SCHEMA when it is newer, or this user may not change it; UNAVAILABLE, TIMEOUT.
  */
 export async function migrate(parameters: MigrateParameters): Promise<boolean> {
-  const where = { ...parameters, schema: parameters.schema ?? DEFAULT_SCHEMA };
-  // Closing the connection releases the lock, and rolls back after a failure.
+  const { schema = DEFAULT_SCHEMA, logger } = parameters;
+  const pace = new LogPace();
+  const onWait = (cause: StoreError): void => {
+    parameters.onWait?.(cause);
+    if (pace.isDue("waiting", performance.now()))
+      logger.warn("waiting to check or change the schema", { schema, reason: cause.message });
+  };
+  const where = { ...parameters, schema, onWait };
   const task = async (connection: Session): Promise<boolean> => {
-    // Lock before BEGIN. Within a transaction, the catalog cache could miss what another process
-    // created during the wait.
-    const lock = `SELECT pg_advisory_lock(${schemaLockKey(where.schema)})`;
-    await connection.query(`waiting for another process that changes schema ${where.schema}`, lock);
-    const state = await readSchemaState(connection);
+    // Ask in this order, so that a change that commits in between is seen.
+    const isChanging = await isSchemaChanging(connection, schema);
+    let state = await readSchemaState(connection);
+    if (isChanging || state.kind === "older" || state.kind === "missing") {
+      await beginWithSchemaLock(connection, schema);
+      state = await readSchemaState(connection);
+      if (state.kind === "current") await connection.query("releasing the schema's lock", "COMMIT");
+    }
     if (state.kind === "other") throw lasting("SCHEMA", state.problem);
     if (state.kind === "older") await migrateOlder(connection, state, where);
     if (state.kind === "missing") await create(connection, state, where);
     if (state.kind === "current") await addWhatLacks(connection, where);
     return state.kind === "missing";
   };
-  const options = { applicationName: "quorate-migrate", lockTimeoutMs: LOCK_TIMEOUT_MS };
+  // After a failure, closing the connection rolls back and releases the lock.
+  const options = { applicationName: "quorate-migrate", lockTimeoutMs: SCHEMA_LOCK_TIMEOUT_MS };
   return await withConnection(where, task, options);
-}
-
-/** The key of the advisory lock that is held while a schema is created or restored, as SQL. */
-export function schemaLockKey(schema: string): string {
-  return `pg_catalog.hashtextextended('quorate/schema/${schema}', 0)`;
 }
 
 async function migrateOlder(
@@ -159,7 +167,6 @@ async function migrateOlder(
       "the migration may wait for other PostgreSQL sessions: let them finish, or end them",
       { schema, sessions },
     );
-  await connection.query(doing, "BEGIN");
   await whileSetAside(connection, movable, () => connection.query(doing, migrationFrom(version)));
   const before = schemaAt(version).tables;
   for (const table of schemaAt(SCHEMA_VERSION).tables.filter((name) => !before.includes(name)))
@@ -173,9 +180,11 @@ async function migrateOlder(
  * dump.
  */
 async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]> {
+  const doing = "looking for other sessions";
+  await queries.query(doing, "SAVEPOINT looking");
   const rows = await queries
     .query(
-      "looking for other sessions",
+      doing,
       `SELECT DISTINCT format('%s (%s)', pid, application_name) AS session
      FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class ON pg_class.oid = relation
      WHERE datname = current_database() AND pid <> pg_backend_pid()
@@ -186,6 +195,7 @@ async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]>
       // without them.
       return [];
     });
+  await queries.query(doing, "ROLLBACK TO looking; RELEASE looking");
   return rows.map((row) => textOf(row, "session"));
 }
 
@@ -195,20 +205,30 @@ async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]>
  */
 async function addWhatLacks(
   queries: Queries,
-  { schema, logger }: MigrateParameters,
+  { schema, logger }: MigrateParameters & TaskParameters,
 ): Promise<void> {
   const doing = `applying the additions to schema ${schema}`;
-  const [row = {}] = await queries.query(doing, READ_ADDITIONS_VERSION);
-  const version = numberOf(row, "version");
-  if (version >= ADDITIONS_VERSION) return;
+  const readVersion = async (): Promise<number> => {
+    const [row = {}] = await queries.query(doing, READ_ADDITIONS_VERSION);
+    return numberOf(row, "version");
+  };
+  const found = await readVersion();
+  if (found >= ADDITIONS_VERSION) return;
   try {
     const timeout = `SET LOCAL lock_timeout = ${ADDITIONS_LOCK_TIMEOUT_MS}`;
-    await queries.query(doing, `BEGIN; ${timeout}; ${additionsFrom(version)} COMMIT`);
+    await queries.query(
+      doing,
+      `BEGIN; ${timeout}; SELECT pg_advisory_xact_lock(${schemaLockKey(schema)})`,
+    );
+    // Another process may have applied them in the meantime, or those of a newer release.
+    const version = await readVersion();
+    if (version >= ADDITIONS_VERSION) return;
+    await queries.query(doing, `${additionsFrom(version)} COMMIT`);
     logger.info("the additions to the schema were applied", { schema, version: ADDITIONS_VERSION });
   } catch (error) {
     logger.warn(
       "the schema lacks additions, such as vote_proof: start a submitter once as the owner of the tables, while no pg_dump is running",
-      { schema, version, error: toStoreError(error, doing).message },
+      { schema, version: found, error: toStoreError(error, doing).message },
     );
   }
 }
@@ -224,7 +244,6 @@ async function create(
       "SCHEMA",
       `this user may not create schema ${schema}; ask a database administrator to run: CREATE SCHEMA ${schema} AUTHORIZATION ${connection.client.user}`,
     );
-  await connection.query(doing, "BEGIN");
   // Even `CREATE SCHEMA IF NOT EXISTS` needs the right to create a schema, so skip it if the schema
   // exists.
   if (!state.exists) await connection.query(doing, `CREATE SCHEMA "${schema}"`);

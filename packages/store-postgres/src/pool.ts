@@ -1,6 +1,7 @@
+import { assert } from "@quorate/core";
 import { type Logger, StoreError } from "@quorate/ports";
 import {
-  Client,
+  type Client,
   type ClientBase,
   type ClientConfig,
   Pool,
@@ -8,8 +9,10 @@ import {
   TypeOverrides,
   types,
 } from "pg";
-import { checkServer, refuseSharedSessions } from "./connect/check-server.ts";
+import { checkServer, isDirect, refuseSharedSessions } from "./connect/check-server.ts";
 import { refuseIfFenced } from "./connect/fence.ts";
+import { GuardedClient } from "./connect/guarded-client.ts";
+import { PoolSize } from "./connect/pool-size.ts";
 import { connectionPlan, type Host, type PostgresServer } from "./connect/server.ts";
 import { settingsStatement } from "./connect/session-settings.ts";
 import { checkSchemaName, DEFAULT_SCHEMA } from "./schema-name.ts";
@@ -22,6 +25,11 @@ export interface PoolOptions extends PostgresServer {
   readonly applicationName?: string;
   /** Maximum connections. Default 10. */
   readonly connectionsMax?: number;
+  /**
+   * How many connections to leave to other programs, if the role or the database has a connection
+   * limit. The pool then shrinks as needed, but keeps one connection. By default it ignores limits.
+   */
+  readonly connectionsSpared?: number;
   /** Timeout for getting a connection, new or pooled, in ms. Default 5000. */
   readonly connectTimeoutMs?: number;
   /**
@@ -43,7 +51,10 @@ export interface PoolOptions extends PostgresServer {
  * dead.
  */
 const CLIENT_TIMEOUT_EXTRA_MS = 5_000;
-const POOLER_TIMEOUT_MS = 2_000;
+/** Timeout for a statement on a connection outside the pool, which only asks a quick question. */
+const ASIDE_TIMEOUT_MS = 2_000;
+/** Timeout for checking and configuring a new connection, even if its statements have none. */
+const PREPARE_TIMEOUT_MS = 15_000;
 
 const NO_ANSWER: readonly string[] = ["postgres-down", "postgres-unreachable"];
 
@@ -56,6 +67,11 @@ interface PoolState {
    * Empty with `overrideReadOnly`.
    */
   readonly fenceChecks: WeakMap<ClientBase, () => Promise<void>>;
+  /** The server process behind each connection. */
+  readonly pids: WeakMap<ClientBase, number>;
+  /** Opens a connection to the current server, outside the pool and without its settings. */
+  readonly openAnother: () => Promise<Client>;
+  readonly schema: string;
   hasConnected: boolean;
 }
 
@@ -83,25 +99,38 @@ export function createPool(options: PoolOptions): Pool {
     idleInTransactionTimeoutMs,
     overrideReadOnly,
   };
-  const state: PoolState = { hosts, fenceChecks: new WeakMap(), hasConnected: false };
-  const CurrentClient = withCurrentCredentials(options);
+  const CurrentClient = clientClassFor(options);
   const common = {
     application_name: options.applicationName ?? "quorate",
     ...config,
     connectionTimeoutMillis: connectTimeoutMs,
-    keepAlive: true,
     types: localTypes(),
   };
   let hasOwnSessions: Promise<void> | null = null;
   const openAnother = async (): Promise<Client> => {
-    const { host, port } = pool.options;
-    const other = new CurrentClient({ ...common, host, port, query_timeout: POOLER_TIMEOUT_MS });
+    const other = new CurrentClient({
+      ...common,
+      ...hostOf(pool),
+      query_timeout: ASIDE_TIMEOUT_MS,
+    });
     other.on("error", () => undefined);
     await other.connect();
     return other;
   };
-  const prepare = async (client: ClientBase): Promise<void> => {
+  const state: PoolState = {
+    hosts,
+    fenceChecks: new WeakMap(),
+    pids: new WeakMap(),
+    openAnother,
+    schema,
+    hasConnected: false,
+  };
+  const prepare = async (client: Client): Promise<void> => {
+    using _timeout = setTimeout(() => {
+      client.connection.stream.destroy(new Error("timeout expired"));
+    }, PREPARE_TIMEOUT_MS);
     const { pid, mayReadCatalog } = await checkServer(client);
+    state.pids.set(client, pid);
     // Probe for a pooler only once per pool, because the probe needs a second connection.
     hasOwnSessions ??= refuseSharedSessions(client, pid, openAnother);
     await hasOwnSessions;
@@ -111,10 +140,11 @@ export function createPool(options: PoolOptions): Pool {
       state.fenceChecks.set(client, check);
     }
     await client.query(settingsStatement(schema, limits));
+    await size?.measure(client, await isDirect(client, pid));
     state.hasConnected = true;
   };
   // The pool awaits `onConnect`, although its type says that it returns nothing.
-  const hooks = { onConnect: prepare };
+  const hooks: object = { onConnect: prepare };
   const pool = new Pool({
     ...common,
     ...hooks,
@@ -129,26 +159,35 @@ export function createPool(options: PoolOptions): Pool {
       : { query_timeout: statementTimeoutMs + CLIENT_TIMEOUT_EXTRA_MS }),
   });
   STATES.set(pool, state);
+  const { connectionsSpared, logger } = options;
+  const size =
+    connectionsSpared === undefined ? null : new PoolSize(pool, connectionsSpared, logger);
   // Without a listener, losing an idle connection would crash the process. The next query shows
   // whether the server is down. Only the message is logged, because pg attaches the whole client to
   // the error.
   pool.on("error", ({ message }) => {
-    options.logger.debug("idle postgres connection lost", { reason: message });
+    logger.debug("idle postgres connection lost", { reason: message });
   });
   return pool;
 }
 
-/**
- * A client class that reads the password and certificates at each connection, so that rotated
- * credentials take effect.
- */
-function withCurrentCredentials(server: PostgresServer) {
-  return class extends Client {
+/** The class that pg's pool instantiates for each connection. */
+function clientClassFor(server: PostgresServer) {
+  return class extends GuardedClient {
     constructor(config?: ClientConfig) {
-      const { password, ssl } = connectionPlan(server).config;
-      super({ ...config, password, ssl });
+      super(server, config);
     }
   };
+}
+
+/** The server that the pool's next connection dials. */
+function hostOf(pool: Pool): Host {
+  const { host, port, address }: Partial<Host> = pool.options;
+  return { host, port, address };
+}
+
+function isSameHost(one: Host, other: Host): boolean {
+  return one.host === other.host && one.port === other.port && one.address === other.address;
 }
 
 /**
@@ -163,15 +202,15 @@ export async function connect(pool: Pool): Promise<PoolClient> {
   const isTransient = hasConnected && !pool.ending;
   const failures: StoreError[] = [];
   do {
-    const { host, port } = pool.options;
+    const tried = hostOf(pool);
     try {
       return await pool.connect();
     } catch (error) {
-      const failure = failureAt({ host, port }, error, isTransient);
-      const tried = hosts.findIndex((one) => one.host === host && one.port === port);
+      const failure = failureAt(tried, error, isTransient);
+      const at = hosts.findIndex((one) => isSameHost(one, tried));
       // If many calls fail together, only the first advances to the next host.
-      if (pool.options.host === host && pool.options.port === port)
-        Object.assign(pool.options, hosts[(tried + 1) % hosts.length]);
+      if (isSameHost(hostOf(pool), tried))
+        Object.assign(pool.options, hosts[(at + 1) % hosts.length]);
       if (!failure.retryable) throw failure;
       failures.push(failure);
     }
@@ -188,6 +227,34 @@ export async function connect(pool: Pool): Promise<PoolClient> {
  */
 export async function checkFence(pool: Pool, client: PoolClient): Promise<void> {
   await STATES.get(pool)?.fenceChecks.get(client)?.();
+}
+
+/** The pid of the server process behind one of the pool's connections. */
+export function backendPidOf(pool: Pool, client: PoolClient): number {
+  const pid = STATES.get(pool)?.pids.get(client);
+  assert(pid !== undefined, "a connection is checked before its first use");
+  return pid;
+}
+
+/**
+ * Asks the pool's server a question on a separate connection, because the pool's own may all be stuck.
+ * @returns null if the server can't be asked
+ */
+export async function askAside<T>(
+  pool: Pool,
+  ask: (client: ClientBase, schema: string) => Promise<T>,
+): Promise<T | null> {
+  const state = STATES.get(pool);
+  if (state?.hasConnected !== true) return null;
+  let client: Client | undefined;
+  try {
+    client = await state.openAnother();
+    return await ask(client, state.schema);
+  } catch {
+    return null;
+  } finally {
+    client?.end().catch(() => undefined);
+  }
 }
 
 /** Wraps a connection failure to name the server, which pg's error does not. */

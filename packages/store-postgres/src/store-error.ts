@@ -85,6 +85,21 @@ const ADVICE: readonly (readonly [words: RegExp, advice: string, diagnosis: Diag
     "postgres-certificate",
   ],
   [
+    /^(?:certificate revoked|CRL has expired|unable to get certificate CRL)$/,
+    "replace the server's certificate, or update the lists of sslcrl and sslcrldir in postgres.url",
+    "postgres-certificate",
+  ],
+  [
+    /alert protocol version|unsupported protocol|no protocols available/,
+    "the server has no TLS version of 1.2 or later that ssl_min_protocol_version and ssl_max_protocol_version in postgres.url allow",
+    "postgres-certificate",
+  ],
+  [
+    /bad decrypt|bad password read/,
+    "give the passphrase of postgres.keyFile as sslpassword in postgres.url",
+    "postgres-certificate",
+  ],
+  [
     /unsupported startup parameter/,
     "a connection pooler is in front of PostgreSQL: leave this parameter out of postgres.url",
     "postgres-setup",

@@ -70,6 +70,7 @@ import {
   SCHEMA_VERSION,
   schemaOf,
 } from "@quorate/store-postgres";
+import { CONNECTIONS_SPARED } from "@quorate/store-postgres/internal";
 import {
   createLogger,
   createMetrics,
@@ -156,7 +157,14 @@ export async function composeSubmitter(
     security: rotatingSecurityOf(settings.postgres, logger),
     overrideReadOnly: settings.postgres.overrideReadOnly,
   };
-  const pool = createPool({ ...postgres, schema, applicationName: "quorate-submitter", logger });
+  const pool = createPool({
+    ...postgres,
+    schema,
+    applicationName: "quorate-submitter",
+    connectionsMax: settings.postgres.connectionsMax ?? 10,
+    connectionsSpared: CONNECTIONS_SPARED,
+    logger,
+  });
   const submissions = createSubmissionStore(pool);
   postgresMetrics(metrics, pool);
   const { finality, factoryAddress, leastTipGwei = 0, pollMs: headPollIntervalMs } = settings.chain;
@@ -317,7 +325,8 @@ export async function composeSubmitter(
       await startUp.reach(() => chain.start(options), options);
       const beforeMigrating = async (): Promise<void> =>
         refuseOlderSubmitters(await store.readSubmitters(options));
-      const migration = { ...postgres, schema, logger, beforeMigrating, ...options };
+      const onWait = (cause: Error): void => startUp.noteWait(cause);
+      const migration = { ...postgres, schema, logger, beforeMigrating, onWait, ...options };
       await startUp.reach(() => migrate(migration), options);
       await startUp.reach(() => service.start(options), options);
       // Poll once now, so that an unfunded account is reported before the first vote.

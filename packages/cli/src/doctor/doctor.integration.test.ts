@@ -8,6 +8,7 @@ import { createNodeClient } from "@quorate/api";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { withClusterStore } from "@quorate/localcluster";
 import { readEtcdSize } from "@quorate/settings/internal";
+import { schemaOf, withConnection } from "@quorate/store-postgres";
 import { systemClock } from "@quorate/telemetry";
 import { nodeAt, testCluster } from "@quorate/testkit";
 import { expect, it, onTestFinished } from "vitest";
@@ -68,6 +69,19 @@ it("finds the number of etcd's members that a node and a submitter have stored",
     const chartersFile = join(configFile, "../charters.json");
     await expect.poll(() => readEtcdSize({ chartersFile })).toBe(servers.etcd.endpoints.length);
   }
+});
+
+it("names the holder of the schema's lock, and a parameter of the URL that has no effect", async () => {
+  const url = servers.postgres.url;
+  const schema = schemaOf(cluster.clusterId);
+  await withConnection({ url, schema }, async (session) => {
+    const lock = `SELECT pg_backend_pid() AS pid, pg_advisory_lock(hashtextextended('quorate/schema/${schema}', 0))`;
+    const [{ pid } = {}] = await session.query("locking", lock);
+    const held = new RegExp(`postgres locks: .* held by pid ${Number(pid)} .*pg_terminate_backend`);
+    await expect
+      .poll(() => ofSubmitter(`postgres.url=${url}?service=main`), within(30_000))
+      .toMatchObject({ failed: [], warned: only(/postgres url: service is not read/, held) });
+  });
 });
 
 it("names a key file that others can read", async () => {

@@ -10,13 +10,18 @@ import {
   schemaOf,
   schemaState,
 } from "@quorate/store-postgres";
-import { tablesAheadOfSequences } from "@quorate/store-postgres/internal";
-import { type DoctorCheck, notChecked } from "./check.ts";
+import {
+  inspectServer,
+  tablesAheadOfSequences,
+  unusedParameters,
+} from "@quorate/store-postgres/internal";
+import { type DoctorCheck, notChecked, probe } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./key-file.ts";
 import { askProcess, lookAtPorts } from "./network.ts";
+import { checkPostgresServer } from "./postgres-checks.ts";
 import { checkProjector } from "./projector.ts";
 import { lookAtSender } from "./sender-look.ts";
 
@@ -53,7 +58,10 @@ export async function lookAtSubmitter(
     createEvmChain({ ...place, rpcUrls: [url] }, dependencies),
   );
   try {
-    const look = await lookAtEtcd(settings, tally, clock, null);
+    const [look, server] = await Promise.all([
+      lookAtEtcd(settings, tally, clock, null),
+      probe((signal) => inspectServer(pool, schemaName, { signal })),
+    ]);
     const { checks, leader, isPostgresUp } = await lookAtSender({
       schemaName,
       finality,
@@ -88,6 +96,10 @@ export async function lookAtSubmitter(
       look.cluster,
       await checkContract(settings, look.config, chain),
       ...checks,
+      ...checkPostgresServer(
+        server.ok ? server.value : null,
+        unusedParameters(settings.postgres.url),
+      ),
       look.config.ok && isPostgresUp
         ? await checkProjector(tally, createAuditLog(pool), clock, leader)
         : notChecked("projector", missing),

@@ -28,6 +28,7 @@ export const DIAGNOSES = [
   "postgres-overloaded",
   "postgres-privileges",
   "postgres-read-only",
+  "postgres-replica",
   "postgres-schema",
   "postgres-sequences",
   "postgres-setup",

@@ -67,6 +67,11 @@ test.each([
   ["postgres://?ssl=true", { tls: "full" }],
   ["postgres://?sslrootcert=system", { tls: "full" }],
   ["postgres://?sslmode=prefer", { tls: null }],
+  ["postgres://?requiressl=1", { tls: "encrypted" }],
+  ["postgres://?requiressl=0", { tls: null }],
+  ["postgres://?sslmode=verify-full&requiressl=1", { tls: "full" }],
+  ["postgres://?sslmode=disable&sslmode=verify-full", { tls: "full" }],
+  ["postgres://?sslmode=verify-full&sslmode=disable", { tls: "full" }],
 ])("%s", (url, address) => {
   expect(parsePostgresUrl(url)).toEqual({ ok: true, value: { ...NOTHING, ...address } });
 });

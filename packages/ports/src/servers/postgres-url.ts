@@ -45,6 +45,8 @@ const TLS: ReadonlyMap<string | null, PostgresTls | null> = new Map([
   ["verify-full", "full"],
 ]);
 
+const BY_STRICTNESS: readonly (PostgresTls | null)[] = ["off", null, "encrypted", "ca", "full"];
+
 /**
  * URL parameters that name files, mapped to the settings to use instead. Those settings check a key
  * file's permissions.
@@ -58,8 +60,8 @@ const TEXT_PARAMETER = /^(?:user|(?:ssl)?password|dbname|host|options|\w*applica
 
 /**
  * Parses a connection URL as libpq does, including several hosts, `sslmode`, `options` and
- * `target_session_attrs`. Parameters that only tune other clients are ignored. An error message
- * contains no secrets.
+ * `target_session_attrs`. The other security parameters, such as `channel_binding`, are enforced for
+ * each connection, and are not part of the result. An error message contains no secrets.
  */
 export function parsePostgresUrl(text: string): Result<PostgresAddress, string> {
   const found = POSTGRES_URL.exec(text.trim());
@@ -82,7 +84,7 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
       return err(`holds ${name}: set postgres.${setting} instead`);
   if (!WRITABLE.has(given("target_session_attrs")))
     return err("asks for a standby by target_session_attrs, but the submitter writes");
-  const mode = TLS.get(given("sslmode"));
+  const mode = tlsOf(parameters);
   if (mode === undefined)
     return err("holds an unknown sslmode: disable, require, verify-ca and verify-full are known");
   const [, user = "", password = ""] = /^([^:]*):?(.*)$/s.exec(userInfo) ?? [];
@@ -96,6 +98,26 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
     options: given("options"),
     applicationName: given("application_name"),
   });
+}
+
+/** A connection URL's parameters. Empty if the text is not such a URL. */
+export function postgresParameters(text: string): URLSearchParams {
+  return new URLSearchParams(POSTGRES_URL.exec(text.trim())?.[4]);
+}
+
+/**
+ * The TLS level of `sslmode` and its old form `requiressl`, or undefined for an unknown mode. Of
+ * repeated modes libpq takes the last, and earlier releases took the first. The stricter one is used.
+ */
+function tlsOf(parameters: URLSearchParams): PostgresTls | null | undefined {
+  const first = TLS.get(parameters.get("sslmode") || null);
+  let last = first;
+  for (const [name, value] of parameters) {
+    if (name === "sslmode") last = TLS.get(value || null);
+    if (name === "requiressl" && value.startsWith("1")) last = "encrypted";
+  }
+  if (first === undefined || last === undefined) return undefined;
+  return BY_STRICTNESS.indexOf(last) > BY_STRICTNESS.indexOf(first) ? last : first;
 }
 
 function hostsIn(authority: string): PostgresAddress["hosts"] {

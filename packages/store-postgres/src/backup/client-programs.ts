@@ -7,11 +7,16 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, getCACertificates } from "node:tls";
 
+import { assert } from "@quorate/core";
 import type { AbortOptions } from "@quorate/ports";
+import { isDirect } from "../connect/check-server.ts";
+import { GuardedClient } from "../connect/guarded-client.ts";
 import type { TaskParameters } from "../connect/one-connection.ts";
 import { connectionPlan } from "../connect/server.ts";
+import { SERVER_KEEPALIVES } from "../connect/session-settings.ts";
 import type { Session } from "../session.ts";
 import { refused } from "../store-error.ts";
+import { startLoginRelay } from "./login-relay.ts";
 
 export interface ProgramParameters extends TaskParameters {
   /** The environment for pg_dump, pg_restore and psql, which are looked up on its PATH. */
@@ -26,6 +31,11 @@ interface RunOptions extends AbortOptions {
 }
 
 const STDERR_CHARS_MAX = 2_000;
+const CONNECT_TIMEOUT_SECONDS = 10;
+
+/** An argument that makes a program notice a dead server. libpq has no variables for these. */
+export const KEEPALIVE_ARGUMENT =
+  "--dbname=keepalives_idle=30 keepalives_interval=10 keepalives_count=3";
 
 /**
  * Runs a program and yields its output. The iteration throws if the program or its input fails.
@@ -83,23 +93,51 @@ export async function requireProgram(
 
 /**
  * Runs `task` with environment variables that make libpq reach the same server as this connection,
- * as the same user, with the same TLS checks. Command-line arguments would expose the password to
- * every local user.
+ * as the same user, with the same security checks. Command-line arguments would expose the password
+ * to every local user.
  */
 export async function withLibpqEnvironment<T>(
   { client }: Session,
   parameters: ProgramParameters,
   task: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {
-  const { config } = connectionPlan(parameters);
-  // If the configuration does not set TLS, use what pg derived from PGSSLMODE.
-  const ssl: boolean | ConnectionOptions = config.ssl ?? client.ssl;
-  const tls = typeof ssl === "boolean" ? {} : ssl;
-  const mode = ssl === false ? "disable" : sslModeOf(tls);
-  const authorities = tls.ca ?? getCACertificates().join("\n");
-  // libpq takes certificates only as files, so write them to a temporary directory that only this
-  // user can access.
+  assert(client instanceof GuardedClient, "a session's client comes from createPool");
+  const { config, protections } = connectionPlan(parameters);
+  // Only this user can access the directory. libpq takes certificates only as files.
   await using directory = await mkdtempDisposable(join(tmpdir(), "quorate-libpq-"));
+  // The server must release a dead program's locks. A pooler would refuse these start-up options.
+  const keepalives = Object.entries((await isDirect(client)) ? SERVER_KEEPALIVES : {});
+  const options = [config.options ?? "", ...keepalives.map(([name, to]) => `-c ${name}=${to}`)]
+    .join(" ")
+    .trim();
+  const applicationName = config.application_name ?? "quorate-backup";
+  const inherited = Object.entries(parameters.env).filter(([name]) => !name.startsWith("PG"));
+  const common = {
+    ...Object.fromEntries(inherited),
+    PGPORT: String(client.port),
+    PGDATABASE: client.database,
+    PGUSER: client.user,
+    PGCONNECT_TIMEOUT: String(CONNECT_TIMEOUT_SECONDS),
+    // Force UTF-8. A role could set an encoding in which a quote byte hides inside a multibyte
+    // character.
+    PGCLIENTENCODING: "UTF8",
+    PGGSSENCMODE: "disable",
+  };
+  if (protections.areGiven || protections.prefersTls) {
+    const login = {
+      ...config,
+      ...client.place,
+      options,
+      application_name: applicationName,
+      connectionTimeoutMillis: CONNECT_TIMEOUT_SECONDS * 1_000,
+    };
+    const socket = join(directory.path, `.s.PGSQL.${client.port}`);
+    await using _relay = await startLoginRelay(socket, () => new GuardedClient(parameters, login));
+    return await task({ ...common, PGHOST: directory.path });
+  }
+  const tls = typeof config.ssl === "object" ? config.ssl : {};
+  const mode = config.ssl === false ? "disable" : sslModeOf(tls);
+  const authorities = tls.ca ?? getCACertificates().join("\n");
   // Return the path even without content, because setting it keeps libpq from falling back to
   // ~/.postgresql.
   const file = async (name: string, content: unknown): Promise<string> => {
@@ -107,21 +145,12 @@ export async function withLibpqEnvironment<T>(
       await writeFile(join(directory.path, name), content, { mode: 0o600 });
     return join(directory.path, name);
   };
-  const inherited = Object.entries(parameters.env).filter(([name]) => !name.startsWith("PG"));
   return await task({
-    ...Object.fromEntries(inherited),
+    ...common,
     PGHOST: client.host,
-    PGPORT: String(client.port),
-    PGDATABASE: client.database,
-    PGUSER: client.user,
     PGPASSWORD: client.password ?? undefined,
-    PGOPTIONS: config.options,
-    PGAPPNAME: config.application_name ?? "quorate-backup",
-    PGCONNECT_TIMEOUT: "10",
-    // Force UTF-8. A role could set an encoding in which a quote byte hides inside a multibyte
-    // character.
-    PGCLIENTENCODING: "UTF8",
-    PGGSSENCMODE: "disable",
+    PGOPTIONS: options || undefined,
+    PGAPPNAME: applicationName,
     PGSSLMODE: mode,
     PGSSLNEGOTIATION: config.sslnegotiation,
     PGSSLROOTCERT: await file("root.crt", mode.startsWith("verify") ? authorities : null),

@@ -6,6 +6,7 @@ import { booleanOf, numberOf, textOf, textOrNull } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { lasting } from "../store-error.ts";
 import {
+  KEEPALIVE_ARGUMENT,
   outputOf,
   type ProgramParameters,
   requireProgram,
@@ -84,6 +85,7 @@ export async function dumpPostgres<T>(
         `--snapshot=${textOf(row, "snapshot")}`,
         "--lock-wait-timeout=10000",
         "--no-password",
+        KEEPALIVE_ARGUMENT,
       ];
       return { ...facts, ...(await write(outputOf("pg_dump", args, { env, signal }))) };
     });

@@ -102,6 +102,21 @@ test("a restore that is stopped with all rows loaded has shown nothing, and leav
   await expectUntouched(parameters);
 });
 
+test("a restore that goes silent loses its locks, and changes nothing", async () => {
+  const parameters = await backedUp();
+  const stalled = await restoreThen("; exec sleep 120");
+  const stop = new AbortController();
+  const given = { ...parameters, env: stalled, silenceMsMax: 3_000, signal: stop.signal };
+  const stopped = expect(loadPostgres(given)).rejects.toThrow(/stopped|psql failed/);
+  const writers = () =>
+    count("pg_stat_activity WHERE application_name = 'quorate-backup' AND backend_xid IS NOT NULL");
+  await expect.poll(writers, { timeout: 30_000 }).toBe(1);
+  await expect.poll(writers, { timeout: 30_000 }).toBe(0);
+  stop.abort(new Error("stopped"));
+  await stopped;
+  await expectUntouched(parameters);
+});
+
 test("a pg_restore that fails changes nothing, however far it came", async () => {
   const parameters = await backedUp();
   const failing = await restoreThen("; exit 1");

@@ -1,14 +1,15 @@
 import { text } from "node:stream/consumers";
 import { escapeLiteral } from "pg";
-import { withConnection } from "../connect/one-connection.ts";
+import { SILENCE_MS_MAX, withConnection } from "../connect/one-connection.ts";
 import { settingsStatement } from "../connect/session-settings.ts";
-import { schemaLockKey } from "../migrate.ts";
 import { migrationFrom, schemaAt, versionProblem } from "../migrations.ts";
 import { numberOf } from "../row.ts";
+import { beginWithSchemaLock, SCHEMA_LOCK_TIMEOUT_MS, schemaLockKey } from "../schema-lock.ts";
 import { checkSchemaName } from "../schema-name.ts";
 import type { Queries } from "../session.ts";
 import { lasting, refused } from "../store-error.ts";
 import {
+  KEEPALIVE_ARGUMENT,
   outputOf,
   type ProgramParameters,
   requireProgram,
@@ -52,6 +53,15 @@ const EPOCHS_SKIPPED = 1_000_000;
 const PARKED = "quorate_parked_by_restore";
 
 /**
+ * Settings in pg_restore's script that are blanked out, because `settingsStatement` has made them.
+ * Servers before 17 reject the first. The second would let a silent restore keep its locks.
+ */
+const UNWANTED_SETTINGS: readonly string[] = [
+  "SET transaction_timeout = 0;",
+  "SET idle_in_transaction_session_timeout = 0;",
+];
+
+/**
  * Restores a dump. One transaction renames the old schema, creates the dump's schema version, loads
  * the rows, verifies their counts, migrates them and fences all leaders. So other sessions see
  * either the old schema or the complete new one, even after a failure or a crash.
@@ -64,49 +74,62 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
   const { schema, facts, overrideReadOnly, signal } = parameters;
   const problem = versionProblem(`the backup ${parameters.archive}`, facts.schemaVersion);
   if (problem !== null) throw lasting("SCHEMA", problem);
-  return await withConnection(parameters, (connection) =>
-    withLibpqEnvironment(connection, parameters, async (env) => {
-      for (const program of ["pg_restore", "psql"] as const)
-        await requireProgram(program, facts.pgDumpMajor, { env, signal });
-      const { before, after, keptAs } = await planRoom(connection, parameters);
-      const { text: definitions, tables } = schemaAt(facts.schemaVersion);
-      const triggers = (state: "DISABLE" | "ENABLE"): string[] =>
-        tables.map((name) => `ALTER TABLE ${name} ${state} TRIGGER USER`);
-      // COMMIT is the last line. With --single-transaction psql would commit a script that was cut off.
-      async function* script(): AsyncGenerator<string | Uint8Array> {
-        yield sql([
-          settingsStatement(schema, {
-            statementTimeoutMs: 0,
-            idleInTransactionTimeoutMs: 0,
-            overrideReadOnly,
-          }),
-          "BEGIN",
-          `SELECT pg_advisory_xact_lock(${schemaLockKey(schema)})`,
-          ...before,
-          `SET search_path TO "${facts.schema}"`,
-          definitions,
-          // Disable triggers during the restore. They enforce state transitions, so they would
-          // reject rows that are inserted in a final state.
-          ...triggers("DISABLE"),
-          // Empty the tables first. Some are created with an initial row, which the dump contains
-          // too.
-          ...tables.map((name) => `DELETE FROM ${name}`),
-        ]);
-        yield* restoreScript({ ...parameters, env });
-        yield sql([
-          ...after,
-          `SET search_path TO "${schema}"`,
-          ...triggers("ENABLE"),
-          ...tables.map((name) => verifyRows(name, facts)),
-          migrationFrom(facts.schemaVersion),
-          ...markRestored(parameters.reason),
-          "COMMIT",
-        ]);
-      }
-      const args = ["--no-psqlrc", "--no-password", "--quiet", "--set=ON_ERROR_STOP=1"];
-      await text(outputOf("psql", args, { env, signal, input: script() }));
-      return keptAs;
-    }),
+  return await withConnection(
+    parameters,
+    (connection) =>
+      withLibpqEnvironment(connection, parameters, async (env) => {
+        for (const program of ["pg_restore", "psql"] as const)
+          await requireProgram(program, facts.pgDumpMajor, { env, signal });
+        // Wait for the lock here first, because psql's error would not name its holder.
+        await beginWithSchemaLock(connection, schema);
+        const { before, after, keptAs } = await planRoom(connection, parameters);
+        await connection.query("handing the schema's lock to psql", "COMMIT");
+        const { text: definitions, tables } = schemaAt(facts.schemaVersion);
+        const triggers = (state: "DISABLE" | "ENABLE"): string[] =>
+          tables.map((name) => `ALTER TABLE ${name} ${state} TRIGGER USER`);
+        // COMMIT is the last line. With --single-transaction psql would commit a script that was cut off.
+        async function* script(): AsyncGenerator<string | Uint8Array> {
+          yield sql([
+            settingsStatement(schema, {
+              statementTimeoutMs: 0,
+              lockTimeoutMs: SCHEMA_LOCK_TIMEOUT_MS,
+              idleInTransactionTimeoutMs: parameters.silenceMsMax ?? SILENCE_MS_MAX,
+              overrideReadOnly,
+            }),
+            "BEGIN",
+            `SELECT pg_advisory_xact_lock(${schemaLockKey(schema)})`,
+            ...before,
+            `SET search_path TO "${facts.schema}"`,
+            definitions,
+            // Disable triggers during the restore. They enforce state transitions, so they would
+            // reject rows that are inserted in a final state.
+            ...triggers("DISABLE"),
+            // Empty the tables first. Some are created with an initial row, which the dump contains
+            // too.
+            ...tables.map((name) => `DELETE FROM ${name}`),
+          ]);
+          yield* restoreScript({ ...parameters, env });
+          yield sql([
+            ...after,
+            `SET search_path TO "${schema}"`,
+            ...triggers("ENABLE"),
+            ...tables.map((name) => verifyRows(name, facts)),
+            migrationFrom(facts.schemaVersion),
+            ...markRestored(parameters.reason),
+            "COMMIT",
+          ]);
+        }
+        const args = [
+          "--no-psqlrc",
+          "--no-password",
+          "--quiet",
+          "--set=ON_ERROR_STOP=1",
+          KEEPALIVE_ARGUMENT,
+        ];
+        await text(outputOf("psql", args, { env, signal, input: script() }));
+        return keptAs;
+      }),
+    { lockTimeoutMs: SCHEMA_LOCK_TIMEOUT_MS },
   );
 }
 
@@ -120,11 +143,11 @@ async function* restoreScript(parameters: LoadParameters): AsyncGenerator<Uint8A
     // the dump.
     if (isFirst && !chunk.includes("\n\\restrict "))
       throw refused("pg_restore lacks the fix for CVE-2025-8714: install its newest minor release");
-    // pg_restore 17 emits a setting that older servers reject, so blank it out. `settingsStatement`
-    // has already set it where it exists.
-    const unknown = "SET transaction_timeout = 0;";
-    const at = isFirst ? chunk.indexOf(`\n${unknown}\n`) : -1;
-    yield at === -1 ? chunk : chunk.fill(" ", at + 1, at + 1 + unknown.length);
+    for (const unwanted of isFirst ? UNWANTED_SETTINGS : []) {
+      const at = chunk.indexOf(`\n${unwanted}\n`);
+      if (at !== -1) chunk.fill(" ", at + 1, at + 1 + unwanted.length);
+    }
+    yield chunk;
     isFirst = false;
   }
 }

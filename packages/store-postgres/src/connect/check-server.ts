@@ -78,8 +78,7 @@ export async function refuseSharedSessions(
   pid: number,
   open: () => Promise<Client>,
 ): Promise<void> {
-  // Equal ids mean a direct connection, because a pooler gives its clients a made-up process id.
-  if ("processID" in client && client.processID === pid) return;
+  if (await isDirect(client, pid)) return;
   let isShared = false;
   let other: Client | null = null;
   try {
@@ -96,6 +95,14 @@ export async function refuseSharedSessions(
       "REFUSED",
       "a connection pooler in transaction or statement mode is in front of PostgreSQL: use one in session mode (pool_mode=session), or connect to PostgreSQL itself",
     );
+}
+
+/**
+ * Whether no pooler is in between. A pooler gives its clients a made-up process id.
+ * @param pid the server process behind `client`, if it is known
+ */
+export async function isDirect(client: ClientBase, pid?: number): Promise<boolean> {
+  return "processID" in client && client.processID === (pid ?? (await backendOf(client)));
 }
 
 async function backendOf(client: ClientBase): Promise<number | null> {

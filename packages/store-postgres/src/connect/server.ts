@@ -1,7 +1,9 @@
+import type { ConnectionOptions } from "node:tls";
 import { type PostgresAddress, parsePostgresUrl, type ServerSecurity } from "@quorate/ports";
 import { currentSecurity } from "@quorate/ports/internal";
 import type { ClientConfig } from "pg";
 import { refused } from "../store-error.ts";
+import { type Protections, protectionsOf, readRevocationLists } from "./protections.ts";
 
 /** The address and credentials of a PostgreSQL server. */
 export interface PostgresServer {
@@ -23,51 +25,106 @@ export interface PostgresServer {
 export interface Host {
   readonly host: string | undefined;
   readonly port: number | undefined;
+  /** The IP address to dial, from `hostaddr`. If undefined, the host's name is resolved. */
+  readonly address?: string | undefined;
 }
+
+export interface ConnectionPlan {
+  /** The servers, in the order in which they are tried. */
+  readonly hosts: readonly Host[];
+  readonly config: ClientConfig;
+  readonly protections: Protections;
+  /** Whether a server that fails with TLS is tried without it. */
+  readonly isTlsOptional: boolean;
+}
+
+type TlsLevel = NonNullable<PostgresAddress["tls"]> | "optional";
+
+/** The values of PGSSLMODE, with the meaning that pg gives them. */
+const TLS_OF_VARIABLE: ReadonlyMap<string | undefined, TlsLevel> = new Map([
+  ["disable", "off"],
+  ["no-verify", "encrypted"],
+  ["prefer", "full"],
+  ["require", "full"],
+  ["verify-ca", "full"],
+  ["verify-full", "full"],
+]);
 
 /**
  * pg's connection settings with the current credentials, and the hosts in the order in which they
  * are tried.
  * @throws StoreError REFUSED, with a message that contains no secrets
  */
-export function connectionPlan(server: PostgresServer) {
+export function connectionPlan(server: PostgresServer): ConnectionPlan {
   const security = currentSecurity(server.security ?? {});
   const parsed = parsePostgresUrl(server.url);
   if (!parsed.ok) throw refused(`the PostgreSQL URL ${parsed.error}`);
   const address = parsed.value;
-  const named = address.hosts.map(({ host, port }): Host => ({ host, port: port ?? undefined }));
+  const protections = protectionsOf(server.url);
+  const level = tlsLevel(address, security, protections);
   const config: ClientConfig = {
     user: security.user?.name ?? address.user ?? undefined,
     // Without a password, pg falls back to PGPASSWORD and PGPASSFILE.
     password: security.user?.password ?? address.password ?? undefined,
     database: address.database ?? undefined,
     options: address.options ?? undefined,
-    ssl: tlsOptions(address, security),
+    ssl: level === "off" ? false : tlsOptions(level, security, protections),
     ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
     ...(address.directTls ? { sslnegotiation: "direct" } : {}),
   };
-  return { hosts: named.length > 0 ? named : [{ host: undefined, port: undefined }], config };
+  const hosts = hostsOf(address, protections.addresses);
+  return { hosts, config, protections, isTlsOptional: level === "optional" };
 }
 
-/** pg's TLS options. Undefined defers to PGSSLMODE, and means no TLS if that is unset. */
-function tlsOptions(
+/** Pairs each host with its entry of `hostaddr`, which also stands in for a missing host. */
+function hostsOf({ hosts }: PostgresAddress, addresses: readonly string[]): readonly Host[] {
+  return Array.from({ length: Math.max(hosts.length, addresses.length, 1) }, (_, at): Host => {
+    const address = addresses[at] || undefined;
+    const named = hosts[at] ?? hosts.at(-1);
+    return { host: named?.host ?? address, port: named?.port ?? undefined, address };
+  });
+}
+
+function tlsLevel(
   { tls, directTls }: PostgresAddress,
-  { rootCertificate, certificateChain, privateKey }: ServerSecurity,
-): ClientConfig["ssl"] {
+  { rootCertificate, certificateChain }: ServerSecurity,
+  { channelBinding, clientCertificate, prefersTls }: Protections,
+): TlsLevel {
   const hasCertificates = rootCertificate !== undefined || certificateChain !== undefined;
   if (tls === "off" && hasCertificates)
     throw refused(
       "the PostgreSQL URL says sslmode=disable, but certificates are configured: remove one of the two",
     );
-  if (tls === "off") return false;
-  if (tls === null && !hasCertificates && !directTls) return undefined;
+  if (tls !== null) return tls;
+  if (hasCertificates || directTls) return "full";
+  const ofVariable = TLS_OF_VARIABLE.get(process.env["PGSSLMODE"]);
+  if (ofVariable !== undefined) return ofVariable;
+  if (channelBinding === "require" || clientCertificate === "require") return "encrypted";
+  return prefersTls ? "optional" : "off";
+}
+
+function tlsOptions(
+  level: TlsLevel,
+  { rootCertificate, certificateChain, privateKey }: ServerSecurity,
+  protections: Protections,
+): ConnectionOptions {
+  const { clientCertificate, keyPassphrase, tlsVersionMin, tlsVersionMax } = protections;
+  const hasAuthority = rootCertificate !== undefined;
+  // As in libpq, sslmode=require only encrypts. It verifies the certificate only if a CA is
+  // configured.
+  const verifies = hasAuthority || level === "ca" || level === "full";
+  const sendsCertificate = clientCertificate !== "disable";
   return {
-    ...(rootCertificate === undefined ? {} : { ca: Buffer.from(rootCertificate) }),
-    ...(certificateChain === undefined ? {} : { cert: Buffer.from(certificateChain) }),
-    ...(privateKey === undefined ? {} : { key: Buffer.from(privateKey) }),
-    // As in libpq, sslmode=require only encrypts. It verifies the certificate only if a CA is
-    // configured.
-    ...(tls === "encrypted" && rootCertificate === undefined ? { rejectUnauthorized: false } : {}),
-    ...(tls === "ca" ? { checkServerIdentity: () => undefined } : {}),
+    ...(hasAuthority && { ca: Buffer.from(rootCertificate) }),
+    ...(sendsCertificate && certificateChain && { cert: Buffer.from(certificateChain) }),
+    ...(sendsCertificate && privateKey && { key: Buffer.from(privateKey) }),
+    ...(keyPassphrase !== undefined && { passphrase: keyPassphrase }),
+    ...(verifies ? { crl: readRevocationLists(protections) } : { rejectUnauthorized: false }),
+    // Anyone can get a certificate from a public authority, so only a configured one may stand in
+    // for the check of the host's name.
+    ...(level === "ca" && hasAuthority && { checkServerIdentity: () => undefined }),
+    // A lower minimum than that of Node.js, TLS 1.2, is not needed to satisfy the parameter.
+    ...(tlsVersionMin === "TLSv1.3" && { minVersion: tlsVersionMin }),
+    ...(tlsVersionMax !== undefined && { maxVersion: tlsVersionMax }),
   };
 }

@@ -25,8 +25,9 @@ const START_UP_PARAMETERS = [
 
 /** A pooler that gives each client a connection of its own, as pgbouncer does with pool_mode=session. */
 export function startSessionPooler(url: string): Promise<string> {
-  return listen(url, async (client) => {
-    const server = await connectionTo(url);
+  return listen(url, async (client, startUp) => {
+    const [, name = ""] = /\0application_name\0([^\0]*)/.exec(startUp.toString()) ?? [];
+    const server = await connectionTo(url, name);
     client.on("close", () => server.destroy()).write(WELCOME);
     client.pipe(server).pipe(client);
   });
@@ -64,8 +65,8 @@ export async function startLendingPooler(url: string): Promise<string> {
 }
 
 /** A connection that is logged in, as bytes. */
-async function connectionTo(url: string): Promise<Duplex> {
-  const client = new Client(url);
+async function connectionTo(url: string, name = ""): Promise<Duplex> {
+  const client = new Client({ connectionString: url, application_name: name });
   client.on("error", () => undefined);
   await client.connect();
   const { stream } = client.connection;
@@ -74,11 +75,14 @@ async function connectionTo(url: string): Promise<Duplex> {
 }
 
 /** Serves the clients that are let in, until the test ends. @returns its URL */
-async function listen(url: string, serve: (client: Socket) => unknown): Promise<string> {
+async function listen(
+  url: string,
+  serve: (client: Socket, startUp: Buffer) => unknown,
+): Promise<string> {
   const pooler = await tcpStandIn(url, (client) =>
     client.once("data", (startUp: Buffer) => {
       const refused = refusedOf(startUp);
-      if (refused === undefined) serve(client);
+      if (refused === undefined) serve(client, startUp);
       else client.end(refusal(`unsupported startup parameter: ${refused}`));
     }),
   );

@@ -1,0 +1,153 @@
+import { execFileSync } from "node:child_process";
+import { statSync } from "node:fs";
+import { Client, type ClientConfig, type Connection } from "pg";
+import { unsuitable } from "../store-error.ts";
+import { LoginGuard } from "./login-guard.ts";
+import { type ConnectionPlan, connectionPlan, type Host, type PostgresServer } from "./server.ts";
+
+/** The methods of pg's connection that its types leave out. */
+interface Dialling {
+  connect: (port: number | string, host?: string) => void;
+  upgradeToSSL: (host: string, onError: unknown) => void;
+}
+
+type Done = (error: Error | null) => void;
+
+/** pg sends no server name (SNI) if it is given an IP address for the host. */
+const NAMELESS = "0.0.0.0";
+/** How long TCP may be silent before it probes the peer. That also keeps a NAT's entry alive. */
+const KEEPALIVE_AFTER_MS = 15_000;
+
+/**
+ * A client that enforces the security parameters of the server's URL. Every connection to PostgreSQL
+ * is one of these. It reads the current credentials, so that rotated ones take effect.
+ *
+ * pg has no hooks for a login, so this class reaches into its connection. `protections.integration.test.ts`
+ * fails if a new release of pg changes what it relies on.
+ */
+export class GuardedClient extends Client {
+  readonly #plan: ConnectionPlan;
+  readonly #address: string | undefined;
+
+  /** @throws StoreError REFUSED */
+  constructor(server: PostgresServer, config: ClientConfig & Partial<Host> = {}) {
+    const plan = connectionPlan(server);
+    const { password, ssl } = plan.config;
+    super({
+      ...config,
+      password,
+      ssl,
+      enableChannelBinding: plan.protections.channelBinding !== "disable",
+      keepAlive: true,
+      keepAliveInitialDelayMillis: KEEPALIVE_AFTER_MS,
+    });
+    this.#plan = plan;
+    this.#address = config.address;
+  }
+
+  /** The server that this client dials. */
+  get place(): Host {
+    return { host: this.host, port: this.port, address: this.#address };
+  }
+
+  override connect(): Promise<this>;
+  override connect(callback: (error: Error, client: this) => void): void;
+  override connect(callback?: (error: never, client: this) => void): Promise<this> | undefined {
+    if (callback !== undefined) {
+      this.#connect((error) => Reflect.apply(callback, undefined, [error, this]));
+      return undefined;
+    }
+    return new Promise((resolve, reject) => {
+      this.#connect((error) => (error === null ? resolve(this) : reject(error)));
+    });
+  }
+
+  /** Logs in. If a protection that the URL only prefers fails, it tries again without it. */
+  #connect(done: Done): void {
+    const problem = this.#problemBeforeDialling();
+    if (problem !== null) return process.nextTick(done, unsuitable("REFUSED", problem));
+    const { isTlsOptional, protections } = this.#plan;
+    const isBindingOptional = protections.channelBinding === "prefer" && Boolean(this.ssl);
+    if (!isTlsOptional && !isBindingOptional) return this.#logIn(done);
+    let hasAnswered = false;
+    this.connection.stream.once("data", () => (hasAnswered = true));
+    this.#logIn((error) => {
+      if (error === null || !hasAnswered) return done(error);
+      this.#startOver(isTlsOptional ? false : this.#plan.config.ssl);
+      // If the server insists on TLS, the first error says why that failed.
+      this.#logIn((second) => done(second?.message.endsWith("no encryption") ? error : second));
+    });
+  }
+
+  #problemBeforeDialling(): string | null {
+    const { needsGss, peer } = this.#plan.protections;
+    if (needsGss)
+      return "gssencmode in postgres.url requires GSSAPI encryption, which Quorate does not have: use sslmode=verify-full instead";
+    if (peer === undefined || this.#address !== undefined || !this.host.startsWith("/"))
+      return null;
+    // Node.js can't ask for a socket's peer. The socket's file belongs to the user who opened it.
+    const owner = ownerOf(`${this.host}/.s.PGSQL.${this.port}`);
+    if (owner === null || owner === peer) return null;
+    return `its socket belongs to ${owner}, but requirepeer in postgres.url names ${peer}`;
+  }
+
+  #logIn(done: Done): void {
+    const { connection } = this;
+    this.#redirect(connection);
+    const guard = new LoginGuard(this.#plan.protections);
+    const emit = connection.emit.bind(connection);
+    let hasFailed = false;
+    connection.emit = (event: string, ...values: unknown[]): boolean => {
+      // After an error pg would still handle the messages that follow, and could complete the login.
+      if (hasFailed) return false;
+      const violation = guard.admit(event, values[0], connection.stream);
+      if (violation === null) return emit(event, ...values);
+      return emit("error", unsuitable("REFUSED", violation));
+    };
+    super.connect((error: Error | null) => {
+      hasFailed = error !== null;
+      if (hasFailed) connection.stream.destroy();
+      else connection.emit = emit;
+      done(error);
+    });
+  }
+
+  /** Applies `hostaddr` and `sslsni`. The certificate is still verified for the host's name. */
+  #redirect(connection: Connection): void {
+    const dialling: Dialling = Object(connection);
+    const { connect, upgradeToSSL } = dialling;
+    const address = this.#address;
+    if (address !== undefined)
+      dialling.connect = () => connect.call(connection, this.port, address);
+    const name = this.#plan.protections.sendsServerName ? this.host : NAMELESS;
+    dialling.upgradeToSSL = (_host, onError) => {
+      Object.assign(this.ssl, { host: this.host });
+      upgradeToSSL.call(connection, name, onError);
+    };
+  }
+
+  /** Gives this client a new connection without channel binding, since pg's connects only once. */
+  #startOver(ssl: ClientConfig["ssl"]): void {
+    const { connection } = new Client({
+      ssl,
+      sslnegotiation: this.#plan.config.sslnegotiation,
+      keepAlive: true,
+      keepAliveInitialDelayMillis: KEEPALIVE_AFTER_MS,
+    });
+    const unused = { _connecting: false, _connectionError: false, _ended: false };
+    Object.assign(this, unused, { connection, ssl, enableChannelBinding: false });
+  }
+}
+
+/** The name of a file's owner, or null if there is no such file. */
+function ownerOf(path: string): string | null {
+  let owner = "an unknown user";
+  try {
+    const uid = statSync(path, { throwIfNoEntry: false })?.uid;
+    if (uid === undefined) return null;
+    owner = `user ${uid}`;
+    return execFileSync("id", ["-nu", String(uid)], { encoding: "utf8", stdio: "pipe" }).trim();
+  } catch {
+    return owner;
+  }
+}
