@@ -32,6 +32,8 @@ interface RunOptions extends AbortOptions {
 
 const STDERR_CHARS_MAX = 2_000;
 const CONNECT_TIMEOUT_SECONDS = 10;
+/** A Unix socket's path has at most 103 bytes, and the relay's directory and name need 36. */
+const SOCKET_PARENT_BYTES_MAX = 67;
 
 /** An argument that makes a program notice a dead server. libpq has no variables for these. */
 export const KEEPALIVE_ARGUMENT =
@@ -104,7 +106,10 @@ export async function withLibpqEnvironment<T>(
   assert(client instanceof GuardedClient, "a session's client comes from createPool");
   const { config, protections } = connectionPlan(parameters);
   // Only this user can access the directory. libpq takes certificates only as files.
-  await using directory = await mkdtempDisposable(join(tmpdir(), "quorate-libpq-"));
+  const usesRelay = protections.areGiven || protections.prefersTls;
+  const isTooLong = usesRelay && Buffer.byteLength(tmpdir()) > SOCKET_PARENT_BYTES_MAX;
+  const parent = isTooLong ? "/tmp" : tmpdir();
+  await using directory = await mkdtempDisposable(join(parent, "quorate-libpq-"));
   // The server must release a dead program's locks. A pooler would refuse these start-up options.
   const keepalives = Object.entries((await isDirect(client)) ? SERVER_KEEPALIVES : {});
   const options = [config.options ?? "", ...keepalives.map(([name, to]) => `-c ${name}=${to}`)]
@@ -123,7 +128,7 @@ export async function withLibpqEnvironment<T>(
     PGCLIENTENCODING: "UTF8",
     PGGSSENCMODE: "disable",
   };
-  if (protections.areGiven || protections.prefersTls) {
+  if (usesRelay) {
     const login = {
       ...config,
       ...client.place,

@@ -42,6 +42,7 @@ export async function startLoginRelay(
 async function relay(program: Socket, newClient: () => Client): Promise<void> {
   const client = newClient();
   client.on("error", () => undefined);
+  program.on("close", () => client.connection.stream.destroy());
   await client.connect();
   // The programs need the settings that a server reports at a login.
   const { rows } = await client.query<{ name: string; value: string }>(
@@ -50,11 +51,9 @@ async function relay(program: Socket, newClient: () => Client): Promise<void> {
       'integer_datetimes', 'is_superuser', 'session_authorization']) AS name`,
   );
   const { stream } = client.connection;
-  if (program.destroyed) return void stream.destroy();
   stream.removeAllListeners("data");
   const settings = rows.map(({ name, value }) => message("S", `${name}\0${value}\0`));
   program.write(Buffer.concat([message("R", "\0\0\0\0"), ...settings, message("Z", "I")]));
-  program.on("close", () => stream.destroy());
   stream.on("close", () => program.end());
   program.pipe(stream).pipe(program);
 }

@@ -187,6 +187,18 @@ describe("a server with TLS", () => {
     await expect(tlsOf(url("another.invalid"), ca)).rejects.toThrow("for another host name");
   });
 
+  test("hostaddr stands in for a missing host", async () => {
+    expect(await tlsOf(urlOf(`hostaddr=127.0.0.1&port=${port}`, "quorate", ""))).toBe("plain");
+  });
+
+  test("psql reaches the server although the temporary directory has a long name", async () => {
+    const long = at("x".repeat(100));
+    mkdirSync(long);
+    vi.stubEnv("TMPDIR", long);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(await tlsOf(urlOf("channel_binding=require"))).toBe("TLSv1.3");
+  });
+
   test("sslpassword opens the client's key", async () => {
     const how = {
       type: "pkcs8",

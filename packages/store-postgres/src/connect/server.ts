@@ -1,6 +1,6 @@
 import type { ConnectionOptions } from "node:tls";
 import { type PostgresAddress, parsePostgresUrl, type ServerSecurity } from "@quorate/ports";
-import { currentSecurity } from "@quorate/ports/internal";
+import { currentSecurity, postgresParameters } from "@quorate/ports/internal";
 import type { ClientConfig } from "pg";
 import { refused } from "../store-error.ts";
 import { type Protections, protectionsOf, readRevocationLists } from "./protections.ts";
@@ -72,16 +72,23 @@ export function connectionPlan(server: PostgresServer): ConnectionPlan {
     ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
     ...(address.directTls ? { sslnegotiation: "direct" } : {}),
   };
-  const hosts = hostsOf(address, protections.addresses);
+  const hosts = hostsOf(address, protections.addresses, server.url);
   return { hosts, config, protections, isTlsOptional: level === "optional" };
 }
 
 /** Pairs each host with its entry of `hostaddr`, which also stands in for a missing host. */
-function hostsOf({ hosts }: PostgresAddress, addresses: readonly string[]): readonly Host[] {
+function hostsOf(
+  { hosts }: PostgresAddress,
+  addresses: readonly string[],
+  url: string,
+): readonly Host[] {
+  const ports = postgresParameters(url).get("port")?.split(",") ?? [];
   return Array.from({ length: Math.max(hosts.length, addresses.length, 1) }, (_, at): Host => {
     const address = addresses[at] || undefined;
     const named = hosts[at] ?? hosts.at(-1);
-    return { host: named?.host ?? address, port: named?.port ?? undefined, address };
+    if (named !== undefined) return { host: named.host, port: named.port ?? undefined, address };
+    const port = address === undefined ? undefined : Number(ports[at] ?? ports[0]) || undefined;
+    return { host: address, port, address };
   });
 }
 

@@ -22,6 +22,7 @@ const BACKEND = `
   SELECT wait_event AS "waitsFor",
     state LIKE 'idle%' AND state_change < pg_catalog.now() - $2 * interval '1 ms' AS "isIdle"
   FROM pg_catalog.pg_stat_activity WHERE pid = $1`;
+const IS_STANDBY = "SELECT WHERE pg_catalog.pg_is_in_recovery()";
 
 /**
  * Runs `work` on a connection whose statements may take any time, and bounds its silence.
@@ -89,7 +90,9 @@ async function inspect(
 ): Promise<StoreError | "dead" | null> {
   type Backend = { readonly waitsFor: string | null; readonly isIdle: boolean | null };
   const [backend] = (await other.query<Backend>(BACKEND, [pid, idleMsMax])).rows;
-  if (backend === undefined || backend.isIdle === true) return "dead";
+  // One name may lead to several servers, and a standby does not know the primary's sessions.
+  if (backend === undefined) return (await other.query(IS_STANDBY)).rowCount === 0 ? "dead" : null;
+  if (backend.isIdle === true) return "dead";
   if (backend.waitsFor === "SyncRep") return replicaCause(await readReplicas(other));
   return await blockersOf(other, pid);
 }
