@@ -1,4 +1,4 @@
-import type { Queries } from "./session.ts";
+import type { Queries } from "./transaction.ts";
 
 /** How long a migration or a restore waits for another session's lock. */
 export const SCHEMA_LOCK_TIMEOUT_MS = 60_000;

@@ -21,7 +21,7 @@ import { lookAtEtcd } from "./etcd-look.ts";
 import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./key-file.ts";
 import { askProcess, lookAtPorts } from "./network.ts";
-import { checkPostgresServer } from "./postgres-checks.ts";
+import { checkPostgresServer } from "./postgres/server-checks.ts";
 import { checkProjector } from "./projector.ts";
 import { lookAtSender } from "./sender-look.ts";
 

@@ -1,6 +1,6 @@
 import { remedyFor } from "@quorate/api/internal";
 import { CONNECTIONS_SPARED, type ServerFindings } from "@quorate/store-postgres/internal";
-import { check, type DoctorCheck } from "./check.ts";
+import { check, type DoctorCheck } from "../check.ts";
 
 /**
  * Checks what can stall a PostgreSQL server that answers. Empty if all is well.

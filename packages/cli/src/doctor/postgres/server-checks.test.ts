@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkPostgresServer } from "./postgres-checks.ts";
+import { checkPostgresServer } from "./server-checks.ts";
 
 const WELL = { waitingCommits: null, absentReplica: null, locks: null, connectionLimit: null };
 const limit = (used: number) => ({ connectionLimit: { subject: "role app", maximum: 5, used } });
