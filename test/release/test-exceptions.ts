@@ -18,6 +18,15 @@ export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly st
       ],
   },
   "0.5.0": {
+    "One endpoint could make a sender skip up to 64 nonces, each at the cost of an empty transfer. Two must now report a count.":
+      [
+        "packages/chain-evm/src/client/agreement.test.ts > the nonce floor is the highest count of any, pools included",
+        "packages/chain-evm/src/client/agreement.test.ts > the nonce floor is that of those that answer",
+        "packages/chain-evm/src/client/agreement.test.ts > the nonce floor counts what one of two has mined that the other has not seen",
+        "packages/chain-evm/src/client/agreement.test.ts > the nonce floor is pushed by a liar no further than a pool goes",
+        "packages/chain-evm/src/client/agreement.test.ts > the nonce floor nor by its pool",
+        "packages/chain-evm/src/client/agreement.test.ts > the nonce floor nor while a third is busy",
+      ],
     "A projector that loses the race for PostgreSQL's position used to end its process. It now continues, because a full etcd grants no lease, and several projectors may then run.":
       [
         "packages/engine/src/submitter/history/projector.test.ts > a second projector is refused as stale and ends, having recorded nothing twice",

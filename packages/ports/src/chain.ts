@@ -224,10 +224,10 @@ export interface Chain extends Lifecycle {
     options?: ReadOptions,
   ): Promise<bigint>;
   /**
-   * The lowest nonce that may be free: the highest "latest" or "pending" count that any endpoint
-   * reports for the account. It exceeds the "latest" count that two endpoints support by at most
-   * `LIMITS.pooledNoncesMax`, so one faulty endpoint can't push it out of reach. Rejects with
-   * RPC_DISAGREE if only one of several endpoints answers.
+   * The lowest nonce that may be free: the highest "latest" or "pending" count of the account that
+   * two endpoints have reached, or the only configured one. It exceeds their "latest" count by at
+   * most `LIMITS.pooledNoncesMax`. Rejects with RPC_DISAGREE if only one of several endpoints
+   * answers.
    */
   nonceFloor(address: EvmAddress, options?: AbortOptions): Promise<bigint>;
   balanceWei(address: EvmAddress, options?: ReadOptions): Promise<bigint>;

@@ -92,7 +92,7 @@ export class ProfileChain {
     return mined;
   }
 
-  /** No user has offered far more than an honest price, or paid for a transaction that failed. */
+  /** No user has offered far more than an honest price, skipped a nonce, or paid for a failure. */
   expectNoWaste(): void {
     const { baseFeeWei, marketTipWei, leastTipWei } = this.#profile;
     const honestWei = baseFeeWei + (marketTipWei > leastTipWei ? marketTipWei : leastTipWei);
@@ -101,6 +101,13 @@ export class ProfileChain {
     );
     const dear = prices.filter((wei) => wei > OFFER_RATIO_MAX * honestWei);
     expect(dear, `offers far above the honest ${honestWei} wei`).toEqual([]);
+    const usedNonces = new Set([...this.#offers].map(({ from, nonce }) => `${from} ${nonce}`));
+    const afterGaps = [...this.#offers].filter(
+      ({ from, nonce }) => nonce > 0 && !usedNonces.has(`${from} ${nonce - 1}`),
+    );
+    expect(afterGaps.length, "transactions that skipped a nonce").toBe(0);
+    const empty = this.paidFor.filter(({ from, to }) => to === from);
+    expect(empty.length, "empty transfers").toBe(0);
     const failed = this.paidFor.filter(
       (one) => !one.isOk || gasUsedBy(one, this.#profile) > one.gas,
     );

@@ -17,6 +17,25 @@ const ODDITIES = profilesOf({
     summary: "The first endpoint of three shows a base fee of 20,000 gwei in its headers",
     endpoints: [{ quirk: quirks.showingBaseFee(20_000n * GWEI) }, {}, {}],
   },
+  // flashbots/rpc-endpoint#43.
+  "wild-nonces": {
+    summary: "The first endpoint of three adds a billion to each transaction count",
+    endpoints: [{ quirk: quirks.overcounting(10n ** 9n + 1n) }, {}, {}],
+  },
+  "lying-nonces": {
+    summary: "The first endpoint of three adds five to each transaction count",
+    endpoints: [{ quirk: quirks.overcounting(5n) }, {}, {}],
+  },
+  "lying-estimates": {
+    summary: "The first endpoint of three estimates eight times the gas",
+    endpoints: [{ quirk: quirks.multiplyingEstimates(8n) }, {}, {}],
+  },
+  // besu-eth/besu, EthCall.java and BlockchainQueries.java.
+  "silent-pruning": {
+    summary: "Besu: the final block's state is gone, and no answer says so",
+    finalized: { blocksBack: 40 },
+    quirk: quirks.pruningSilently(32),
+  },
   // cowprotocol/services#2413, NethermindEth/nethermind#3923.
   "least-tip": {
     ...CHAINS["gnosis"],

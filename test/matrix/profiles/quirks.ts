@@ -49,6 +49,26 @@ export const quotingFees = (wei: bigint): Quirk =>
     })),
   );
 
+/** Reports so many more transactions of each account than it has sent. */
+export const overcounting = (surplus: bigint): Quirk =>
+  changing("eth_getTransactionCount", (count) => quantity(BigInt(count) + surplus));
+
+export const multiplyingEstimates = (factor: bigint): Quirk =>
+  changing("eth_estimateGas", (gas) => quantity(BigInt(gas) * factor));
+
+/** Answers as Besu does for the state of a block that is at least so many blocks old. */
+export const pruningSilently =
+  (statesKept: number): Quirk =>
+  (ordinary, chain) =>
+  async (method, params) => {
+    const isPruned = Number(chain.head()) - Number(params[1]) >= statesKept;
+    if (isPruned && method === "eth_call")
+      throw refusal({ code: -32_603, message: "Internal error" });
+    if (isPruned && method === "eth_getTransactionCount") return "0x0";
+    if (isPruned && method === "eth_getCode") return null;
+    return await ordinary(method, params);
+  };
+
 export const showingBaseFee = (wei: bigint): Quirk =>
   showingBlocks((block) => ({ ...block, baseFeePerGas: quantity(wei) }));
 

@@ -134,12 +134,15 @@ describe("the nonce floor", () => {
   test.each([
     ["is one endpoint's word", [at(7, 9)], 9n],
     ["is the chain's count where a pool has forgotten", [at(6, 5)], 6n],
-    ["is the highest count of any, pools included", [at(7), at(7, 9), at(6)], 9n],
-    ["is that of those that answer", [DEAD, at(5, 9), at(6)], 9n],
-    ["counts what one of two has mined that the other has not seen", [at(12), at(7)], 12n],
-    ["is pushed by a liar no further than a pool goes", [at(FAR), at(7)], 71n],
-    ["nor by its pool", [at(7, FAR), at(7)], 71n],
-    ["nor while a third is busy", [at(FAR), at(4), BUSY], 68n],
+    ["is the highest count of two, pools included", [at(7, 10), at(7, 9), at(6)], 9n],
+    ["counts a nonce that one has mined and another has pooled", [at(9), at(7, 9), at(6)], 9n],
+    ["is that of those that answer", [DEAD, at(5, 9), at(6, 8)], 8n],
+    ["is not raised by one of two", [at(12), at(7)], 7n],
+    ["is not raised by one of three", [at(7), at(7), at(8)], 7n],
+    ["is not raised by an implausible count", [at(FAR), at(7), at(7)], 7n],
+    ["is not raised by one pool", [at(7, FAR), at(7)], 7n],
+    ["is not raised by one while a third is busy", [at(40), at(4), BUSY], 4n],
+    ["is raised by two pools no further than a gap is filled", [at(7, FAR), at(7, FAR)], 71n],
     ["is not taken back by one that has forgotten everything", [at(0), at(7), at(7)], 7n],
   ])("%s", async (_law, scripts, floor) => {
     expect(await floorBy(...scripts)).toBe(floor);
@@ -154,6 +157,7 @@ describe("the nonce floor", () => {
   test("is unknown when nobody answers, and not taken from an impossible count", async () => {
     await failure(floorBy(DEAD), on.UNREACHABLE);
     await failure(floorBy({ eth_getTransactionCount: `0x${"f".repeat(16)}` }), on.NONSENSE);
+    await failure(floorBy(at(1e9 + 1)), on.NONSENSE, "implausible nonce");
   });
 
   test("needs two endpoints that answer where two are configured: one alone could put it out of reach", async () => {

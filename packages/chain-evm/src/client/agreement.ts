@@ -136,16 +136,21 @@ export interface AccountCounts {
 }
 
 /**
- * The lowest nonce that is safe to assign: the highest transaction count that any endpoint reports.
- * It is capped at `pooledNoncesMax` above the mined count that two endpoints have reached, so that
- * one Byzantine endpoint can't push it arbitrarily far. Within the cap, a false count only causes a
- * nonce gap, which gets filled.
+ * The lowest nonce that is safe to assign: the highest transaction count that two endpoints have
+ * reached, pending transactions included. A skipped nonce that is unused costs an empty transfer,
+ * whereas a used nonce that is assigned again only costs time. The result is at most
+ * `pooledNoncesMax` above their mined count, because no larger gap is filled.
  * @param counts one for each endpoint that answered. A single endpoint is trusted
  */
 export function nonceFloorOf(counts: readonly AccountCounts[]): bigint {
-  const mined = ascending(counts.map(({ latest }) => latest));
-  const limit = (mined.at(-2) ?? mined.at(-1) ?? 0n) + BigInt(LIMITS.pooledNoncesMax);
-  return min(counts.flatMap(({ latest, pending }) => [latest, pending]).reduce(max, 0n), limit);
+  const mined = reachedByTwo(counts.map(({ latest }) => latest));
+  const pooled = reachedByTwo(counts.map(({ latest, pending }) => max(latest, pending)));
+  return min(pooled, mined + BigInt(LIMITS.pooledNoncesMax));
+}
+
+function reachedByTwo(figures: readonly bigint[]): bigint {
+  const sorted = ascending(figures);
+  return sorted.at(-2) ?? sorted.at(-1) ?? 0n;
 }
 
 async function commonBlock(

@@ -32,7 +32,7 @@ export interface AccountDependencies extends SubmitterUses<"logger" | "metrics" 
 
 /**
  * Acquires the lease for sending from this account. Unless the sender is frozen, skips every nonce
- * that is already used on the chain or in an endpoint's mempool.
+ * that two endpoints report as used, on the chain or in their mempools.
  */
 export async function leadAccount(
   sender: Sender,
