@@ -100,8 +100,12 @@ const RECIPIENT = "0x7e57000000000000000000000000000000000002";
 const CREATOR = "0x7e57000000000000000000000000000000000003";
 const PLENTY = numberToHex(maxUint128);
 const TRANSFER_TOPIC = toEventSelector("Transfer(address,address,uint256)");
-/** With `traceTransfers`, a transfer of the native coin appears as a token's log from this address. */
-const NATIVE_EMITTER = `0x${"e".repeat(40)}`;
+/**
+ * A transfer of the native coin appears as a token's log: from the first address with
+ * `traceTransfers`, and from the second since the Amsterdam fork (EIP-7708).
+ */
+const TRACED_EMITTER: Hex = `0x${"e".repeat(40)}`;
+const PROTOCOL_EMITTER: Hex = `0x${"f".repeat(39)}e`;
 /** Covers the time that passes between the read of the newest block and the simulation. */
 const MARGIN_SECONDS = 3_600;
 const NOT_SIMULATED = toFunctionSelector("NotSimulated()");
@@ -253,7 +257,7 @@ function paymentIn(logs: readonly SimulatedLog[], consumer: string): TrialPaymen
       topics[0] === TRANSFER_TOPIC && topics[2] === encodeWords([RECIPIENT]) && data.length === 66,
   );
   if (transfer !== undefined) {
-    const asset = transfer.address === NATIVE_EMITTER ? NATIVE_ASSET : transfer.address;
+    const asset = transfer.address === TRACED_EMITTER ? NATIVE_ASSET : transfer.address;
     const isFromBalance = transfer.topics[1] === encodeWords([consumer]);
     return { kind: "paid", asset, amount: BigInt(transfer.data), isFromBalance };
   }
@@ -299,11 +303,24 @@ const logsOf = (calls: readonly SimulatedCall[]): readonly SimulatedLog[] =>
 
 function resultOf(call: Readonly<Record<string, unknown>>): SimulatedCall {
   const { status, error, returnData } = call;
-  if (status === "0x1") return { logs: recordsIn(call, "logs").map(logOf), revertData: null };
+  if (status === "0x1")
+    return { logs: withUniformTransfers(recordsIn(call, "logs").map(logOf)), revertData: null };
   // Geth puts the revert data in the error, and Anvil in `returnData`.
   const failure: Readonly<Record<string, unknown>> = isRecord(error) ? error : {};
   if (/out ?of ?gas/i.test(String(failure["message"]))) return { logs: [], revertData: null };
   return { logs: [], revertData: parseHex(failure["data"]) ?? parseHex(returnData) ?? "0x" };
+}
+
+/**
+ * Gives each transfer of the native coin one log, from `TRACED_EMITTER`. After the Amsterdam fork,
+ * some clients report every transfer in both forms.
+ */
+function withUniformTransfers(logs: readonly SimulatedLog[]): readonly SimulatedLog[] {
+  if (logs.some(({ address }) => address === TRACED_EMITTER))
+    return logs.filter(({ address }) => address !== PROTOCOL_EMITTER);
+  return logs.map((log) =>
+    log.address === PROTOCOL_EMITTER ? { ...log, address: TRACED_EMITTER } : log,
+  );
 }
 
 function recordsIn(json: unknown, key: string): readonly Readonly<Record<string, unknown>>[] {
