@@ -3,6 +3,7 @@ import {
   AgreedChain,
   CallSender,
   type ConsumerFacts,
+  outlastingLag,
   paymentPolicy,
   readConsumerFacts,
 } from "@quorate/chain-evm/internal";
@@ -57,6 +58,9 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
     feeCapWei: weiOfGwei(settings.sender.feeCapGwei),
     leastTipGwei: settings.sender.leastTipGwei,
   };
+  // A round reads many views at one block. Behind a load balancer, any of them may reach a node that
+  // lacks the block. Of several endpoints, one that lags is left out instead of being asked again.
+  const reading = destination.rpcUrls.length === 1 ? outlastingLag(environment) : environment;
   return {
     ...environment,
     ...composeSource(
@@ -64,7 +68,7 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
       { ...environment, health, counters },
     ),
     route: routeOf(settings),
-    chain: new AgreedChain(destination, environment, "pair"),
+    chain: new AgreedChain(destination, reading, "pair"),
     sourceChain: new AgreedChain(
       settings.source,
       environment,
