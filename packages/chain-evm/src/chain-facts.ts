@@ -49,10 +49,17 @@ export async function readWord(contract: ContractAt, view: string): Promise<bigi
   return another === undefined ? word : null;
 }
 
+export interface CallSize {
+  readonly gas: bigint;
+  /** The storage slots that the call fills, if `gas` assumes Ethereum's old price for them. */
+  readonly newSlots?: bigint;
+  readonly dataBytes: number;
+}
+
 /** The balance that an account needs to send a call now, as `CallSender` would price it. */
 export async function costOfCall(
   { rpcUrls, chainId, leastTipGwei }: Omit<PayerOptions, "privateKey">,
-  { gas, dataBytes }: { readonly gas: bigint; readonly dataBytes: number },
+  { gas, newSlots = 0n, dataBytes }: CallSize,
   dependencies: PoolDependencies,
 ): Promise<bigint> {
   const signer = {
@@ -62,5 +69,6 @@ export async function costOfCall(
   const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, signer };
   const caps = { feeCapWei: NO_CAP_WEI, loneCapWei: NO_CAP_WEI };
   const sender = new CallSender({ ...settings, ...caps, policy: commandPolicy() }, dependencies);
-  return (await sender.quote(gas, dataBytes, {})).costWei;
+  const surcharge = newSlots === 0n ? 0n : newSlots * (await sender.readSlotSurcharge({}));
+  return (await sender.quote(gas + surcharge, dataBytes, {})).costWei;
 }

@@ -15,7 +15,13 @@ import { commandPolicy } from "./calls/policies.ts";
 import { type Call, transactionOf } from "./calls/simulate.ts";
 import { lasting, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { LONE_CAP_WEI } from "./client/fees.ts";
-import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
+import {
+  blockGas,
+  chooseEstimate,
+  gasReached,
+  gatherEstimates,
+  withHeadroom,
+} from "./client/gas.ts";
 import { max, min } from "./rpc/figures.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { createLocalSigner } from "./signer/local-signer.ts";
@@ -117,7 +123,8 @@ export async function pay(
     const gas =
       block === null ? withHeadroom(needed) : min(withHeadroom(needed), max(block, needed));
     const { kind, receipt, nonce } = await sendOnce(sender, call, gas, dependencies, options);
-    const { hash, status, blockNumber, gasUsed } = receipt;
+    const { hash, status, blockNumber } = receipt;
+    const gasUsed = gasReached(receipt, gas);
     const changed = "the contract's state has changed since it was simulated";
     if (kind === "cancelled")
       throw lasting("REVERTED", `the call was cancelled by transaction ${hash}: ${changed}`);

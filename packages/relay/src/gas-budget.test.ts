@@ -56,6 +56,29 @@ test.each([
   expect([pay(450_000), pay(450_000)]).toEqual([450_000, second]);
 });
 
+describe("where a storage slot costs 86,000 gas more", () => {
+  const AMSTERDAM = { isRetry: false, slotSurcharge: 86_000n };
+  const dayOf = (sender, gas) => {
+    const pay = setUp({ dailyGasMax: 20_000_000, ...sender });
+    for (let paid = 0; ; paid++) {
+      const outcome = pay(gas, false, AMSTERDAM);
+      if (outcome !== gas) return [paid, outcome];
+    }
+  };
+
+  test("payments to new accounts may use the whole day's gas", () => {
+    expect(dayOf({}, 425_000)).toEqual([46, "exhausted"]);
+  });
+
+  test("dearer payments still get only half", () => {
+    expect(dayOf({ paymentGasMax: 1_000_000 }, 600_000)).toEqual([16, "deferred"]);
+  });
+
+  test("an explicit sender.usualGasMax is not raised", () => {
+    expect(dayOf({ usualGasMax: 250_000 }, 425_000)).toEqual([23, "deferred"]);
+  });
+});
+
 test("a retry above half of a small day's gas passes on a day without other payments", () => {
   const pay = setUp({ dailyGasMax: 950_000 });
   const retry = () => pay(450_000, false, { isRetry: true });

@@ -12,6 +12,8 @@ export interface Charge {
   readonly clockJumps: number;
   readonly gasLimit: bigint;
   readonly isRetry: boolean;
+  /** The gas above which a payment counted as costly at the time of this reservation. */
+  readonly usualGas: bigint;
 }
 
 export type Grant =
@@ -24,6 +26,12 @@ export type Grant =
   /** The daily gas budget has no room for this gas limit. */
   | { readonly kind: "exhausted"; readonly gasLimit: bigint };
 
+interface GrantOptions {
+  readonly isRetry: boolean;
+  /** The gas that a new storage slot costs above Ethereum's old price. */
+  readonly slotSurcharge?: bigint;
+}
+
 /**
  * Enforces `sender.dailyGasMax`. Anyone can deposit, and a recipient contract controls how much gas
  * its payment uses. So costly payments share only half of the budget: those that use more than
@@ -35,7 +43,7 @@ export type Grant =
  */
 export class GasBudget {
   readonly #daily: bigint;
-  readonly #usual: bigint;
+  readonly #settings: RelaySettings["sender"];
   readonly #state: RelayState;
   readonly #clock: Clock;
   /** The wall clock minus the monotonic clock, when they were last read. */
@@ -43,12 +51,11 @@ export class GasBudget {
   #clockJumps = 0;
 
   constructor(
-    { dailyGasMax, paymentGasMax, usualGasMax }: RelaySettings["sender"],
+    settings: RelaySettings["sender"],
     dependencies: { readonly state: RelayState; readonly clock: Clock },
   ) {
-    const usual = Math.max(Math.floor(paymentGasMax / 2), RELAY_LIMITS.usualGasMin);
-    this.#daily = BigInt(dailyGasMax);
-    this.#usual = BigInt(usualGasMax ?? usual);
+    this.#daily = BigInt(settings.dailyGasMax);
+    this.#settings = settings;
     this.#state = dependencies.state;
     this.#clock = dependencies.clock;
     const nowMs = this.#clock.nowMs();
@@ -81,8 +88,9 @@ export class GasBudget {
    * Reserves a payment's gas before it is sent, so that a process that keeps crashing can't exceed
    * the cap.
    */
-  grant(payment: Payment, { isRetry }: { readonly isRetry: boolean }): Grant {
+  grant(payment: Payment, { isRetry, slotSurcharge = 0n }: GrantOptions): Grant {
     const atMs = this.followClock();
+    const usualGas = this.#usualGas(slotSurcharge);
     const half = this.#daily / 2n;
     // The day's first payment is exempt from the half-budget limit on retries, and its first costly
     // payment from the limit on costly ones. Otherwise a payment above half of a small budget would
@@ -95,11 +103,11 @@ export class GasBudget {
       };
     const costly = this.#state.gasOfDay(atMs, "costly_gas");
     const hasShare = costly === 0n || costly + payment.gasLimit <= half;
-    if (!hasShare && payment.gasNeeded > this.#usual) {
-      const why = `it needs ${payment.gasNeeded} gas, and payments above sender.usualGasMax, ${this.#usual}, have used their half of sender.dailyGasMax`;
+    if (!hasShare && payment.gasNeeded > usualGas) {
+      const why = `it needs ${payment.gasNeeded} gas, and payments above sender.usualGasMax, ${usualGas}, have used their half of sender.dailyGasMax`;
       return { kind: "deferred", why, costlyGas: payment.gasNeeded };
     }
-    const gasLimit = hasShare || payment.gasLimit < this.#usual ? payment.gasLimit : this.#usual;
+    const gasLimit = hasShare || payment.gasLimit < usualGas ? payment.gasLimit : usualGas;
     if (!this.hasRoomFor(gasLimit)) return { kind: "exhausted", gasLimit };
     const charge: Charge = {
       kind: "charged",
@@ -107,6 +115,7 @@ export class GasBudget {
       clockJumps: this.#clockJumps,
       gasLimit,
       isRetry,
+      usualGas,
     };
     this.#state.chargeGas(atMs, gasLimit);
     this.#state.chargeGas(atMs, this.#costlyPart(charge, gasLimit), "costly_gas");
@@ -124,7 +133,16 @@ export class GasBudget {
     this.#state.chargeGas(atMs, costly, "costly_gas");
   }
 
-  #costlyPart({ isRetry }: Charge, gas: bigint): bigint {
-    return isRetry || gas > this.#usual ? gas : 0n;
+  #costlyPart({ isRetry, usualGas }: Charge, gas: bigint): bigint {
+    return isRetry || gas > usualGas ? gas : 0n;
+  }
+
+  /** `sender.usualGasMax`, or its default, which follows the chain's price of storage. */
+  #usualGas(slotSurcharge: bigint): bigint {
+    const { paymentGasMax, usualGasMax } = this.#settings;
+    if (usualGasMax !== undefined) return BigInt(usualGasMax);
+    const minimum = BigInt(RELAY_LIMITS.usualGasMin) + RELAY_LIMITS.usualSlots * slotSurcharge;
+    const half = BigInt(paymentGasMax) / 2n;
+    return half > minimum ? half : minimum;
   }
 }

@@ -49,9 +49,14 @@ export const RELAY_LIMITS = {
   parkMsMax: 30 * 86_400_000,
   /**
    * Minimum for the default of `sender.usualGasMax`: nearly twice the gas of a guard's payment to a
-   * new account.
+   * new account, at Ethereum's old price of storage.
    */
   usualGasMin: 250_000,
+  /**
+   * That minimum rises by the chain's surcharge for this many storage slots. A payment fills one
+   * slot in the guard, and a new account costs about as much as two.
+   */
+  usualSlots: 3n,
   /** The nonces of a LayerZero channel are compared this often, in ms. That takes one call on each chain. */
   channelPollMs: 30_000,
   /**

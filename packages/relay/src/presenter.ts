@@ -252,7 +252,8 @@ export class Presenter {
     const nowMs = clock.nowMs();
     if (entry.dueMs > nowMs || this.#room() <= 0) return;
     if (payment.needsAllowance === true && this.#isAllowanceContested(entry)) return;
-    const grant = this.#budget.grant(payment, { isRetry: entry.failures > 0 });
+    const slotSurcharge = await sender.readSlotSurcharge(options);
+    const grant = this.#budget.grant(payment, { isRetry: entry.failures > 0, slotSurcharge });
     if (grant.kind === "deferred") {
       const parkedUntilMs = nowMs + this.#settings.sender.parkMs;
       const finding: Finding = {

@@ -8,6 +8,7 @@ import { nullOn } from "../rpc/json-rpc.ts";
 import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
 import { NONCES_UNDER_WAY_MAX } from "./plausible.ts";
 import type { Call } from "./simulate.ts";
+import { SlotSurcharge } from "./slot-surcharge.ts";
 
 export interface AccountOptions extends AgreedChainOptions {
   /** The minimum tip, in gwei per gas. */
@@ -29,6 +30,7 @@ export class Account {
   readonly address: Hex;
   readonly chain: AgreedChain;
   readonly pool: EndpointPool;
+  readonly slotSurcharge: SlotSurcharge;
   readonly #minPriorityFeeWei: bigint;
   readonly #readMarket: ReturnType<typeof createMarketReader>;
   #feeCapWei: bigint;
@@ -41,6 +43,7 @@ export class Account {
     this.address = address;
     this.chain = new AgreedChain(options, dependencies, "pair");
     this.pool = this.chain.pool;
+    this.slotSurcharge = new SlotSurcharge(this.pool, address);
     this.#minPriorityFeeWei = BigInt(Math.round(1e9 * leastTipGwei));
     this.#feeCapWei = feeCapWei;
     this.#readMarket = createMarketReader(

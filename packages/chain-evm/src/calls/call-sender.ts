@@ -179,6 +179,11 @@ export class CallSender {
     return this.#policy.gas.simulate(this.#account, call, options);
   }
 
+  /** The gas that a new storage slot costs above Ethereum's old price. See `SlotSurcharge`. */
+  readSlotSurcharge(options: AbortOptions): Promise<bigint> {
+    return this.#account.slotSurcharge.read(options);
+  }
+
   /** The number of the account's mined transactions. Rejects if the count is implausible. */
   async readCount(options: AbortOptions): Promise<bigint> {
     const count = await this.#policy.nonces.minedCount(this.#account, options);

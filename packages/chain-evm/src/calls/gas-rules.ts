@@ -54,14 +54,16 @@ export function simulatedGas(gasMax: bigint | null): GasRule {
  * that minimum, and the call is never cancelled. `simulate` rejects with REVERTED if the contract
  * refuses the call.
  */
-export function knownGas(minimumOf: (call: Call) => bigint): GasRule {
+export function knownGas(
+  minimumOf: (account: Account, call: Call, options: AbortOptions) => Promise<bigint>,
+): GasRule {
   return {
     async simulate(account, call, options) {
-      return await chooseLimits(account, call, minimumOf(call), options);
+      return await chooseLimits(account, call, await minimumOf(account, call, options), options);
     },
     async revise(account, call, slot, options) {
       const { gasLimit } = slot.newest;
-      const minimum = minimumOf(call);
+      const minimum = await minimumOf(account, call, options);
       const limits = await unlessFailed(readLimits(account, call, options));
       const estimated = limits === null ? gasLimit : max(minimum, middleOf(limits));
       if (slot.outcome?.kind === "gas-too-low")
@@ -81,7 +83,7 @@ export function knownGas(minimumOf: (call: Call) => bigint): GasRule {
  * a pending transaction that is never mined.
  */
 export function insistingGas(minimum: bigint): GasRule {
-  const known = knownGas(() => minimum);
+  const known = knownGas(() => Promise.resolve(minimum));
   return {
     ...known,
     simulate: async (...asked) =>

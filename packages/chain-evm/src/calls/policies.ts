@@ -2,6 +2,7 @@
 
 import type { AbortOptions, Fees } from "@quorate/ports";
 import type { Rank } from "../rpc/budget.ts";
+import type { Account } from "./account.ts";
 import {
   COMMAND_FEES,
   escalatingFees,
@@ -43,19 +44,22 @@ export interface SendPolicy {
 /** Ethereum's block time, in ms. */
 const BLOCK_MS = 12_000;
 /**
- * Gas per 32-byte word of call data, enough for one approval on Ethereum. A batch has one word per
- * approval, and two more words whose gas covers the transaction's base cost.
+ * Gas per 32-byte word of call data, enough for one approval at Ethereum's old price of storage.
+ * A batch has one word per approval, and `BATCH_WORDS` more whose gas covers the transaction's base
+ * cost. The first approval of a hold fills a storage slot, so each also gets the `SlotSurcharge`.
  */
 const APPROVAL_GAS_PER_WORD = 45_000n;
+const BATCH_WORDS = 2n;
 
 /**
  * The minimum gas limits of a guardian's calls, and the balance that it reserves for pausing
  * guards.
  */
 export const GUARDIAN_GAS = {
-  /** Twice the gas of a pause on Ethereum. */
+  /** Twice the gas of a pause on Ethereum. It fills no storage slot, so it needs no surcharge. */
   pause: 100_000n,
-  oneApproval: 3n * APPROVAL_GAS_PER_WORD,
+  /** Without the `SlotSurcharge`. */
+  oneApproval: (BATCH_WORDS + 1n) * APPROVAL_GAS_PER_WORD,
   /**
    * Approvals must leave enough balance for this many pauses per guard, because the gas price may
    * rise.
@@ -116,15 +120,24 @@ export function pausePolicy(
 export function approvalPolicy(
   readReserve: (options: AbortOptions) => Promise<Reserve>,
 ): SendPolicy {
-  const wordsOf = ({ data }: Call): bigint => BigInt(data.length) / 64n;
   return {
     rank: "watch",
     nonces: YIELDING_NONCES,
     fees: feesBesideReserve(readReserve),
-    gas: knownGas((call) => APPROVAL_GAS_PER_WORD * wordsOf(call)),
+    gas: knownGas(minimumOfApprovals),
     // A pause sent by another process doubles its tip five times in this interval, so it stays
     // ahead of the approval.
     bumpAfterMs: 5 * BLOCK_MS,
     repriceMs: BLOCK_MS,
   };
+}
+
+async function minimumOfApprovals(
+  { slotSurcharge }: Account,
+  { data }: Call,
+  options: AbortOptions,
+): Promise<bigint> {
+  const words = BigInt(data.length) / 64n;
+  const holds = words - BATCH_WORDS;
+  return words * APPROVAL_GAS_PER_WORD + holds * (await slotSurcharge.read(options));
 }

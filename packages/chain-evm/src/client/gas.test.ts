@@ -184,6 +184,12 @@ describe("a receipt", () => {
     await failure(limit(), TOO_LARGE, "EIP-7825");
   });
 
+  test("that shows only the cap of EIP-7825 has run out of a higher limit", async () => {
+    const { limit, mine } = await start([20_000_000n, 20_000_000n], 200_000_000n, BATCH);
+    await mine("reverted", 2 ** 24);
+    expect(await limit()).toBe(padded(48_000_000n));
+  });
+
   test("never makes a single result too large", async () => {
     const { limit, mine } = await start(undefined, 400_000n);
     await mine("reverted", 140_000);

@@ -1,4 +1,4 @@
-import { type AbortOptions, ChainError } from "@quorate/ports";
+import { type AbortOptions, ChainError, type ChainReceipt } from "@quorate/ports";
 import { max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
 import { isRefusal, nullOn } from "../rpc/json-rpc.ts";
@@ -29,6 +29,20 @@ const TRANSFER_GAS_MIN = 21_000n;
 // A block of any chain fits at least this many empty transfers, so a larger estimate for one
 // transfer must be wrong.
 const TRANSFERS_PER_BLOCK_MIN = 100n;
+
+/**
+ * Maximum gas of one transaction on chains with EIP-7825. No RPC call tells whether a chain has
+ * this cap. Since the Amsterdam fork it does not include the gas for new state (EIP-8037).
+ */
+export const TRANSACTION_GAS_CAP = 2n ** 24n;
+
+/**
+ * How much of its gas limit a transaction has reached. Since the Amsterdam fork, a transaction that
+ * runs out of gas is charged at most `TRANSACTION_GAS_CAP`, even if its limit was higher.
+ */
+export function gasReached({ status, gasUsed }: ChainReceipt, gasLimit: bigint): bigint {
+  return status === "reverted" && gasUsed === TRANSACTION_GAS_CAP ? gasLimit : gasUsed;
+}
 
 /** The gas limit for an estimate. */
 export function withHeadroom(estimate: bigint): bigint {

@@ -53,6 +53,7 @@ export class WatchStage {
   /** The log hashes of each approval that the watch has sent. */
   readonly batches: (readonly Hex[])[] = [];
   /** Why an approval fails. Null while it works. */
+  slotSurcharge = 0n;
   approvalProblem: string | null = null;
   /** Replaces the guardian's usual way to approve a batch. */
   approveInstead: ((logHashes: readonly Hex[]) => ApprovalOutcome) | null = null;
@@ -126,6 +127,7 @@ export class WatchStage {
       probe: async () => null,
       approve: async (logHashes) => this.#approve(logHashes),
       probeApproval: async () => null,
+      readSlotSurcharge: async () => this.slotSurcharge,
     };
     const connections = composeWatch(this.settings, guardian, environment);
     const fileOf = (chain: "source" | "guard") =>
@@ -142,7 +144,7 @@ export class WatchStage {
     if (this.approvalProblem !== null) return { kind: "failed", problem: this.approvalProblem };
     this.batches.push(logHashes);
     this.guard.mine({ kind: "approved", by: GUARDIAN, logHashes });
-    return { kind: "approved", logHashes, transactionHash: "0x", costWei: 0n };
+    return { kind: "approved", logHashes, transactionHash: "0x", gasUsed: 0n, costWei: 0n };
   }
 
   #pause(): PauseOutcome {

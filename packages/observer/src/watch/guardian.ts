@@ -70,6 +70,11 @@ export interface ApprovingGuardian extends Guardian {
    * spend the reserve for pausing, gas costs more than the fee cap, or the check itself failed.
    */
   probeApproval(signal: AbortSignal): Promise<string | null>;
+  /**
+   * The gas that a new storage slot costs above Ethereum's old price. A hold's first approval fills
+   * one slot.
+   */
+  readSlotSurcharge(signal: AbortSignal): Promise<bigint>;
 }
 
 interface GuardAddress {
@@ -102,6 +107,7 @@ class KeyGuardian implements ApprovingGuardian {
   readonly #account: GuardianAccount;
   readonly #pauseCall: Call;
   readonly #pauser: CallSender;
+  readonly #approver: CallSender;
   readonly #approvals: ApprovalSender;
   readonly #clock: Clock;
   /** How long to wait for a pause or an approval to be mined, in ms. */
@@ -134,6 +140,7 @@ class KeyGuardian implements ApprovingGuardian {
       { ...sending, policy: approvalPolicy(readReserve) },
       dependencies,
     );
+    this.#approver = sender;
     this.#approvals = new ApprovalSender({
       sender,
       guard: consumer,
@@ -201,6 +208,10 @@ class KeyGuardian implements ApprovingGuardian {
 
   probeApproval(signal: AbortSignal): Promise<string | null> {
     return this.#approvals.probe({ signal }).catch(outageOf);
+  }
+
+  readSlotSurcharge(signal: AbortSignal): Promise<bigint> {
+    return this.#approver.readSlotSurcharge({ signal });
   }
 
   /**

@@ -140,7 +140,7 @@ const watch = z
         help: "a missing transaction refutes a payment once the source's final block is this much later than the payment; it allows for clock differences between the two chains",
       }),
     approvalGasPerHour: whole(100_000, 1_000_000_000_000).optional().meta({
-      help: "the gas that approvals may use in an hour, counted as 30,000 for each transaction and each hold. If unset, 10,000,000",
+      help: "the gas that approvals may use in an hour, counted as 30,000 for each transaction and each hold. If unset, 10,000,000, and a hold counts for more where the chain charges more for storage",
     }),
     standalone: z.boolean().optional().meta({
       help: "runs only the watch, for a guardian without a node; it casts no votes and sends no reports",

@@ -44,7 +44,7 @@ const sender = z
       help: "the maximum gas for payments within 24 hours; further ones wait",
     }),
     usualGasMax: whole(21_000, Number.MAX_SAFE_INTEGER).optional().meta({
-      help: "payments that use more gas get at most half of sender.dailyGasMax. If unset, half of sender.paymentGasMax, and at least 250000",
+      help: "payments that use more gas get at most half of sender.dailyGasMax. If unset, half of sender.paymentGasMax, and at least 250000, or more where the chain charges more for storage",
     }),
     windowMax: whole(1, LIMITS.nonceWindowMax)
       .default(LIMITS.nonceWindowDefault)

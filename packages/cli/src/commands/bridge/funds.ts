@@ -18,15 +18,16 @@ import type { BridgeAccess } from "./compare.ts";
 
 /**
  * A generous estimate of one call for each role: a guardian's pause, a trustee's delivery with its
- * signatures, and a relay's payment.
+ * signatures, and a relay's payment. A relay's figure is the default of `sender.paymentGasMax`,
+ * which bounds a payment at any price of storage.
  */
 const CALLS = {
   guardian: { gas: GUARDIAN_GAS.pause, dataBytes: 4, name: "a pause" },
-  trustee: { gas: 500_000n, dataBytes: 2_000, name: "a delivery" },
+  trustee: { gas: 500_000n, newSlots: 2n, dataBytes: 2_000, name: "a delivery" },
   relay: { gas: 500_000n, dataBytes: 400, name: "a payment" },
 } as const;
 
-const APPROVAL = { gas: GUARDIAN_GAS.oneApproval, dataBytes: 100 } as const;
+const APPROVAL = { gas: GUARDIAN_GAS.oneApproval, newSlots: 1n, dataBytes: 100 } as const;
 
 export interface Account {
   readonly role: keyof typeof CALLS;

@@ -105,7 +105,12 @@ test("reverted approvals are charged to the gas budget", async () => {
   const { stage, hold } = setUp();
   stage.settings.watch.approvalGasPerHour = 130_000;
   let reverted = 0;
-  stage.approveInstead = (logHashes) => ({ kind: "reverted", logHashes, problem: `${++reverted}` });
+  stage.approveInstead = (logHashes) => ({
+    kind: "reverted",
+    logHashes,
+    gasUsed: 0n,
+    problem: `${++reverted}`,
+  });
   hold();
   await stage.step(5);
   expect(reverted).toBe(2);

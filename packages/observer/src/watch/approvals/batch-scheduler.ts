@@ -11,13 +11,21 @@ const HOUR_MS = 3_600_000;
  * Sends the approvals of verified holds in batches. While the guard's rate limit is exhausted,
  * anyone can create many tiny holds, so a steadily refilling budget limits the gas that the
  * guardian spends.
+ *
+ * A batch is charged `gasPerItem` for the transaction and for each hold. Unless
+ * `watch.approvalGasPerHour` is set, it is charged its receipt's gas if that is more, up to the
+ * chain's surcharge for one storage slot per hold. So a false receipt can neither drain the budget
+ * nor lift it.
  */
 export class BatchScheduler {
   readonly #pollMs: number;
   readonly #gasPerHour: number;
+  readonly #isBudgetExplicit: boolean;
   readonly #holds: HoldBook;
   readonly #deps: WatchConnections;
   #gasLeft: number;
+  /** The chain's surcharge for a storage slot, when holds last waited. */
+  #surcharge = 0;
   #refilledMs: number;
   #failures = 0;
   /** Since when approvals have waited without a mined batch, by the monotonic clock. */
@@ -27,6 +35,7 @@ export class BatchScheduler {
   constructor(settings: WatchSettings, holds: HoldBook, dependencies: WatchConnections) {
     this.#pollMs = settings.pollMs;
     this.#gasPerHour = settings.approvalGasPerHour ?? APPROVAL_LIMITS.gasPerHour;
+    this.#isBudgetExplicit = settings.approvalGasPerHour !== undefined;
     this.#holds = holds;
     this.#deps = dependencies;
     this.#gasLeft = this.#gasPerHour;
@@ -49,12 +58,15 @@ export class BatchScheduler {
     const { gasPerItem, openCheckMsMax } = APPROVAL_LIMITS;
     this.#refillBudget();
     const wanted = this.#holds.toApprove(WATCH_LIMITS.approvalsPerBatchMax);
-    const batch = wanted.slice(0, Math.max(0, Math.floor(this.#gasLeft / gasPerItem) - 1));
+    if (wanted.length > 0 && !this.#isBudgetExplicit)
+      this.#surcharge = Number(await guardian.readSlotSurcharge(signal));
+    const affordable = Math.floor((this.#gasLeft - gasPerItem) / (gasPerItem + this.#surcharge));
+    const batch = wanted.slice(0, Math.max(0, affordable));
     this.#waitingSinceMs =
       batch.length === 0 ? null : (this.#waitingSinceMs ?? clock.monotonicMs());
     const outcome = await guardian.approve(batch, signal);
     if (outcome.kind === "approved" || outcome.kind === "reverted")
-      this.#gasLeft -= gasPerItem * (1 + outcome.logHashes.length);
+      this.#gasLeft -= this.#chargeFor(outcome.logHashes.length, Number(outcome.gasUsed));
     if (outcome.kind !== "approved" && outcome.kind !== "pending") {
       this.#problem = outcome.problem;
       return backoffMs(this.#failures++, this.#pollMs, openCheckMsMax);
@@ -72,6 +84,11 @@ export class BatchScheduler {
       logger.info("the watch has approved holds", { logHashes, transactionHash });
     }
     return this.#pollMs;
+  }
+
+  #chargeFor(holds: number, gasUsed: number): number {
+    const minimum = APPROVAL_LIMITS.gasPerItem * (1 + holds);
+    return Math.min(Math.max(gasUsed, minimum), minimum + holds * this.#surcharge);
   }
 
   #refillBudget(): void {

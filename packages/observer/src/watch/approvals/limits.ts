@@ -35,10 +35,10 @@ export const APPROVAL_LIMITS = {
   lateMs: 900_000,
   /**
    * The gas charged to the budget for each transaction, and again for each hold in it, based on
-   * Ethereum's costs.
+   * Ethereum's costs before the Amsterdam fork.
    */
   gasPerItem: 30_000,
-  /** The default budget. It covers 166 single approvals an hour, or about 320 in full batches. */
+  /** The default budget. At those costs it covers 166 single approvals an hour. */
   gasPerHour: 10_000_000,
   /** How many waiting holds a report names. */
   listedMax: 5,

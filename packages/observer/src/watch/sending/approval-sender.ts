@@ -17,10 +17,16 @@ export type ApprovalOutcome =
       readonly kind: "approved";
       readonly logHashes: readonly Hex[];
       readonly transactionHash: string;
+      readonly gasUsed: bigint;
       readonly costWei: bigint;
     }
   /** The transaction is mined and has cost gas, but has approved nothing. */
-  | { readonly kind: "reverted"; readonly logHashes: readonly Hex[]; readonly problem: string }
+  | {
+      readonly kind: "reverted";
+      readonly logHashes: readonly Hex[];
+      readonly gasUsed: bigint;
+      readonly problem: string;
+    }
   /** The transaction is not mined yet, or the account is reserved for a pause. */
   | { readonly kind: "pending" }
   | ApprovalProblem;
@@ -108,11 +114,12 @@ export class ApprovalSender {
   #outcomeOf({ hash, status, gasUsed }: ChainReceipt): ApprovalOutcome {
     const logHashes = this.#underWay?.logHashes ?? [];
     if (status !== "success")
-      return { kind: "reverted", logHashes, problem: `transaction ${hash} has reverted` };
+      return { kind: "reverted", logHashes, gasUsed, problem: `transaction ${hash} has reverted` };
     return {
       kind: "approved",
       logHashes,
       transactionHash: hash,
+      gasUsed,
       costWei: gasUsed * this.#offeredWei,
     };
   }
