@@ -30,7 +30,7 @@ function simulateDistance(): void {
     const all = name === HOST ? ADDRESSES : [{ address: name, family: 4 }];
     return all.filter(({ family }) => !options?.family || family === options.family);
   };
-  dns.lookup = (name, options, done = options) => {
+  dns.lookup = (name, options, done) => {
     const all = answerTo(name, options);
     setImmediate(() => (options.all ? done(null, all) : done(null, all[0].address, all[0].family)));
   };
