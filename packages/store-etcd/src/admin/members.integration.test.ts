@@ -129,6 +129,17 @@ describe("a cluster that is much smaller than its list of hosts", async () => {
     }
   });
 
+  test("is reported to a command at the level that commands show", async () => {
+    const hosts = [await offline(), only, await offline()];
+    const { fixture } = await newCluster(hosts);
+    const logger = memoryLogger();
+    const store = storeAt(hosts, fixture.charter.clusterId, {}, logger);
+    onTestFinished(() => store.stop());
+    await store.start();
+    const errors = logger.records.filter(({ level }) => level === "error");
+    expect(JSON.stringify(errors)).toContain("far fewer members");
+  });
+
   test("is left at the next poll once a member of a larger cluster with the data answers", async () => {
     const member = await address(await offline());
     const stored: number[] = [];
