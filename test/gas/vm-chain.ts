@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { memoryLogger, realClock } from "@quorate/testkit";
-import { bytesToHex, type Hex, keccak256, numberToHex as quantity, toHex } from "viem";
+import { bytesToHex, type Hex, keccak256, numberToHex as quantity, toHex, zeroAddress } from "viem";
 import type { HttpPost } from "../../packages/chain-evm/src/rpc/http-post.ts";
 import { installLocked } from "../lib/foreign.ts";
 import { readTransaction } from "../matrix/chain/transaction.ts";
@@ -17,7 +17,7 @@ const SIMULATION_GAS: Record<Fork, bigint> = { Osaka: 2n ** 24n, Amsterdam: 50_0
 const BASE_FEE_WEI = 7n;
 
 export interface Call {
-  readonly from: string;
+  readonly from?: string;
   readonly to?: string | null;
   readonly data?: Hex;
   readonly value?: bigint | Hex;
@@ -166,7 +166,7 @@ export class VmChain {
     return await this.#run(call).finally(() => this.#vm.stateManager.revert());
   }
 
-  async #run({ from = `0x${"0".repeat(40)}`, to, data, value, gas }: Call) {
+  async #run({ from = zeroAddress, to, data, value, gas }: Call) {
     const { common } = this.#vm;
     const nonce = (await this.#account(from))?.nonce ?? 0n;
     const gasLimit = gas ?? SIMULATION_GAS[this.#fork];

@@ -157,7 +157,6 @@ describe("the nonce floor", () => {
   test("is unknown when nobody answers, and not taken from an impossible count", async () => {
     await failure(floorBy(DEAD), on.UNREACHABLE);
     await failure(floorBy({ eth_getTransactionCount: `0x${"f".repeat(16)}` }), on.NONSENSE);
-    await failure(floorBy(at(1e9 + 1)), on.NONSENSE, "implausible nonce");
   });
 
   test("needs two endpoints that answer where two are configured: one alone could put it out of reach", async () => {

@@ -9,7 +9,6 @@ import {
 import { type BlockRef, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
 import { distinctEndpoints, type FullChain } from "@quorate/ports/internal";
 import { bytesToHex } from "viem";
-import { plausibleCount } from "../calls/plausible.ts";
 import { idleIntervalMs } from "../heads/block-time.ts";
 import { HeadPoller } from "../heads/head-poller.ts";
 import { addressHex } from "../rpc/hex.ts";
@@ -211,13 +210,9 @@ export function createEvmChain(
     },
 
     nonceFloor: async (address, how) => {
-      // Several endpoints check each other. A sole endpoint's count can only be checked for sanity.
-      const readCount = pool.labels.length === 1 ? plausibleCount : reads.transactionCountAt;
       const work: Work<AccountCounts> = async (call) => {
-        const [latest, pending] = await Promise.all([
-          readCount(call, addressHex(address), "latest"),
-          reads.transactionCountAt(call, address, "pending"),
-        ]);
+        const count = (at: "latest" | "pending") => reads.transactionCountAt(call, address, at);
+        const [latest, pending] = await Promise.all([count("latest"), count("pending")]);
         return { latest, pending };
       };
       const replies = await Promise.all(pool.askAll(work, how));
