@@ -1,5 +1,13 @@
-import { StoreError } from "@quorate/ports";
-import type { SharedTally } from "./memory-tally-shared.ts";
+import { StoreError, type TallyStorage } from "@quorate/ports";
+
+/** What takes space in a tally. */
+interface Contents {
+  readonly transactions: ReadonlyMap<string, { readonly votes: { readonly size: number } }>;
+  readonly tombstones: { readonly size: number };
+  readonly revision: bigint;
+  readonly compacted: bigint;
+  storage: TallyStorage;
+}
 
 /** Roughly what a vote, an id's other keys, and an uncompacted revision take in etcd, in bytes. */
 const BYTES = { vote: 200, id: 400, revision: 500 };
@@ -16,11 +24,11 @@ export const isNoSpace = (error: unknown): boolean =>
  * space until a compaction, and the file shrinks only when it is defragmented.
  */
 export class MemoryQuota {
-  readonly #shared: SharedTally;
+  readonly #shared: Contents;
   /** False while a test sets the sizes in `storage` by hand. */
   #isMeasuring = false;
 
-  constructor(shared: SharedTally) {
+  constructor(shared: Contents) {
     this.#shared = shared;
   }
 
