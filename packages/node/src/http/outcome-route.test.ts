@@ -1,0 +1,318 @@
+import { copyFileSync, rmSync, writeFileSync } from "node:fs";
+import { recordKeyOf } from "@quorate/core";
+import { nodeMetrics } from "@quorate/engine";
+import { OutcomeFeed, RecordReader } from "@quorate/engine/internal";
+import { createFeedFile } from "@quorate/files/internal";
+import { Problems } from "@quorate/runtime";
+import {
+  MemoryChain,
+  memoryLogger,
+  memoryMetrics,
+  memoryOutcomeJournal,
+  SimClock,
+  scratchFile,
+  testCluster,
+} from "@quorate/testkit";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { testServer } from "../testing/test-server.ts";
+import { addOutcomeRoute } from "./outcome-route.ts";
+
+const cluster = testCluster({ trustees: 4, threshold: 3 });
+const { clusterId, fingerprint } = cluster.set;
+const FINALITY = { kind: "confirmations", blocks: 0 };
+const FINAL = { kind: "abort", final: true };
+
+/** A node's feed on its real file and behind its route, beside a chain and a tally that the test writes. */
+async function setUp(nodeId = "t1") {
+  const clock = new SimClock();
+  const chain = new MemoryChain({ cluster }, { clock });
+  const outcomes = memoryOutcomeJournal();
+  const server = testServer();
+  const world = {
+    chain,
+    outcomes,
+    path: scratchFile("feed"),
+    /** The tally's decisions, by id. */
+    decided: new Map(),
+    sources: [],
+    requested: [],
+    confirmed: new Map(),
+    isBehind: false,
+    singleEndpoint: false,
+    sync: async () => {},
+    feed: undefined,
+    stop: async () => {},
+    pass: (seconds = 15) => clock.advance(seconds * 1_000),
+    get: async (query = {}) =>
+      (await server.app.inject({ url: "/v1/outcomes", query, headers: server.headers })).json(),
+    names: async (query) => (await world.get(query)).outcomes.map((o) => `${o.kind} ${o.txId}`),
+    /** The cluster decides an id while the node runs, and the contract records it. */
+    record: (txId) => {
+      world.feed.onChanges({ changes: [{ kind: "claim", txId, value: 7n }] });
+      chain.plant(txId, 7n);
+    },
+    finishAbort: async (txId) => {
+      await outcomes.put([{ txId, outcome: FINAL }]);
+      world.feed.onFinalAborts([txId]);
+    },
+  };
+  server.addRoutes((app) =>
+    addOutcomeRoute(app, { cluster: fingerprint, nodeId, feed: () => world.feed }),
+  );
+  const store = {
+    listOpen: async () => ({ transactions: [], next: null }),
+    read: async (txId) => {
+      const decision = world.decided.get(txId) ?? null;
+      return { snapshot: { status: null, claim: decision?.value ?? null, decision } };
+    },
+  };
+  world.start = async () => {
+    await world.stop();
+    const [logger, metrics] = [memoryLogger(), memoryMetrics()];
+    const shared = { clock, logger, chain, problems: new Problems({ clock, logger }) };
+    const file = createFeedFile(world.path, { cluster: fingerprint });
+    // The simulated clock does not wait for real I/O.
+    await file.open().catch(() => {});
+    const feed = new OutcomeFeed(
+      { clusterId, singleEndpoint: world.singleEndpoint },
+      {
+        ...shared,
+        store,
+        outcomes,
+        file: { ...file, sync: () => world.sync() },
+        metrics: nodeMetrics(metrics),
+        view: { record: () => null },
+        sources: world.sources,
+        listDecided: async () => ({ txIds: [...world.decided.keys()], next: null }),
+        isBehind: () => world.isBehind,
+        confirmed: (txId) => world.confirmed.get(txId) ?? null,
+        requestCertificate: (txId) => world.requested.push(txId),
+        readerJob: "reading the contract's records",
+      },
+    );
+    // Each process's reader begins at the head, so the feed must close every gap itself.
+    const review = {
+      throughBlock: null,
+      onRecorded: (span) => {
+        review.throughBlock = span.throughBlock;
+        feed.onRecorded(span);
+      },
+    };
+    const stopped = new AbortController();
+    const parts = [feed, new RecordReader(FINALITY, { ...shared, review })];
+    const running = parts.map((part) => part.run(stopped));
+    world.stop = async () => {
+      stopped.abort();
+      await Promise.all(running);
+      await feed.close();
+    };
+    Object.assign(world, { feed, metrics });
+    await world.pass();
+  };
+  onTestFinished(() => world.stop());
+  await world.start();
+  return world;
+}
+
+const sourceOf = (pages) => ({ name: "the submitter", pages });
+
+test("a reader gets each result and final abort once, in pages, across a restart", async () => {
+  const world = await setUp();
+  const empty = await world.get();
+  expect(empty).toMatchObject({ outcomes: [], caughtUp: true, problem: null });
+  world.record("a");
+  await world.pass();
+  world.decided.set("b", { kind: "ABORT", reason: "SPLIT_VOTE" });
+  await world.finishAbort("b");
+  await world.pass();
+  const first = await world.get({ after: empty.next, limit: "1" });
+  const key = recordKeyOf(clusterId, "a");
+  expect(first).toMatchObject({
+    outcomes: [{ key, txId: "a", value: "7", cursor: first.next, singleEndpoint: false }],
+    caughtUp: false,
+  });
+
+  await world.stop();
+  world.decided.set("c", { kind: "SUBMIT", value: 7n });
+  world.chain.plant("c", 7n);
+  world.singleEndpoint = true;
+  await world.start();
+  expect(await world.get({ after: first.next })).toMatchObject({
+    outcomes: [
+      { kind: "abort", txId: "b", value: null, reason: "SPLIT_VOTE", chain: null },
+      { kind: "result", txId: "c", singleEndpoint: true, forged: false },
+    ],
+    caughtUp: true,
+  });
+});
+
+test("an entry is served only once it is on disk, and a waiting reader then gets it", async () => {
+  const world = await setUp();
+  const synced = Promise.withResolvers();
+  world.sync = () => synced.promise;
+  world.record("a");
+  await world.pass();
+  expect(await world.get()).toMatchObject({ outcomes: [], caughtUp: false });
+  const waits = vi.spyOn(world.feed, "nextEntries");
+  const waiting = world.names({ waitMs: "60000" });
+  await vi.waitFor(() => expect(waits).toHaveBeenCalled());
+  synced.resolve();
+  expect(await waiting).toEqual(["result a"]);
+});
+
+test("an idle feed makes no request of its own", async () => {
+  const world = await setUp();
+  const reads = ["recordedIn", "charterInForce"].map((name) => vi.spyOn(world.chain, name));
+  await world.pass(120);
+  for (const read of reads) expect(read).not.toHaveBeenCalled();
+  world.record("a");
+  await world.pass();
+  expect(reads[0]).toHaveBeenCalledTimes(1);
+});
+
+test("a malformed, a foreign, a lost and a restored file's cursor are each refused", async () => {
+  const [world, other] = [await setUp(), await setUp("t2")];
+  const refusalOf = async (after) => (await world.get({ after })).error?.code;
+  world.record("a");
+  await world.pass();
+  const kept = (await world.get()).next;
+  for (const after of ["", "7", `${kept}0`]) expect(await refusalOf(after)).toBe("CURSOR_INVALID");
+  expect(await refusalOf((await other.get()).next)).toBe("CURSOR_FOREIGN");
+
+  await world.stop();
+  copyFileSync(world.path, `${world.path}.copy`);
+  await world.start();
+  for (const txId of ["b", "c"]) {
+    world.decided.set(txId, { kind: "SUBMIT", value: 7n });
+    world.record(txId);
+  }
+  await world.pass();
+  const newer = (await world.get({ limit: "2" })).next;
+  await world.stop();
+  copyFileSync(`${world.path}.copy`, world.path);
+  await world.start();
+  expect(await world.names({ after: kept })).toEqual(["result b", "result c"]);
+  expect(await refusalOf(newer)).toBe("CURSOR_OUTDATED");
+
+  await world.stop();
+  rmSync(world.path);
+  await world.start();
+  expect(await refusalOf(kept)).toBe("CURSOR_OUTDATED");
+});
+
+test("an abort is requested after an outage, and listed only once the journal calls it final", async () => {
+  const world = await setUp();
+  world.decided.set("missed", { kind: "ABORT", reason: "SILENT_FAILURE" });
+  await world.start();
+  expect(world.requested).toContain("missed");
+  expect(await world.get()).toMatchObject({ outcomes: [], caughtUp: false });
+  const certified = { kind: "abort", final: false, certifiedUnder: 2 };
+  await world.outcomes.put([{ txId: "missed", outcome: certified }]);
+  await world.pass(120);
+  expect(await world.get()).toMatchObject({ outcomes: [], caughtUp: true });
+  // The node crashes between the journal's write and the feed's.
+  await world.outcomes.put([{ txId: "missed", outcome: FINAL }]);
+  await world.start();
+  expect(await world.names()).toEqual(["abort missed"]);
+});
+
+test("a record that follows a final abort is listed, flagged and reported", async () => {
+  const world = await setUp();
+  await world.finishAbort("a");
+  await world.pass();
+  world.chain.plant("a", 9n);
+  await world.start();
+  expect((await world.get()).outcomes).toMatchObject([
+    { kind: "abort", forged: false },
+    { kind: "result", txId: "a", value: "9", forged: true },
+  ]);
+  expect(world.feed.checks()).toMatchObject([{ name: "forged outcomes", ok: false }]);
+  expect(world.metrics.value("outcome_feed_forged", {})).toBe(1);
+});
+
+test("a new file gets earlier results, with ids from a source that may lie", async () => {
+  const world = await setUp();
+  await world.stop();
+  rmSync(world.path);
+  for (const txId of ["retired", "unknown"]) world.chain.plant(txId, 7n);
+  world.sources.push(
+    sourceOf(async function* () {
+      yield ["invented", "retired"];
+    }),
+  );
+  world.isBehind = true;
+  await world.start();
+  await world.pass(900);
+  expect(await world.names()).toEqual(["result retired"]);
+  expect((await world.get()).problem).toMatch(/behind the log/);
+  world.isBehind = false;
+  await world.pass(30);
+  expect(await world.names()).toEqual(["result retired", "result null"]);
+});
+
+test("a source that is down delays only the results that need it, for ten minutes", async () => {
+  const world = await setUp();
+  world.sources.push(
+    sourceOf(() => {
+      throw new Error("it does not answer");
+    }),
+  );
+  await world.start();
+  world.chain.plant("unknown", 7n);
+  world.record("known");
+  await world.pass(540);
+  expect(await world.names()).toEqual(["result known"]);
+  expect((await world.get()).problem).toMatch(/the submitter can't be read \(it does not answer/);
+  await world.pass(120);
+  expect(await world.names()).toEqual(["result known", "result null"]);
+  expect(await world.get()).toMatchObject({ caughtUp: true, problem: null });
+});
+
+test("the feed keeps the ids of claims, so a result needs no source after a long outage", async () => {
+  const world = await setUp();
+  world.feed.onChanges({ changes: [{ kind: "claim", txId: "slow", value: 7n }] });
+  await world.stop();
+  world.chain.plant("slow", 7n);
+  await world.start();
+  expect(await world.names()).toEqual(["result slow"]);
+});
+
+test("a result whose event the endpoints omit is listed once the node has confirmed it", async () => {
+  const world = await setUp();
+  vi.spyOn(world.chain, "recordedIn").mockResolvedValue({ keys: [], hasDeployment: false });
+  world.record("a");
+  world.confirmed.set("a", 7n);
+  world.feed.onConfirmed(new Set(["a"]), world.chain.tip.number);
+  await world.pass();
+  expect((await world.get()).outcomes).toMatchObject([{ txId: "a", value: "7", chain: null }]);
+});
+
+test("the answer and the check say why the feed can't advance", async () => {
+  const world = await setUp();
+  const failure = async () => {
+    world.feed.checks();
+    await world.pass(60);
+    world.feed.checks();
+    await world.pass();
+    const { problem, caughtUp, error } = await world.get();
+    const detail = problem ?? error.message;
+    expect(caughtUp).not.toBe(true);
+    expect(world.feed.checks()).toMatchObject([{ name: "outcome feed", detail }]);
+    expect(world.metrics.value("outcome_feed_stalled", {})).toBe(1);
+    return detail;
+  };
+  const outage = vi.spyOn(world.chain, "finalizedHead").mockRejectedValue(new Error("away"));
+  expect(await failure()).toMatch(/only through block \d+; .*away/);
+  outage.mockRestore();
+
+  await world.stop();
+  rmSync(world.path);
+  vi.spyOn(world.chain, "recordedIn").mockResolvedValue({ keys: [], hasDeployment: false });
+  await world.start();
+  expect(await failure()).toMatch(/may have dropped old logs/);
+
+  await world.stop();
+  writeFileSync(world.path, "x".repeat(8_192));
+  await world.start();
+  expect(await failure()).toMatch(/the outcome feed .* move the file and its -wal file aside/);
+});
