@@ -5,6 +5,7 @@ import { age } from "./lib/age/age.ts";
 import { backlog } from "./lib/backlog/backlog.ts";
 import { catchUp } from "./lib/bench/catch-up.ts";
 import { commit } from "./lib/bench/commit.ts";
+import { feed } from "./lib/bench/feed.ts";
 import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
 import { newcomer } from "./lib/bench/newcomer.ts";
@@ -43,6 +44,7 @@ const PARTS: readonly Part[] = [
   catchUp,
   newcomer,
   age,
+  feed,
   backlog,
 ];
 /** More than a part takes with its defaults. */
@@ -70,6 +72,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     catchUp: null,
     newcomer: null,
     age: null,
+    feed: null,
     backlog: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
@@ -141,7 +144,7 @@ const program = new Command("bench")
   )
   .option(
     "--ids <n,n>",
-    "age: numbers of finished ids beside 0 (default: 100000,1000000); backlog: undelivered results (default: 100000)",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); backlog: undelivered results (default: 100000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))

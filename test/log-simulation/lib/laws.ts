@@ -1,3 +1,4 @@
+import { FEED_LAW } from "../../lib/feed-reader.ts";
 import { OVERLOAD_LAWS } from "../../lib/overload.ts";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
@@ -13,6 +14,7 @@ export const LAWS = {
   honest: "an honest trustee never contradicts itself",
   contract: "the log follows the contract",
   abort: "no final abort is paid",
+  feed: FEED_LAW,
   audit: "the audit passes",
   evidence: "evidence exports",
   truth: "a node reports the truth",

@@ -57,6 +57,8 @@ export class Seat {
   readonly onBuild = [];
   readonly disk = new LossyDisk();
   syncMs = 3;
+  /** Set before the first start, if the node is to keep an outcome feed. */
+  feed = null;
   readonly #world;
   #charterFile = memoryCharterFile();
   #hasRun = false;
@@ -135,6 +137,7 @@ export class Seat {
   loseDisk() {
     this.loseBlocks();
     this.disk.erase();
+    this.feed?.reader.noteLostFile();
     this.#charterFile = memoryCharterFile();
     this.#beginOutcomes();
   }
@@ -221,6 +224,7 @@ export class Seat {
     );
     const owner = { cluster: first };
     const journal = createVoteJournal(disk.path("votes"), owner, this.#hasRun);
+    const outcomes = createOutcomeJournal(disk.path("outcomes"), owner);
     const node = new TrusteeNode(
       { ...NODE, clusterId, nodeId },
       {
@@ -230,7 +234,8 @@ export class Seat {
         certifier,
         gossip,
         journal,
-        outcomes: createOutcomeJournal(disk.path("outcomes"), owner),
+        outcomes,
+        ...this.feed?.portsOf(log, outcomes),
         accusations: createAccusationJournal(disk.path("accusations"), () => {}),
         bans: createAccusationJournal(disk.path("bans"), () => {}),
         onFatal: (error) => world.laws.threw(this, error),

@@ -1,3 +1,4 @@
+import { SeatFeed } from "./feed.ts";
 import { RULES_VERSION } from "@quorate/core";
 import { prng } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
@@ -193,6 +194,7 @@ async function freeze(world) {
 export function runStorm(seed: number, options: WorldOptions = {}) {
   return playRun({ ...drawOptions(seed), ...options }, async (world) => {
     const ends = corrupt(world);
+    if (!options.mistake) for (const seat of world.seats) seat.feed = new SeatFeed(world, seat);
     await world.start();
     scheduleVotes(world);
     scheduleFaults(world);

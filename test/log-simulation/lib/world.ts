@@ -15,6 +15,7 @@ import { TALLY_MAX } from "../../../packages/ordering/src/replicated/tally-state
 import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/storage/snapshot-format.ts";
 import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
 import { ChainReports } from "./anchors.ts";
+import { checkFeeds } from "./feed.ts";
 import { Laws } from "./laws.ts";
 import { Network } from "./network.ts";
 import { Seat } from "./seat.ts";
@@ -89,6 +90,7 @@ export async function playRun(options: WorldOptions, play: (world: World) => Pro
       if (world.laws.broken.length === 0) throw error;
     }
     await world.settle();
+    await checkFeeds(world);
     if (world.laws.broken.length === 0) await world.laws.checkProofs();
     if (world.laws.broken.length === 0) await world.laws.checkPresence();
   });

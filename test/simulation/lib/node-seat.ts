@@ -16,6 +16,7 @@ import {
 } from "@quorate/testkit";
 import { withNodeFaultPoints } from "../../hooks/faults/faulty-ports.ts";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
+import { SeatFeed } from "./laws/feed-law.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
 import { FINALITY, Seat } from "./seat.ts";
 import type { World } from "./world.ts";
@@ -47,6 +48,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
   /** Other seats that have had its key. */
   readonly doubles: NodeSeat[] = [];
   readonly #outcomes = memoryOutcomeJournal();
+  feed: SeatFeed | null = null;
   readonly #spent = memorySpentIndex();
   #network: MemoryNetwork;
 
@@ -110,10 +112,15 @@ export class NodeSeat extends Seat<TrusteeNode> {
         recover: ports.recover ?? common.recover,
         charters: ports.charters(common.charters),
         ledger: world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process)),
+        feed: this.feed?.portsOf(process, ports.store),
         signer: this.identity.signer,
         certifier: this.identity.certifier,
       },
     );
+  }
+
+  keepFeed(): void {
+    this.feed = new SeatFeed(this.world, this, this.#outcomes);
   }
 
   /** Starts a second seat with this key. The peers stay with the first, so it votes through etcd. */

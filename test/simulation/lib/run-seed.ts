@@ -3,6 +3,7 @@ import { playBadDay } from "./bad-day.ts";
 import { act } from "./faults/act.ts";
 import { startByzantine } from "./faults/byzantine-peer.ts";
 import { startClient } from "./client.ts";
+import { checkFeeds } from "./laws/feed-law.ts";
 import { checkProofs } from "./laws/proofs-law.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { playOverloaded, withLimits } from "./overload.ts";
@@ -49,6 +50,7 @@ export async function inWorld(
   } finally {
     process.off("unhandledRejection", stray);
     restoreSignals();
+    for (const { feed } of world.nodes) feed?.disk[Symbol.dispose]();
   }
   return world;
 }
@@ -95,8 +97,10 @@ export async function runPlan(plan: Plan, options: WorldOptions = {}) {
   using _limits = withLimits({ ...(plan.overload && SMALL_WINDOWS), ...options.mutant?.limits });
   // An etcd that lies may stop the ledger, as it may stop everything.
   const hasLedger = !plan.storeLies && (!options.mutant || plan.rollbacks !== undefined);
-  const world = await inWorld(plan, { hasLedger, ...options }, async (seated) => {
+  const hasFeeds = !options.mutant && [stormAndCalm, playRetirement].includes(playOf(plan));
+  const world = await inWorld(plan, { hasLedger, hasFeeds, ...options }, async (seated) => {
     await playOf(plan)(seated);
+    if (!plan.storeLies) await checkFeeds(seated);
     if (seated.ledger !== null && seated.witness.findings.length === 0) await checkProofs(seated);
   });
   const { clock, witness, trace, weather, proofs } = world;
@@ -128,6 +132,7 @@ async function takeSeats(world: World): Promise<void> {
     (_, index) => new SubmitterSeat(world, index),
   );
   for (const bad of plan.byzantine) await startByzantine(world, bad);
+  if (world.hasFeeds) for (const seat of world.nodes) seat.keepFeed();
   for (const seat of world.nodes) seat.start();
   for (const seat of world.submitters)
     world.clock.schedule(plan.submittersFromMs, () => {

@@ -41,6 +41,8 @@ export interface WorldOptions {
   readonly forwards?: boolean;
   /** The submitters write a ledger, and the trustees cosign it. */
   readonly hasLedger?: boolean;
+  /** Whether the nodes keep outcome feeds. */
+  readonly hasFeeds?: boolean;
 }
 
 /** The servers, the network and the time of one run. Processes are seated around it. */
@@ -81,9 +83,12 @@ export class World {
   stopMining = (): void => {};
   readonly #streams = new Map<string, SeededRandom>();
 
+  readonly hasFeeds: boolean;
+
   constructor(plan: Plan, options: WorldOptions = {}) {
     const { onLine = null, mutant = null, forwards = true, hasLedger = false } = options;
     this.plan = plan;
+    this.hasFeeds = options.hasFeeds ?? false;
     const { clock } = this;
     this.mutant = mutant;
     this.trace = traceOf(clock, onLine);

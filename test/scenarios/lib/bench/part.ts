@@ -36,6 +36,7 @@ export type Figures = Record<
   | "catchUp"
   | "newcomer"
   | "age"
+  | "feed"
   | "backlog"
   | "whole"
   | "overload",

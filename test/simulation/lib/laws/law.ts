@@ -1,4 +1,5 @@
 import { simVerify } from "@quorate/testkit";
+import { FEED_LAW } from "../../../lib/feed-reader.ts";
 import { OVERLOAD_LAWS } from "../../../lib/overload.ts";
 import type { RawVote } from "../../../lib/signed-bytes.ts";
 import { Verifier } from "../../../lib/verifier.ts";
@@ -35,6 +36,7 @@ export const LAWS = {
   settles: "everything settles",
   calm: "a calm world confirms everything",
   rollback: "a rollback is noticed, and history goes on",
+  feed: FEED_LAW,
   audit: "the audit passes",
   evidence: "evidence exports",
   bug: "no assertion fails",
