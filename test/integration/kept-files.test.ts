@@ -100,6 +100,8 @@ for (const [how, damage] of DAMAGES)
       ["votes.journal", node, how === "emptied" ? null : /votes\.journal .*aside/],
       ["votes.journal.spent", node, how === "emptied" ? null : /journal\.spent .*aside/],
       ["votes.journal.records", node, how === "emptied" ? null : /journal\.records .*aside/],
+      // A node votes without its outcome feed.
+      ["votes.journal.feed", node, null],
       ["blocks/state.db", orderer, how === "emptied" ? null : /state\.db .*aside/],
       ["blocks/log.db", orderer, /log\.db .*rejoins/],
     ])("%s is named with its remedy, or rebuilt", async (name, of, said) => {

@@ -243,7 +243,7 @@ test("a new file gets earlier results, with ids from a source that may lie", asy
   world.isBehind = true;
   await world.start();
   await world.pass(900);
-  expect(await world.names()).toEqual(["result retired"]);
+  expect(await world.names()).toEqual([]);
   expect((await world.get()).problem).toMatch(/behind the log/);
   world.isBehind = false;
   await world.pass(30);

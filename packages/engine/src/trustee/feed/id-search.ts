@@ -21,6 +21,7 @@ export interface SearchDependencies extends Uses<"clock" | "logger" | "problems"
 }
 
 export const SEARCH_JOB = "searching for the ids of records";
+const BEHIND = "results wait for their ids, because this node is behind the log";
 /** The pause before a search, in ms. A record that has overtaken its claim needs no search. */
 const PAUSE_MS = 1_000;
 /** The further pause after a search that has left records unnamed, in ms. */
@@ -93,7 +94,8 @@ export class IdSearch implements Running {
   async #search(through: number, options: Options): Promise<string | null> {
     const { nearSources, farSources, records, isBehind, clock } = this.#deps;
     if (!this.#lacksIds(through)) return null;
-    const wasBehind = isBehind();
+    // The node needs its time to catch up, and will then have seen most of these ids.
+    if (isBehind()) return BEHIND;
     // While earlier records keep arriving, each search of the far sources would be followed by another.
     const isPartial = records.isFilling;
     const failures: string[] = [];
@@ -106,8 +108,7 @@ export class IdSearch implements Running {
       }
       if (!this.#lacksIds(through)) return null;
     }
-    if (wasBehind || isBehind())
-      return "results wait for their ids, because this node is behind the log";
+    if (isBehind()) return BEHIND;
     if (isPartial) return null;
     const nowMs = clock.monotonicMs();
     this.#failingSinceMs = failures.length === 0 ? null : (this.#failingSinceMs ?? nowMs);
