@@ -16,7 +16,8 @@ interface FeedSocket {
   on(event: "close" | "error" | "pong" | "message", listener: () => void): unknown;
 }
 
-export type EventFeed = ReturnType<typeof createEventFeed>;
+/** A program may supply its own feed, which need not have `interrupt`. */
+export type EventFeed = Omit<ReturnType<typeof createEventFeed>, "interrupt">;
 
 /** WebSocket close codes (RFC 6455): going away, not acceptable, try again later. */
 const GOING_AWAY = 1001;
