@@ -54,6 +54,8 @@ export async function playRollbacks(world: World): Promise<void> {
   for (const [round, how] of (plan.rollbacks ?? []).entries()) {
     world.trace.note(`rollback: ${how}`);
     await decide(world, `kept-${round}`);
+    // An etcd that has run for long no longer has its first revisions.
+    if (plan.seed % 40 === 9) tally.compact(world.audit.positionNow() ?? 0n);
     const late = world.nodes.at(-1)!;
     if (how === "a node was offline") hold([late]);
     const lost = txIdOf(`lost-${round}`);

@@ -5,7 +5,11 @@ import { StoreError } from "../errors.ts";
  * other reader reads the present state, and watches from there.
  */
 export class CompactedError extends StoreError {
-  constructor(message: string) {
+  /** The store still has every revision after this one. Null if that is unknown. */
+  readonly compactedAt: bigint | null;
+
+  constructor(message: string, compactedAt: bigint | null = null) {
     super("CORRUPT", message, { retryable: false });
+    this.compactedAt = compactedAt;
   }
 }

@@ -260,6 +260,7 @@ function cancellation(response: WatchResponse, after: bigint): StoreError {
   if (compacted > 0n)
     return new CompactedError(
       `etcd has compacted away revisions after ${after}: its history begins at ${compacted}`,
+      compacted,
     );
   return new StoreError("UNAVAILABLE", `etcd ended the watch: ${response.cancel_reason}`, {
     retryable: true,

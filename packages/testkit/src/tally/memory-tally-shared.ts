@@ -267,7 +267,7 @@ export class SharedTally {
     if (after > this.#revision)
       throw corrupt(`history ends before ${after}: a snapshot was restored`);
     if (after + 1n < this.compacted)
-      throw new CompactedError(`revisions after ${after} are compacted away`);
+      throw new CompactedError(`revisions after ${after} are compacted away`, this.compacted);
     const oldest = this.#history[0]?.revision ?? 0n;
     return this.#history[Math.max(0, Number(after - oldest) + 1)] ?? null;
   }

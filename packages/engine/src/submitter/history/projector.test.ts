@@ -395,6 +395,17 @@ test.for([
   },
 );
 
+test("a vote that only a compacted etcd's remaining revisions hold is copied too", async () => {
+  await makeHistory("a");
+  compactAll();
+  // The present state lacks this vote, as if a trustee had deleted it.
+  world.shared.publish([voted(0, "deleted")]);
+  await makeHistory("b");
+  await start();
+  await expectCaughtUp(15);
+  expect(statuses()).toContain("b-silent=ABORTED_BYZANTINE");
+});
+
 test("the present state whose last reply was lost is adopted, though etcd has moved on since", async () => {
   await makeHistory("a");
   compactAll();

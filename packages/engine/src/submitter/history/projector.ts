@@ -15,7 +15,7 @@ import {
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
-import type { Rollback } from "@quorate/ports/internal";
+import { CompactedError, type Rollback } from "@quorate/ports/internal";
 import { News } from "@quorate/runtime";
 import { LRUCache } from "lru-cache";
 import type { SubmitterUses } from "../../delivery/uses.ts";
@@ -30,6 +30,7 @@ import { describeLoss, judgeContinuity } from "./continuity.ts";
 import { rowsOf } from "./history-rows.ts";
 import { LostCommitsError } from "./lost-commits.ts";
 import { presentState } from "./present-state.ts";
+import { readRetained } from "./retained-revisions.ts";
 
 export interface StagedEntries {
   readonly append: LedgerAppend;
@@ -213,7 +214,9 @@ export class Projector {
       if (gap !== null) await this.#retrying(() => this.#settleLineage(options, gap), options);
       // Record etcd's whole current state, because the history that led to it is either already
       // copied or lost.
-      if (this.#position === null) await this.#retrying(() => this.#recordState(options), options);
+      const compactedAt = error instanceof CompactedError ? error.compactedAt : null;
+      const record = (): Promise<void> => this.#recordState(compactedAt, options);
+      if (this.#position === null) await this.#retrying(record, options);
       await this.#follow(options);
     }
   }
@@ -280,8 +283,11 @@ export class Projector {
     }
   }
 
-  /** Records etcd's whole current state, for when the history that led to it is compacted away. */
-  async #recordState(options: AbortOptions): Promise<void> {
+  /**
+   * Records etcd's whole current state, for when the beginning of its history is compacted away,
+   * and then the revisions that it still holds.
+   */
+  async #recordState(compactedAt: bigint | null, options: AbortOptions): Promise<void> {
     const { audit, store, logger } = this.#deps;
     const reached = await audit.position(options);
     if (reached !== null) {
@@ -290,11 +296,14 @@ export class Projector {
       return;
     }
     const { revision } = await store.lineage(options);
-    for await (const changes of presentState(store, options)) {
-      const rows = await this.#rowsOf([{ revision, changes }], options);
+    const append = async (sets: readonly ChangeSet[]): Promise<void> => {
+      const rows = await this.#rowsOf(sets, options);
       const outcome = await audit.append(null, { revision, rows, partial: true }, options);
       if (outcome === "stale") throw new OvertakenError();
-    }
+    };
+    for await (const changes of presentState(store, options)) await append([{ revision, changes }]);
+    const retained = { after: compactedAt ?? revision, through: revision };
+    await readRetained(this.#deps, retained, append, options);
     if ((await audit.append(null, { revision, rows: [] }, options)) === "stale")
       throw new OvertakenError();
     this.#position = revision;
