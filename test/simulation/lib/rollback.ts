@@ -6,6 +6,8 @@ import { calmPlan, type Plan } from "./plan.ts";
 import type { World } from "./world.ts";
 
 const STORM_MS = 90_000;
+/** By then every process is up again, as the audit needs. */
+const CALM_AT_MS = STORM_MS + 15_000;
 const WEATHER = /^(node-crash|submitter-|gossip-|pg-|etcd-(slow|request|reply|leader|watch))/;
 const STEP_MS = 250;
 
@@ -97,6 +99,7 @@ export async function playRollbacks(world: World): Promise<void> {
     await decide(world, `after-${round}`);
     await expectSigns(world, before);
   }
+  if (plan.faults.length > 0) await clock.advance(Math.max(0, CALM_AT_MS - clock.monotonicMs()));
   await until(world, "history has every vote that etcd ever had", () => {
     const inHistory = world.audit.records().votes.map(({ txId, nodeId }) => `${txId}/${nodeId}`);
     return voted.isSubsetOf(new Set(inHistory));
