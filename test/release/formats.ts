@@ -116,6 +116,7 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...sqlite("votes.journal.spent", `${NODE}/votes.journal.spent`, "the index of spent keys"),
     versions: { "0.2.0": 2 },
+    note: ADDITIONS,
   },
   {
     ...sqlite("blocks/sender.db", `${LOG_NODE}/blocks/sender.db`, "the sender's file", "sender.db"),
