@@ -149,24 +149,29 @@ test("the two recipes agree on each retry, and store each outcome once across cr
   };
   await soon(() => linesIn("SELECT id FROM feed")).toEqual([["1"], ["1"]]);
 
-  // This abort is stored before its job exists. The trustees disagree on the other job for good.
-  await vote(1, "early:1", "1");
-  await vote(2, "early:1", "2").catch(() => {});
-  await expectOutcomes("early:1 abort -");
+  // The trustees disagree on this job for good.
   for (const [i, { query }] of backends.entries())
     await query(`INSERT INTO job (name, value) VALUES ('split', '${i}')`);
+  // This abort is stored before its job exists.
+  await vote(1, "early:1", "1");
+  await vote(2, "early:1", "2").catch(() => {});
+  const early = "SELECT kind FROM outcome WHERE tx_id = 'early:1'";
+  await soon(() => linesIn(early), 120_000).toEqual([["abort"], ["abort"]]);
 
   // More than a batch.
   const names = Array.from({ length: 260 }, (_, i) => `job-${i}`);
   await addJobs("early", ...names);
-  await soon(() => inBoth("SELECT 1 FROM job WHERE answer IS NOT NULL")).not.toContainEqual([]);
+  await soon(
+    () => inBoth("SELECT 1 FROM outcome WHERE tx_id LIKE 'job-%'"),
+    120_000,
+  ).not.toContainEqual([]);
   await crash(() => dev("restart", "trustee-2"));
   await inBoth(exampleIn("What a backend must do", "sql"));
   await expectOutcomes(
     ...["early:2", "invoice-17:1", ...names.map((name) => `${name}:1`)].map(
       (txId) => `${txId} result 42`,
     ),
-    ...[1, 2, 3].map((attempt) => `split:${attempt} abort -`),
+    ...["early:1", "split:1", "split:2", "split:3"].map((txId) => `${txId} abort -`),
   );
 
   // Each backend gets the other node's cursor, and loses a row that it must read again.
