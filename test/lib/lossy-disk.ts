@@ -135,13 +135,14 @@ export class LossyDisk {
    * @returns how many writes are lost
    */
   powerCut(keep = (_unsynced: number) => 0) {
+    const opened = new Set(this.#files.keys());
     const image = this.copy();
     let lost = 0;
     for (const [name, bytes] of image) {
       // A database changes only by a checkpoint, which SQLite syncs.
       if (image.has(`${name}-wal`)) continue;
       // No process has opened this file since the last power cut, so all of it is on the disk.
-      if (!this.#files.has(this.path(name))) continue;
+      if (!opened.has(this.path(name))) continue;
       const cuts = this.fileAt(this.path(name)).cuts();
       const kept = cuts.length > 1 ? keep(cuts.length - 1) : 0;
       lost += cuts.length - 1 - kept;
