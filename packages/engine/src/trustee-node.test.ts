@@ -114,7 +114,7 @@ test("a node that falls behind a compaction learns the bans, ids and batches tha
   const { tally, node, store, etcd, banned } = stage();
   await node.start();
   const onGap = vi.fn();
-  node.committed.subscribeToGaps(onGap);
+  node.subscribeToGaps(onGap);
   await tally.vote("decided", "77...");
   await tally.pass(100);
   etcd.delayMs = 1_000;

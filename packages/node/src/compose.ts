@@ -257,7 +257,7 @@ export function composeNode(
   };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
-  node.committed.subscribeToGaps(feed.interrupt);
+  node.subscribeToGaps(feed.interrupt);
   server.addRoutes((app) => {
     const ledger = order.ledgerOf(node);
     const sources = { submitter, ledger: ledger?.files, findRecords: order.findRecords };

@@ -14,7 +14,6 @@ export type CommittedListener = (set: ChangeSet, touched: ReadonlySet<TxId>) => 
  */
 export class CommittedFeed {
   readonly #listeners = new Set<CommittedListener>();
-  readonly #gapListeners = new Set<() => void>();
 
   /**
    * The listener must not throw.
@@ -23,19 +22,6 @@ export class CommittedFeed {
   subscribe(listener: CommittedListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
-  }
-
-  /**
-   * The listener is called when revisions are skipped, because etcd has compacted them away.
-   * @returns a function that unsubscribes
-   */
-  subscribeToGaps(listener: () => void): () => void {
-    this.#gapListeners.add(listener);
-    return () => this.#gapListeners.delete(listener);
-  }
-
-  tellGap(): void {
-    for (const listener of this.#gapListeners) listener();
   }
 
   /** Resolves at the next change that touches the id, or when the signal aborts. */
