@@ -54,7 +54,7 @@ describe.each([
       newest: [{ ...listed, final: true }],
     });
     expect(recentEvents(world.seats[0].node, world.clock.nowMs())).toMatchObject([
-      { alert: "TransactionAborted", cause: "aborted for SPLIT_VOTE: split" },
+      { alert: "TransactionAborted", cause: "ids were aborted: split (SPLIT_VOTE)" },
     ]);
 
     await world.stop(0);

@@ -29,6 +29,8 @@ const run = promisify(execFile);
 
 interface Incident {
   readonly name: string;
+  /** An alert that stays listed for some minutes after the incident has ended. */
+  readonly lingers?: string;
   readonly alert: AlertName;
   readonly cause: RegExp;
   readonly needs?: Scenario["needs"];
@@ -106,7 +108,7 @@ const INCIDENTS: readonly Incident[] = [
     name: "account-empty",
     logRemedy: LOG_REMEDIES.SubmitterLowBalance,
     alert: "SubmitterLowBalance",
-    cause: /is too little for any transaction: fund 0x/,
+    cause: /holds 0 wei.*: fund 0x[\da-f]{40}$/,
     begin: async ({ places: { rpcUrl }, set, submitterAddress }) => {
       const senderAddress = ORDER === "etcd" ? submitterAddress : set.trustees[0].evmAddress;
       const had = await jsonRpc(rpcUrl, "eth_getBalance", [senderAddress, "latest"]);
@@ -131,6 +133,7 @@ const INCIDENTS: readonly Incident[] = [
     name: "double-vote",
     alert: "TrusteeBanned",
     cause: /^trustee-5 is banned for DOUBLE_VOTING$/,
+    lingers: "TransactionAborted",
     begin: async (cluster) => {
       await fifth(cluster).stop();
       const nodeId = unwrap(parseNodeId("trustee-5"));
@@ -243,7 +246,9 @@ async function play(incident: Incident, context: ScenarioContext) {
     endedMs = performance.now();
     await end();
   }
-  await comes("calm again", isCalm, endedMs);
+  const isOver = (said: readonly Said[]): boolean =>
+    said.every(({ alert }) => alert === incident.lingers);
+  await comes("calm again", isOver, endedMs);
   problems.push(...(await checkLedger(cluster)));
   return { problems, detail };
 }

@@ -20,7 +20,11 @@ test("an id that has timed out or was aborted is a warning that names it, for fi
   const cause = "too few trustees voted in time: on tx-9";
   expect(eventsOf(aborted)).toMatchObject([
     { alert: "TransactionTimedOut", severity: "warning", cause },
-    { alert: "TransactionAborted", severity: "warning", cause: "aborted for SPLIT_VOTE: split" },
+    {
+      alert: "TransactionAborted",
+      severity: "warning",
+      cause: "ids were aborted: split (SPLIT_VOTE)",
+    },
   ]);
 });
 

@@ -24,15 +24,21 @@ function ofAborts(node: Node, nowMs: number): Problem[] {
   const { aborts, isFull } = node.aborts.list();
   const recent = aborts.filter(({ atMs }) => nowMs - atMs < SHOWN_MS.abort);
   const mayBeMore = isFull && recent.length === aborts.length;
-  const byReason = Map.groupBy(recent, ({ reason }) => reason ?? "an unknown reason");
-  return [...byReason].map(([reason, some]) => {
-    const named = some.slice(0, NAMED_MAX).map(({ txId }) => txId);
+  const byKind = Map.groupBy(recent, ({ reason }) => reason === "SILENT_FAILURE");
+  return [...byKind].map(([isTimeout, some]) => {
+    const oldestFirst = some.toReversed();
+    const named = oldestFirst
+      .slice(-NAMED_MAX)
+      .map(({ txId, reason }) => (isTimeout || reason === null ? txId : `${txId} (${reason})`));
     const others = some.length - named.length;
     const more = others === 0 ? "" : ` and ${mayBeMore ? "at least " : ""}${others} more`;
-    const txIds = `${named.toReversed().join(", ")}${more}`;
-    // An abort is only a warning here, because the node works. A critical problem would fail `doctor`.
-    return reason === "SILENT_FAILURE"
-      ? problemOf("warning", "TransactionTimedOut", `too few trustees voted in time: on ${txIds}`)
-      : problemOf("warning", "TransactionAborted", `aborted for ${reason}: ${txIds}`);
+    const txIds = `${named.join(", ")}${more}`;
+    const since = isoTime(oldestFirst[0]?.atMs ?? nowMs);
+    if (isTimeout) {
+      const cause = `too few trustees voted in time: on ${txIds}`;
+      return problemOf("warning", "TransactionTimedOut", cause, since);
+    }
+    // The node itself works, and a critical problem would make `doctor` fail.
+    return problemOf("warning", "TransactionAborted", `ids were aborted: ${txIds}`, since);
   });
 }
