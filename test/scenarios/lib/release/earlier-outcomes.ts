@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { createNodeClient, type OutcomeEntry } from "@quorate/api";
 import type { LocalNode } from "@quorate/localcluster";
 import { recordKey } from "../check/judge.ts";
-import { differences, readEvents } from "../soak/outcomes.ts";
+import { differences } from "../soak/outcomes.ts";
 import type { AdditionSteps } from "./addition.ts";
-import { ABORTED } from "./history.ts";
+import { ABORTED, RESULT } from "./history.ts";
 import type { OldCluster } from "./old-cluster.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -14,12 +14,11 @@ export async function earlierOutcomes(drill: OldCluster): Promise<AdditionSteps>
   const { stage, cluster, nodes } = drill;
   const keyOf = (txId: string) => recordKey(cluster.clusterId, txId);
   const offered = stage.loads.flatMap((load) => load.offered);
-  const idOf = new Map(offered.map(({ txId }) => [keyOf(txId), txId]));
   const expected = new Map([[keyOf(ABORTED), `abort ${ABORTED} null`]]);
-  for (const event of await readEvents(cluster.places)) {
-    const [name, key, value] = event.split(" ");
-    if (name === "Recorded" && idOf.has(key)) expected.set(key, `result ${idOf.get(key)} ${value}`);
-  }
+  for (const { txId, value } of offered)
+    if (stage.progress.courses.get(txId)?.confirmed)
+      expected.set(keyOf(txId), `result ${txId} ${value}`);
+  assert.ok(expected.has(keyOf(RESULT.txId)), "the old release has confirmed no result");
 
   const expectListed = async (node: LocalNode): Promise<readonly OutcomeEntry[]> => {
     const signal = AbortSignal.any([stage.context.signal, AbortSignal.timeout(TIMEOUT_MS)]);
