@@ -1,4 +1,4 @@
-import { createMemoryLedgerStore } from "@quorate/ledger";
+import { createMemoryLedgerStore, headIn, readText, Shard } from "@quorate/ledger";
 import { overriding } from "@quorate/engine";
 import { type MemoryAuditLog, type SimLink, simVoteSigner } from "@quorate/testkit";
 import type { World } from "./world.ts";
@@ -14,6 +14,17 @@ function over(link: SimLink, server) {
       : member,
   ]);
   return Object.fromEntries(entries);
+}
+
+/** The reason of each gap that the first node holds a certified checkpoint for. */
+export async function certifiedGaps({ nodes }: World): Promise<string[]> {
+  const { ledger } = nodes[0]!;
+  const head = headIn((await readText(ledger, "checkpoint", {})) ?? "");
+  const reasons: string[] = [];
+  if (head !== null)
+    for await (const { entry } of new Shard(ledger, head, {}).entries(0))
+      if (entry.claim.type === "gap") reasons.push(entry.claim.reason);
+  return reasons;
 }
 
 /** What etcd and PostgreSQL keep for the ledger. No anchor is sent. */

@@ -1,7 +1,7 @@
-import { headIn, readText, Shard } from "@quorate/ledger";
 import { prng, txIdOf } from "@quorate/testkit";
 import { startClient } from "./client.ts";
 import { drawFaults } from "./faults/faults.ts";
+import { certifiedGaps } from "./ledger.ts";
 import { calmPlan, type Plan } from "./plan.ts";
 import type { World } from "./world.ts";
 
@@ -109,12 +109,9 @@ export async function playRollbacks(world: World): Promise<void> {
 type Signs = Awaited<ReturnType<typeof countSigns>>;
 
 /** What the processes have recorded of rollbacks so far. */
-async function countSigns({ audit, nodes }: World) {
-  const head = headIn((await readText(nodes[0]!.ledger, "checkpoint", {})) ?? "");
-  let gaps = 0;
-  if (head !== null)
-    for await (const { entry } of new Shard(nodes[0]!.ledger, head, {}).entries(0))
-      if (entry.claim.type === "gap" && entry.claim.reason.includes("went back")) gaps++;
+async function countSigns(world: World) {
+  const { audit, nodes } = world;
+  const gaps = (await certifiedGaps(world)).filter((reason) => reason.includes("went back")).length;
   const { restarts } = await audit.lineage();
   return { restarts, gaps, noticed: nodes.map((seat) => seat.rollbacksNoticed) };
 }

@@ -1,6 +1,7 @@
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
 import { newIds, until, vote } from "./bad-day.ts";
+import { certifiedGaps } from "./ledger.ts";
 import { calmPlan, type Plan } from "./plan.ts";
 import { unsettled } from "./settled.ts";
 import type { World } from "./world.ts";
@@ -57,6 +58,25 @@ export const STORAGE_TROUBLES = {
     await until(world, () => (askingForQuota(world).length > 0 ? [] : ["no one asks for space"]));
     tally.quota.leave(1e9);
     await until(world, () => askingForQuota(world).map(({ name }) => `${name} still asks`));
+  },
+
+  /** A trustee fills etcd just as the writer asks for cosignatures. That must not cause a gap. */
+  async "filled by a trustee"(world: World) {
+    const { tally, clock, witness } = world;
+    tally.quota.leave(40 * ROOM_BYTES);
+    let isFilled = false;
+    tally.observe(({ changes }) => {
+      if (isFilled || !changes.some((one) => one.kind === "ledger" && one.nodeId === null)) return;
+      isFilled = true;
+      clock.schedule(0, () => {
+        while (tally.quota.tryWrite()) tally.publish([]);
+      });
+    });
+    await vote(world, world.nodes, newIds(world, 3));
+    await until(world, () => unsettled(world));
+    await clock.advance(30_000);
+    for (const reason of await certifiedGaps(world))
+      witness.accuse("settles", `the ledger has a needless gap: ${reason}`);
   },
 
   /** A node and a standby are cut off while etcd is compacted. Neither may need a restart. */
