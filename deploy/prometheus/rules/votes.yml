@@ -107,7 +107,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} is banned"
-          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban."
+          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). Then replace or remove the key. For a minority vote, fix the program that voted, and only then lift the ban."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeBanned"
       - alert: ClockSkew
         expr: max by (quorate_cluster, node) (abs(trustee_clock_offset_seconds)) > 2
@@ -149,5 +149,5 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} can't advance its outcome feed"
-          description: "Programs that read this node's feed get some outcomes late. Fix the cause that quorate status names. The feed then continues, and omits nothing."
+          description: "Programs that read this node's feed get some outcomes late. quorate status says why. Fix the cause. The feed then continues, and omits nothing."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#OutcomeFeedStalled"

@@ -47,8 +47,7 @@ export const REMEDIES = {
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
-  OutcomeFeedStalled:
-    "Fix the cause that quorate status names. The feed then continues, and omits nothing.",
+  OutcomeFeedStalled: "Fix the cause. The feed then continues, and omits nothing.",
   OutcomeForged:
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. Make sure that the id was not also paid under a new one.",
   PaymentRefuted:
@@ -69,7 +68,7 @@ export const REMEDIES = {
   TransactionTimedOut: "See who has not voted: quorate tx ID",
   TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
   TrusteeBanned:
-    "Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban.",
+    "Verify the evidence (quorate bans). Then replace or remove the key. For a minority vote, fix the program that voted, and only then lift the ban.",
   UnexplainedRecord:
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list",
   WatchBlind:
