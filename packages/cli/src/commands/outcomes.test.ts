@@ -59,9 +59,15 @@ test("outcomes are printed as a table, or as JSON Lines with all their fields", 
 test("a forgery, an unknown id and a lone endpoint are shown", async () => {
   const entry = { ...RESULT, txId: null, forged: true, singleEndpoint: true };
   const { words } = await serveFeed(() => ({ outcomes: [entry] }));
-  const { stdout, stderr } = await quorate(...words);
-  expect(stdout).toContain(`FORGED result  ${KEY}`);
-  expect(stderr).toMatch(/Do not act on its result[^]*only chain endpoint/);
+  const screen: string[] = [];
+  const show = (line: string): void => void screen.push(line);
+  await run(words, { ...recordingTerminal(), data: show, note: show });
+  expect(screen).toEqual([
+    expect.stringContaining("only chain endpoint"),
+    expect.stringContaining(`FORGED result  ${KEY}`),
+    expect.stringContaining("Do not act on its result"),
+    "outcomes: 1",
+  ]);
 });
 
 test("a stalled feed prints what it has, and fails with the reason", async () => {

@@ -7,7 +7,7 @@ import { streamingTable } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
 
 const INPUTS = {
-  after: flag("--after <cursor>", "continue behind the outcome that has this cursor"),
+  after: flag("--after <cursor>", "continue after the outcome that has this cursor"),
   follow: toggle("-f, --follow", "wait for new outcomes, also while the node is down"),
   node: NODE,
 };
@@ -23,7 +23,7 @@ const outcomes = command({
   examples: [
     "quorate outcomes",
     "quorate outcomes --follow",
-    'quorate outcomes --json --after "$(tail -n 1 seen.jsonl | jq -r .cursor)" >> seen.jsonl',
+    "quorate outcomes --json --after CURSOR",
   ],
   notes: `It reads one node's outcome feed: each final result and each final abort once, in an order that
 never changes at that node. A cursor is valid only at the node that gave it out.
@@ -67,16 +67,16 @@ async function print(feed: AsyncIterable<OutcomeEntry>, out: Output): Promise<vo
   let count = 0;
   let hasWarnedOfEndpoint = false;
   for await (const outcome of feed) {
+    if (outcome.singleEndpoint && !hasWarnedOfEndpoint) {
+      hasWarnedOfEndpoint = true;
+      out.warn("the node has trusted its only chain endpoint for some of these outcomes");
+    }
     out.data(out.json ? JSON.stringify(outcome) : linesOf(cellsOf(outcome)));
     count++;
     if (outcome.forged)
       out.warn(
         `${outcome.txId ?? outcome.key} has both a record and a final abort, so trustees' keys were misused. Do not act on its ${outcome.kind}, and tell the operator`,
       );
-    if (outcome.singleEndpoint && !hasWarnedOfEndpoint) {
-      hasWarnedOfEndpoint = true;
-      out.warn("the node has trusted its only chain endpoint for some of these outcomes");
-    }
     await out.flush?.();
     if (out.isClosed?.()) return;
   }
