@@ -4,7 +4,7 @@ import { ANY_ROUTE_REFUSALS, codeOf, errorBody, REFUSALS, type RefusalName } fro
 import type { Api, Route } from "./route.ts";
 
 /**
- * The document that a process serves. Each schema with a name stands once among the components, so
+ * The document that a process serves. Each named schema is listed once among the components, so
  * that a generated client has readable types.
  */
 export function namedOpenApiDocument(api: Api, version: string): object {

@@ -25,7 +25,7 @@ export const outcomeQuery = z.object({
 
 export const outcomeEntry = z.object({
   cursor: text.describe(
-    "Pass it as `after` to continue behind this entry. Only this node knows it.",
+    "Pass it as `after` to read the entries that follow. It is valid only at this node.",
   ),
   kind: z.enum(["result", "abort"]),
   key: text

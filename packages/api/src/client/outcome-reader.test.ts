@@ -15,7 +15,7 @@ const entryAt = (position: number) => ({
   forged: false,
 });
 
-/** Answers with the entries behind the request's cursor. */
+/** Answers with the entries after the request's cursor. */
 const page =
   (count: number, more = {}) =>
   (after: number, response) => {

@@ -56,7 +56,7 @@ export async function* readOutcomes(
     after = page.next;
 
     if (page.problem !== null) {
-      // A stalled feed's earlier entries are valid, so the stall counts only behind the last one.
+      // A stalled feed's earlier entries are valid, so the stall counts only after the last one.
       const mayHaveMore = page.outcomes.length === OUTCOME_PAGE.max;
       if (!mayHaveMore) await backOff.pauseOrThrow(stalled(server.url, page.problem));
       waitMs = 0;
