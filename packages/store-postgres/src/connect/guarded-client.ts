@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { Client, type ClientConfig, type Connection } from "pg";
 import { unsuitable } from "../store-error.ts";
-import { LoginGuard } from "./login-guard.ts";
+import { CREDENTIAL_REQUESTS, LoginGuard } from "./login-guard.ts";
 import { type ConnectionPlan, connectionPlan, type Host, type PostgresServer } from "./server.ts";
 
 /** The methods of pg's connection that its types leave out. */
@@ -108,6 +108,8 @@ export class GuardedClient extends Client {
       hasFailed = error !== null;
       if (hasFailed) connection.stream.destroy();
       else connection.emit = emit;
+      // pg would send the password to a server that asks for it after the login.
+      for (const request of CREDENTIAL_REQUESTS.keys()) connection.removeAllListeners(request);
       done(error);
     });
   }

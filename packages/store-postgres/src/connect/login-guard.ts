@@ -3,7 +3,7 @@ import { TLSSocket } from "node:tls";
 import type { LoginMethod, Protections } from "./protections.ts";
 
 /** The requests for credentials, by the name of pg's event. */
-const REQUESTS: ReadonlyMap<string, LoginMethod> = new Map([
+export const CREDENTIAL_REQUESTS: ReadonlyMap<string, LoginMethod> = new Map([
   ["authenticationCleartextPassword", "password"],
   ["authenticationMD5Password", "md5"],
   ["authenticationSASL", "scram-sha-256"],
@@ -30,7 +30,7 @@ export class LoginGuard {
   admit(event: string, message: unknown, stream: Duplex): string | null {
     // pg verifies the proof, and fails the login if it is wrong.
     if (event === "authenticationSASLFinal") this.#awaitsProof = false;
-    const requested = REQUESTS.get(event);
+    const requested = CREDENTIAL_REQUESTS.get(event);
     if (requested === undefined && !ACCEPTANCES.includes(event)) return null;
     const { channelBinding, loginMethods, clientCertificate } = this.#protections;
     const needsBinding = channelBinding === "require";

@@ -315,6 +315,17 @@ describe("a server that misbehaves", () => {
     );
   });
 
+  test.each([
+    ["the password", CLEAR],
+    ["an MD5 hash", MD5],
+    ["SCRAM", request(10, "SCRAM-SHA-256\0\0")],
+  ])("gets no answer if it asks for %s after the login", async (_what, late) => {
+    // The error ends the client's first statement, and so the connection.
+    const failure = "E\0\0\0\x08Mx\0\0";
+    const { sent } = await logIn("require_auth=none", OK + READY + late + failure);
+    expect(sent).not.toMatch(/p\0\0\0/);
+  });
+
   test("learns the host's name, unless sslsni=0", async () => {
     expect(await logIn("require_auth=none", CLEAR)).toMatchObject({ name: "localhost" });
     expect(await logIn("require_auth=none&sslsni=0", CLEAR)).toMatchObject({ name: false });
