@@ -178,6 +178,14 @@ it("the sender is shown by the database and the chain, and without the chain whi
   expect((await ask("/v1/sender")).body).toMatchObject({ ...stored, chain: unknown });
 });
 
+it("an endpoint that lags hides no mined transaction from the pending count", async () => {
+  const { ask, chain } = await leader();
+  chain.takeNonce(address);
+  vi.spyOn(chain, "nonceFloor").mockResolvedValue(0n);
+  const { body } = await ask("/v1/sender");
+  expect(body.chain).toMatchObject({ latestNonce: "1", pendingNonce: "1" });
+});
+
 it("the sender can be frozen and unfrozen by name, which is kept", async () => {
   const { ask, store } = await leader();
   const frozen = await ask("/v1/sender/freeze", WHO);

@@ -273,11 +273,14 @@ async function senderJson(context: SubmitterApiContext) {
 
 async function chainSide({ chain, address, finality }: SubmitterApiContext) {
   try {
-    const [latestNonce, pendingNonce, finalized] = await Promise.all([
+    const [latestNonce, floor, finalized] = await Promise.all([
       chain.transactionCount(address, "latest", within(PART_TIMEOUT_MS)),
       chain.nonceFloor(address, within(PART_TIMEOUT_MS)),
       chain.finalizedHead(finality, within(PART_TIMEOUT_MS)),
     ]);
+    // The floor is the lower count if one of two endpoints lags. An operator who is about to
+    // unfreeze the sender must still learn of every mined transaction.
+    const pendingNonce = floor > latestNonce ? floor : latestNonce;
     return { latestNonce, pendingNonce, finalizedBlock: finalized?.number ?? null, problem: null };
   } catch (error) {
     const problem = chainProblemOf(error);
