@@ -34,6 +34,7 @@ import {
   securityOf,
   submitterSchema,
 } from "@quorate/settings";
+import { peekEtcdSize } from "@quorate/settings/internal";
 import type { EtcdTallyStore } from "@quorate/store-etcd";
 import { flag } from "./command.ts";
 import { type ListedGuard, readListedGuards } from "./commands/trustee/listed-guards.ts";
@@ -156,7 +157,7 @@ export async function withCluster<T>(
       });
     };
     if (!("order" in settings) || settings.order === "etcd")
-      return await withClusterStore(where, run);
+      return await withClusterStore({ ...where, storedSize: peekEtcdSize(settings) }, run);
     const { directory } = settings.consensus;
     if (!existsSync(join(directory, "state.db")))
       throw new CliError(

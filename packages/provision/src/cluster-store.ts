@@ -31,13 +31,16 @@ export async function withClusterStore<T>(
     readonly clusterId: ClusterId;
     readonly etcdHosts: readonly string[];
     readonly security?: ServerSecurity | undefined;
+    /** How many members etcd had when a process last used it. It helps to recognize a stray. */
+    readonly storedSize?: number | null | undefined;
   },
   task: (store: EtcdTallyStore) => Promise<T>,
   options: AbortOptions = {},
 ): Promise<T> {
-  const { clusterId, etcdHosts: hosts, security } = cluster;
+  const { clusterId, etcdHosts: hosts, security, storedSize } = cluster;
   const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
-  const store = createEtcdTallyStore({ hosts, security, clusterId, ...limits }, toolDependencies());
+  const settings = { hosts, security, clusterId, storedSize, ...limits };
+  const store = createEtcdTallyStore(settings, toolDependencies());
   try {
     await store.start(options);
     return await task(store);

@@ -7,11 +7,11 @@ import { json } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { withClusterStore } from "@quorate/localcluster";
-import { readEtcdSize } from "@quorate/settings/internal";
+import { keepingEtcdSize, readEtcdSize } from "@quorate/settings/internal";
 import { schemaOf, withConnection } from "@quorate/store-postgres";
 import { systemClock } from "@quorate/telemetry";
 import { nodeAt, testCluster } from "@quorate/testkit";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { done, failure, lineOf, quorate, startWorld } from "../testing/fixtures.ts";
 import { diagnose } from "./diagnose.ts";
 
@@ -82,6 +82,21 @@ it("names the holder of the schema's lock, and a parameter of the URL that has n
       .poll(() => ofSubmitter(`postgres.url=${url}?service=main`), within(30_000))
       .toMatchObject({ failed: [], warned: only(/postgres url: service is not read/, held) });
   });
+});
+
+it("a command with a configuration refuses an etcd that is smaller than the stored size", async () => {
+  const silent = [1, 2].map(() => createServer((socket) => socket.destroy()));
+  await Promise.all(silent.map((server) => once(server.listen(0, "127.0.0.1"), "listening")));
+  onTestFinished(() => silent.forEach((server) => server.close()));
+  const others = silent.map((server) => `http://127.0.0.1:${Object(server.address()).port}`);
+  const chartersFile = join(scratch, "of-three.json");
+  await keepingEtcdSize({ chartersFile }).storeSize(3);
+  vi.stubEnv("QUORATE_ETCD_HOSTS", [...servers.etcd.endpoints, ...others].join(","));
+  vi.stubEnv("QUORATE_CHARTERS_FILE", chartersFile);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { code, stderr } = await quorate("trustee", "list", "--config", node(1).configFile);
+  expect(stderr).toContain("has seen 3 members");
+  expect(code).toBe(1);
 });
 
 it("names a key file that others can read", async () => {
