@@ -111,8 +111,17 @@ export function unusedParameters(url: string): readonly string[] {
   const { crlFile } = protectionsOf(url);
   return [
     ...UNUSED.filter((name) => parameters.has(name)).map((name) => `${name} is not read`),
+    ...[...parameters.keys()].flatMap(describeMisspelling),
     ...(crlFile === undefined || existsSync(crlFile) ? [] : ["the file of sslcrl does not exist"]),
   ];
+}
+
+/** Other drivers spell libpq's names differently, such as JDBC's `channelBinding`. */
+function describeMisspelling(name: string): readonly string[] {
+  const lettersOf = (text: string): string => text.toLowerCase().replaceAll(/[_-]/g, "");
+  const known = ["sslmode", "sslrootcert", ...Object.keys(VARIABLES)];
+  const meant = known.find((one) => one !== name && lettersOf(one) === lettersOf(name));
+  return meant === undefined ? [] : [`${name} is not read: write ${meant}`];
 }
 
 const PEM_CRL = /-----BEGIN X509 CRL-----[^-]+-----END X509 CRL-----/g;
