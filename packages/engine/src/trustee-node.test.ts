@@ -8,6 +8,7 @@ import {
   memoryMetrics,
   MemoryNetwork,
   memoryOutcomeJournal,
+  memorySpentIndex,
   memoryVoteJournal,
   minorityOffence,
   nodeAt,
@@ -31,7 +32,10 @@ import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
-function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, wrap = (port) => port } = {}) {
+function stage(
+  tracer?: Tracer,
+  { cluster = CLUSTER, openOldIds, wrap = (port) => port, morePorts } = {},
+) {
   const tally = new Tally(cluster);
   const { clock } = tally;
   const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
@@ -83,6 +87,7 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, wrap = (port) =
       onFatal: () => {},
       tracer,
       openOldIds,
+      ...morePorts?.(store),
     },
   );
   onTestFinished(async () => {
@@ -137,6 +142,31 @@ test("a node that falls behind a compaction learns the bans, ids and batches tha
   // The watch has continued, and the deadline of the id that opened meanwhile is running.
   await tally.pass(CLUSTER.set.rules.deadlineMs + 5_000);
   expect(node.view.status(tx("open"))).toBe("ABORTED_BYZANTINE");
+});
+
+test("after a rollback a node distrusts its index, and raises no alarm for lost decisions", async () => {
+  const index = memorySpentIndex();
+  const progress = { floor: 0n, throughBlock: null, lineage: null, lossEpoch: 0, lapsedEpoch: 0 };
+  const file = {
+    open: () => {},
+    progress: () => progress,
+    save: (next) => void Object.assign(progress, next),
+    list: () => [],
+    summary: () => ({ count: 0, lastBlock: 0n }),
+    close: () => {},
+  };
+  const morePorts = (store) => ({ spent: { index, mark: store }, review: { file, etcd: store } });
+  const { tally, node, store, chain } = stage(undefined, { morePorts });
+  for (const _ of [1, 2, 3]) chain.mine();
+  await node.start();
+  await tally.pass(15_000);
+  expect(progress.lossEpoch).toBe(0);
+  const add = vi.spyOn(index, "add");
+  await store.writeBeacon(tally.clock.nowMs());
+  await tally.pass(15_000);
+  expect(progress.lossEpoch).toBe(1);
+  expect(add).toHaveBeenCalledWith([], expect.objectContaining({ currentAtMs: 0 }));
+  expect(node.checks()).toContainEqual(expect.objectContaining({ name: "rollback", ok: false }));
 });
 
 describe("after a migration", () => {

@@ -80,6 +80,20 @@ test("the dump is of the moment at which its facts were read", async () => {
   expect(await senderOf(`${parameters.schema}_old`)).toEqual({ ...BEFORE, epoch: 4n });
 });
 
+test("a backup and a restore may take longer than the bound on silence", {
+  tags: ["slow"],
+}, async () => {
+  const parameters = { ...(await backedUp()), silenceMsMax: 5_000 };
+  // pg_dump starts only now, and needs the snapshot of the session that has waited.
+  const facts = await dumpPostgres(parameters, async (content) => {
+    await admin.query("SELECT pg_sleep(6)");
+    return await into(parameters.archive)(content);
+  });
+  const slow = await restoreThen("; echo 'SELECT pg_catalog.pg_sleep(6);'");
+  await loadPostgres({ ...parameters, facts, env: slow });
+  expect(await senderOf(parameters.schema)).toEqual(RESTORED);
+});
+
 test("a restore that is stopped with all rows loaded has shown nothing, and leaves nothing", async () => {
   const parameters = await backedUp();
   // The restore waits here, between the rows and the commit.
