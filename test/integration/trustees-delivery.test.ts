@@ -58,6 +58,8 @@ const payerKeyFile = join(directory, "payer.key");
 writeFileSync(payerKeyFile, payerKey, { mode: 0o600 });
 await rpc("anvil_setBalance", payer, quantity(10n ** 20n));
 const chain = { rpcUrls: endpoints.map(({ host }) => `http://${host}`), pollMs: 1_000 };
+const [, , thirdUrl] = chain.rpcUrls;
+const oneEndpointTwice = { ...chain, rpcUrls: [thirdUrl, `${thirdUrl}/`] };
 const cluster = await started(
   startCluster({
     servers,
@@ -68,7 +70,7 @@ const cluster = await started(
     confirmations: 1,
     placeOf: (name) => ({
       settings: [
-        { chain },
+        { chain: name === "trustee-2" ? oneEndpointTwice : chain },
         name === "trustee-1" ? { payerKeyFile } : { consensus: { delivers: false } },
       ],
     }),
@@ -96,6 +98,13 @@ test("another trustee names the chain transaction, which the paying key has sent
     nonce: "0x1",
     blockNumber: quantity(BigInt(blockNumber)),
   });
+});
+
+test("an endpoint that is listed twice is not a second opinion on a result", async () => {
+  const firstOf = async (client) => (await client.outcomes().next()).value;
+  expect(await firstOf(last)).toMatchObject({ txId: "a", singleEndpoint: false });
+  expect(await firstOf(clients[1])).toMatchObject({ txId: "a", singleEndpoint: true });
+  expect(await clients[1].transaction("a")).toMatchObject({ final: false });
 });
 
 test("an idle node names an endpoint that is down, and stays ready", async () => {

@@ -36,6 +36,7 @@ import {
 import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { OldIdList } from "@quorate/precharter/old-ids";
 import { Problems } from "@quorate/runtime";
 import { Tasks } from "@quorate/runtime/internal";
@@ -171,7 +172,7 @@ export function composeNode(
       ...self,
       chain: {
         finality,
-        endpoints: rpcUrls.length,
+        endpoints: distinctEndpoints(rpcUrls).length,
         slowsWhenIdle: settings.chain.idlePollMs !== undefined,
       },
       pipeline: { ...PIPELINE, ...settings.pipeline },
