@@ -3,6 +3,7 @@ import { recordKeyOf } from "@quorate/core";
 import { nodeMetrics } from "@quorate/engine";
 import { OutcomeFeed, RecordReader } from "@quorate/engine/internal";
 import { createFeedFile } from "@quorate/files/internal";
+import { ChainError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
 import {
   MemoryChain,
@@ -34,6 +35,7 @@ async function setUp(nodeId = "t1") {
     path: scratchFile("feed"),
     /** The tally's decisions, by id. */
     decided: new Map(),
+    listDecided: async () => ({ txIds: [...world.decided.keys()], next: null }),
     sources: [],
     requested: [],
     confirmed: new Map(),
@@ -83,7 +85,7 @@ async function setUp(nodeId = "t1") {
         metrics: nodeMetrics(metrics),
         view: { record: () => null },
         sources: world.sources,
-        listDecided: async () => ({ txIds: [...world.decided.keys()], next: null }),
+        listDecided: (page) => world.listDecided(page),
         isBehind: () => world.isBehind,
         confirmed: (txId) => world.confirmed.get(txId) ?? null,
         requestCertificate: (txId) => world.requested.push(txId),
@@ -216,6 +218,31 @@ test("an abort is requested after an outage, and listed only once the journal ca
   expect(await world.names()).toEqual(["abort missed"]);
 });
 
+test("an abort is listed only once the journal has it on disk", async () => {
+  const world = await setUp();
+  await world.outcomes.put([{ txId: "a", outcome: FINAL }]);
+  const synced = Promise.withResolvers();
+  vi.spyOn(world.outcomes, "put").mockReturnValue(synced.promise);
+  world.feed.onChanges({ changes: [{ kind: "status", txId: "a", status: "ABORTED_BYZANTINE" }] });
+  await world.pass();
+  const before = await world.names();
+  synced.resolve();
+  await world.pass();
+  expect([before, await world.names()]).toEqual([[], ["abort a"]]);
+});
+
+test("the final block and every record are read from endpoints that agree", async () => {
+  const world = await setUp();
+  await world.stop();
+  rmSync(world.path);
+  world.chain.plant("old", 7n);
+  const names = ["finalizedHead", "recordedIn", "charterInForce"];
+  const reads = names.map((name) => vi.spyOn(world.chain, name));
+  await world.start();
+  for (const { mock } of reads)
+    expect(new Set(mock.calls.map((call) => call.at(-1).agreed))).toEqual(new Set([true]));
+});
+
 test("a record that follows a final abort is listed, flagged and reported", async () => {
   const world = await setUp();
   await world.finishAbort("a");
@@ -309,10 +336,81 @@ test("the answer and the check say why the feed can't advance", async () => {
   rmSync(world.path);
   vi.spyOn(world.chain, "recordedIn").mockResolvedValue({ keys: [], hasDeployment: false });
   await world.start();
-  expect(await failure()).toMatch(/may have dropped old logs/);
+  expect(await failure()).toMatch(/have dropped old logs/);
 
   await world.stop();
   writeFileSync(world.path, "x".repeat(8_192));
   await world.start();
   expect(await failure()).toMatch(/the outcome feed .* move the file and its -wal file aside/);
+});
+
+test.each(["running", "down"])(
+  "a deployment that becomes final while the node is %s ends the search for earlier records",
+  async (state) => {
+    const world = await setUp();
+    const { chain } = world;
+    await world.stop();
+    rmSync(world.path);
+    // The endpoints keep no state as old as the final block, so they can't say that it is too early.
+    const pruned = new ChainError("STATE_PRUNED", "missing trie node", { retryable: false });
+    vi.spyOn(chain, "charterInForce").mockRejectedValue(pruned);
+    const deployedAt = chain.tip.number + 1n;
+    const { recordedIn } = chain;
+    vi.spyOn(chain, "recordedIn").mockImplementation(async (from, to) => ({
+      ...(await recordedIn(from, to)),
+      hasDeployment: from <= deployedAt && deployedAt <= to,
+    }));
+    await world.start();
+    if (state === "down") await world.stop();
+    world.decided.set("a", { kind: "SUBMIT", value: 7n });
+    chain.plant("a", 7n);
+    await (state === "down" ? world.start() : world.pass(30));
+    const page = await world.get();
+    expect(page).toMatchObject({ outcomes: [{ txId: "a" }], caughtUp: true, problem: null });
+  },
+);
+
+test.each(["earlier records", "a gap", "the node's own reads"])(
+  "a long read of %s is no stall, even after a refused range",
+  async (what) => {
+    const world = await setUp();
+    const { chain } = world;
+    if (what !== "the node's own reads") await world.stop();
+    if (what === "earlier records") rmSync(world.path);
+    const charter = await chain.charterInForce(0n);
+    vi.spyOn(chain, "charterInForce").mockResolvedValue(charter);
+    vi.spyOn(chain, "finalizedHead").mockResolvedValue({ number: 10n ** 9n });
+    vi.spyOn(chain, "recordedIn")
+      .mockRejectedValueOnce(new Error("the range is too wide"))
+      .mockResolvedValue({ keys: [], hasDeployment: false });
+    if (what !== "the node's own reads") await world.start();
+    await world.pass(60);
+    expect(await world.get()).toMatchObject({ caughtUp: false, problem: null });
+  },
+);
+
+test("the scan of the tally reads each page once, despite a failure and a new proposal", async () => {
+  const world = await setUp();
+  const asked = [];
+  world.listDecided = async ({ after }) => {
+    if (asked.push(after) === 2) throw new Error("etcd has no leader");
+    return { txIds: [], next: after === null ? "second" : null };
+  };
+  await world.start();
+  world.feed.onChanges({ changes: [{ kind: "config" }] });
+  await world.pass();
+  expect(asked).toEqual([null, "second", "second"]);
+  expect(await world.get()).toMatchObject({ caughtUp: true, problem: null });
+  world.feed.onGap();
+  await world.pass();
+  expect(asked.slice(3)).toEqual([null, "second"]);
+});
+
+test("a node that is stuck behind the log says so, because it hears of no abort", async () => {
+  const world = await setUp();
+  world.isBehind = true;
+  await world.pass(60);
+  expect((await world.get()).problem).toMatch(/behind the log/);
+  world.feed.onChanges({ changes: [] });
+  expect(await world.get()).toMatchObject({ caughtUp: false, problem: null });
 });

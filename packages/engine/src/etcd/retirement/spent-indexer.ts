@@ -183,7 +183,7 @@ export class SpentIndexer {
     const read = await this.#read("newer", fromBlock, throughBlock, options);
     if (read === null) return before;
     const { keys, hasDeployment } = read;
-    onRecorded?.({ fromBlock, throughBlock, final, keys });
+    onRecorded?.({ fromBlock, throughBlock, final, keys, hasDeployment });
     const coverage = {
       fromBlock: hasDeployment ? 0n : before.fromBlock,
       throughBlock,

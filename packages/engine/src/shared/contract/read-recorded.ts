@@ -12,6 +12,8 @@ export interface RecordedSpan {
   /** The chain's final head. */
   readonly final: bigint;
   readonly keys: RecordedKeys["keys"];
+  /** True if the contract was deployed in this range. */
+  readonly hasDeployment?: boolean;
 }
 
 export interface RecordedRequest {

@@ -8,11 +8,11 @@ import {
 } from "@quorate/ports";
 import type { FeedFile } from "@quorate/ports/internal";
 import { eachAlone, Job, type JobPlan, type Running, runTogether } from "@quorate/runtime";
+import { PAGE } from "../../shared/tally/open-index.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FeedRecords } from "./feed-records.ts";
 import type { FeedWriter, FinalAbort } from "./feed-writer.ts";
-import { decidedIds } from "./id-sources.ts";
-import { paced } from "./paced.ts";
+import { paced, restAfter } from "./paced.ts";
 
 export interface AbortsDependencies
   extends Uses<"clock" | "problems" | "view">,
@@ -77,6 +77,8 @@ export class FeedAborts implements Running {
   readonly #pending = new Map<TxId, Request>();
   /** How many scans were called for, and which of these calls the last complete scan has served. */
   #scans = { wanted: 1, done: 0 };
+  /** The scan in progress: the call that it serves, and where its next page of the tally begins. */
+  #progress: { readonly wanted: number; after: string | null } | null = null;
   #hasDropped = false;
 
   constructor(dependencies: AbortsDependencies) {
@@ -116,8 +118,6 @@ export class FeedAborts implements Running {
       if (isAbort) this.onAborted(change.txId);
       // The submitter reverts an abort that the votes do not support.
       else if (change.kind === "claim" && change.value !== null) this.#pending.delete(change.txId);
-      // A snapshot announces itself as a change of configuration, and omits its finished ids.
-      else if (change.kind === "config") this.scanAgain();
     }
   }
 
@@ -183,18 +183,37 @@ export class FeedAborts implements Running {
     await writer.addAborts(aborts);
   }
 
+  /** Scans one page of the tally, so that a failure repeats only that page. */
   async #scan(options: Options): Promise<void> {
-    const { outcomes, listDecided, records, isBehind, clock } = this.#deps;
-    const { wanted, done } = this.#scans;
-    if (wanted === done) return;
+    const { listDecided, clock } = this.#deps;
+    if (this.#isScanned) return;
+    const progress = this.#progress ?? { wanted: await this.#beginScan(options), after: null };
+    this.#progress = progress;
+    const beganMs = clock.monotonicMs();
+    const { txIds, next } = await listDecided({ after: progress.after, limit: PAGE }, options);
+    await this.#scanPage(txIds, options);
+    progress.after = next;
+    if (next === null) {
+      this.#progress = null;
+      this.#scans.done = progress.wanted;
+      this.#jobs.asking.wake();
+    }
+    await clock.sleep(restAfter(clock.monotonicMs() - beganMs, REST_FACTOR), options);
+    this.#jobs.scanning.wake();
+  }
+
+  /**
+   * Lists the journal's final aborts, and waits until the tally can be scanned.
+   * @returns the call that the scan serves
+   */
+  async #beginScan(options: Options): Promise<number> {
+    const { outcomes, records, isBehind, clock } = this.#deps;
+    const { wanted } = this.#scans;
     for await (const txIds of paced(finalAbortsIn(outcomes), REST_FACTOR, clock, options))
       await this.#list(txIds, options);
     // The scan reads each id that the feed knows nothing of, so it waits for the earlier records.
     while (records.isFilling || isBehind()) await clock.sleep(POSTPONED_MS, options);
-    for await (const txIds of paced(decidedIds(listDecided, options), REST_FACTOR, clock, options))
-      await this.#scanPage(txIds, options);
-    this.#scans.done = wanted;
-    this.#jobs.asking.wake();
+    return wanted;
   }
 
   async #scanPage(txIds: readonly TxId[], options: Options): Promise<void> {

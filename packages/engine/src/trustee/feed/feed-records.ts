@@ -2,7 +2,7 @@ import type { TxId, Value } from "@quorate/core";
 import { BlockSpan } from "@quorate/core/internal";
 import type { Chain, RecordedKeys } from "@quorate/ports";
 import type { FeedCoverage, FinalRecord } from "@quorate/ports/internal";
-import { Job, type Running, runTogether } from "@quorate/runtime";
+import { Job, type JobPlan, type Running, runTogether } from "@quorate/runtime";
 import {
   mayBeDeployedAt,
   min,
@@ -32,7 +32,7 @@ export const RECORD_JOBS = {
   older: "listing earlier records in the outcome feed",
 } as const;
 
-/** How long the node's last read of the final head counts as recent, in ms. It polls every 10 s. */
+/** How long a read of the contract's records counts as recent, in ms. The node polls every 10 s. */
 const RECENT_MS = 30_000;
 /** The pause after a write, in ms, so that a busy node writes in batches. */
 const BATCH_MS = 200;
@@ -66,19 +66,22 @@ export class FeedRecords implements Running {
   #confirmed: Confirmed[] = [];
   /** When the node's reads last reached the final head, by the monotonic clock. */
   #atHeadMs: number | null = null;
-  /** When this part began to run. Until then the node's reads are not overdue. */
-  #startedMs = 0;
+  /** When the reads in each direction last made progress, or else when this part began to run. */
+  #progressMs = { newer: 0, older: 0 };
   #emptyReads = 0;
   #hasSearchedOlder = false;
 
   constructor(options: FeedOptions, dependencies: RecordsDependencies) {
     this.#options = options;
     this.#deps = dependencies;
-    const job = (name: string, work: (call: Options) => Promise<void>): Job =>
-      new Job({ name, everyMs: () => null, work, advisory: true }, dependencies);
+    // A run handles one range of blocks, because a job's failure is reported until a run succeeds.
+    const job = (name: string, hasMore: () => boolean, work: JobPlan["work"]): Job =>
+      new Job({ name, everyMs: () => (hasMore() ? 0 : null), work, advisory: true }, dependencies);
+    const lacksNewer = (): boolean => this.#passed !== null;
+    const lacksOlder = (): boolean => this.#coverage?.hasDeployment === false;
     this.#jobs = {
-      newer: job(RECORD_JOBS.newer, (call) => this.#followHead(call)),
-      older: job(RECORD_JOBS.older, (call) => this.#readBackToDeployment(call)),
+      newer: job(RECORD_JOBS.newer, lacksNewer, (call) => this.#storeNewer(call)),
+      older: job(RECORD_JOBS.older, lacksOlder, (call) => this.#readOlder(call)),
     };
   }
 
@@ -92,32 +95,36 @@ export class FeedRecords implements Running {
   get isFilling(): boolean {
     const isFailing = this.#deps.problems.ofTasks([RECORD_JOBS.older]).length > 0;
     if (this.#coverage === null) return this.problem === null;
-    return !this.#coverage.hasDeployment && !isFailing;
+    // A refused range is routine: that is how the endpoints' limit is found.
+    const isStuck = isFailing && !this.#isRecent(this.#progressMs.older);
+    return !this.#coverage.hasDeployment && !isStuck;
   }
 
   /** Says so if the node has stopped passing in new records. */
   get problem(): string | null {
-    if (this.#isRecent(this.#atHeadMs ?? this.#startedMs)) return null;
+    if (this.#isRecent(this.#progressMs.newer)) return null;
     return this.#coverage === null
       ? "the node has read no final block of the chain yet"
       : `the node has read the contract's final records only through block ${this.#coverage.throughBlock}`;
   }
 
   run(options: Options): Promise<void> {
-    this.#startedMs = this.#deps.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
+    this.#progressMs = { newer: nowMs, older: nowMs };
     return runTogether(Object.values(this.#jobs), options);
   }
 
   onRecorded(span: RecordedSpan): void {
-    if (span.throughBlock === span.final) this.#atHeadMs = this.#deps.clock.monotonicMs();
+    const nowMs = this.#deps.clock.monotonicMs();
+    const isAtHead = span.throughBlock === span.final;
+    if (isAtHead) this.#atHeadMs = nowMs;
     const before = this.#passed;
     const known = before?.throughBlock ?? this.#coverage?.throughBlock ?? -1n;
+    if (isAtHead || span.throughBlock > known) this.#progressMs.newer = nowMs;
     if (span.throughBlock <= known) return;
     const isJoined =
       before !== null && span.fromBlock <= known + 1n && before.keys.length < BUFFERED_MAX;
-    this.#passed = isJoined
-      ? { ...span, fromBlock: before.fromBlock, keys: [...before.keys, ...span.keys] }
-      : span;
+    this.#passed = isJoined ? join(before, span) : span;
     this.#jobs.newer.wake();
   }
 
@@ -132,18 +139,14 @@ export class FeedRecords implements Running {
     return atMs !== null && this.#deps.clock.monotonicMs() - atMs < RECENT_MS;
   }
 
-  async #followHead(options: Options): Promise<void> {
-    const { clock } = this.#deps;
-    for (let passed = this.#passed; passed !== null; passed = this.#passed) {
-      const next = (this.#coverage?.throughBlock ?? passed.fromBlock - 1n) + 1n;
-      if (next < passed.fromBlock) await this.#readGap(next, passed.fromBlock - 1n, options);
-      else {
-        await this.#storePassed(passed);
-        await this.#addOmitted();
-        await clock.sleep(BATCH_MS, options);
-      }
-    }
+  async #storeNewer(options: Options): Promise<void> {
+    const passed = this.#passed;
+    if (passed === null) return await this.#addOmitted();
+    const next = (this.#coverage?.throughBlock ?? passed.fromBlock - 1n) + 1n;
+    if (next < passed.fromBlock) return await this.#readGap(next, passed.fromBlock - 1n, options);
+    await this.#storePassed(passed);
     await this.#addOmitted();
+    await this.#deps.clock.sleep(BATCH_MS, options);
   }
 
   async #storePassed(passed: RecordedSpan): Promise<void> {
@@ -151,7 +154,7 @@ export class FeedRecords implements Running {
     const fromBlock = min(passed.fromBlock, throughBlock + 1n);
     const isFirst = this.#coverage === null;
     const before = this.#coverage ?? { fromBlock, throughBlock, hasDeployment: false };
-    const coverage = throughBlock > before.throughBlock ? { ...before, throughBlock } : before;
+    const coverage = throughBlock < before.throughBlock ? before : extend(before, passed);
     await this.#store(keys, coverage).finally(() => {
       // Keep only what the file lacks. More records may have been joined to the range meanwhile.
       const stored = this.#coverage?.throughBlock ?? -1n;
@@ -166,7 +169,8 @@ export class FeedRecords implements Running {
   async #readGap(fromBlock: bigint, lastBlock: bigint, options: Options): Promise<void> {
     const throughBlock = min(lastBlock, fromBlock - 1n + BigInt(this.#spans.newer.blocks));
     const read = await this.#read("newer", fromBlock, throughBlock, options);
-    if (read !== null) await this.#store(read.keys, { ...this.#covered(), throughBlock });
+    if (read === null) return;
+    await this.#store(read.keys, extend(this.#covered(), { ...read, throughBlock }));
   }
 
   /**
@@ -201,21 +205,20 @@ export class FeedRecords implements Running {
   }
 
   /** Only the deployment's event ends the search, so pruned logs never pass for an empty history. */
-  async #readBackToDeployment(options: Options): Promise<void> {
+  async #readOlder(options: Options): Promise<void> {
     if (this.#coverage === null || this.#coverage.hasDeployment) return;
-    if (!this.#hasSearchedOlder) await this.#beginSearch(options);
-    while (!this.#covered().hasDeployment) {
-      const toBlock = this.#covered().fromBlock - 1n;
-      if (toBlock < 0n)
-        throw new Error(
-          "the chain endpoints do not show the contract's deployment, so they may have dropped old logs. Add endpoints that have them, and restart the node",
-        );
-      const fromBlock = toBlock + 1n - min(toBlock + 1n, BigInt(this.#spans.older.blocks));
-      const read = await this.#read("older", fromBlock, toBlock, options);
-      if (read === null) continue;
-      const { keys, hasDeployment } = read;
-      await this.#store(keys, { ...this.#covered(), fromBlock, hasDeployment });
-    }
+    if (!this.#hasSearchedOlder) return await this.#beginSearch(options);
+    const toBlock = this.#coverage.fromBlock - 1n;
+    if (toBlock < 0n)
+      throw new Error(
+        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: add endpoints that have them, and restart the node",
+      );
+    const fromBlock = toBlock + 1n - min(toBlock + 1n, BigInt(this.#spans.older.blocks));
+    const read = await this.#read("older", fromBlock, toBlock, options);
+    if (read === null) return;
+    const hasDeployment = read.hasDeployment || this.#covered().hasDeployment;
+    await this.#store(read.keys, { ...this.#covered(), fromBlock, hasDeployment });
+    this.#progressMs.older = this.#deps.clock.monotonicMs();
   }
 
   /**
@@ -270,6 +273,20 @@ export class FeedRecords implements Running {
     await writer.addRecords(records.sort(byBlock), coverage);
     if (records.length > 0) onStored();
   }
+}
+
+function join(first: RecordedSpan, second: RecordedSpan): RecordedSpan {
+  const keys = [...first.keys, ...second.keys];
+  const hasDeployment = first.hasDeployment === true || second.hasDeployment === true;
+  return { ...second, fromBlock: first.fromBlock, keys, hasDeployment };
+}
+
+/** Adds newer blocks. They include the deployment if the node started before that was final. */
+function extend(
+  before: FeedCoverage,
+  { throughBlock, hasDeployment = false }: Pick<RecordedSpan, "throughBlock" | "hasDeployment">,
+): FeedCoverage {
+  return { ...before, throughBlock, hasDeployment: before.hasDeployment || hasDeployment };
 }
 
 const byBlock = (a: FinalRecord, b: FinalRecord): number =>

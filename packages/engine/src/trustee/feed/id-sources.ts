@@ -46,7 +46,7 @@ export function tallyIds(
   };
 }
 
-export async function* decidedIds(
+async function* decidedIds(
   listDecided: TallyRetirement["listDecided"],
   options: Options,
 ): AsyncGenerator<readonly TxId[]> {

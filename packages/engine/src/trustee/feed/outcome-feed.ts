@@ -54,6 +54,8 @@ const ALL_JOBS = [JOBS, RECORD_JOBS, ABORT_JOBS].flatMap(Object.values<string>).
 const KEEP_MS = 5_000;
 /** A problem fails the check once it has lasted this long, in ms. That ignores a server's restart. */
 const LASTING_MS = 10_000;
+/** A node that is behind the log counts as stuck once its tally has not changed for this many ms. */
+const STUCK_MS = 30_000;
 /** How long a forged outcome is reported, in ms. Its entry keeps the flag for ever. */
 const FORGED_MS = 86_400_000;
 
@@ -76,6 +78,8 @@ export class OutcomeFeed implements Running {
   #forged: readonly FeedEntry[] = [];
   /** When the present problem began, by the monotonic clock. */
   #problemSinceMs: number | null = null;
+  /** When the tally last changed or was up to date, by the monotonic clock. */
+  #followedAtMs: number | null = null;
 
   constructor(options: FeedOptions, dependencies: FeedDependencies) {
     this.#deps = dependencies;
@@ -133,12 +137,13 @@ export class OutcomeFeed implements Running {
 
   /** Call with each revision. Like the next four methods, it does not touch the feed's file. */
   onChanges(set: ChangeSet): void {
+    this.#followedAtMs = this.#deps.clock.monotonicMs();
     for (const change of set.changes)
       if (change.kind === "claim" && change.value !== null) this.#writer.noteId(change.txId);
     this.#aborts.onChanges(set);
   }
 
-  /** Call when the node has missed changes of the tally. */
+  /** Call when the node has missed changes of the tally, as in a snapshot or a compaction. */
   onGap(): void {
     this.#aborts.scanAgain();
   }
@@ -185,6 +190,15 @@ export class OutcomeFeed implements Running {
 
   /** Why the feed can't advance, or null if it can. */
   get problem(): string | null {
+    const { clock, isBehind } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    const isStuck = nowMs - (this.#followedAtMs ?? nowMs) >= STUCK_MS && isBehind?.() === true;
+    const stuck = "this node is behind the log, or has too few peers, so it may lack new aborts";
+    return this.#ownProblem ?? (isStuck ? stuck : null);
+  }
+
+  /** Leaves out a stuck log, which has a check and an alert of its own. */
+  get #ownProblem(): string | null {
     const { problems, readerJob } = this.#deps;
     const stale = this.#state === "open" ? this.#records.problem : null;
     const failures = problems.ofTasks(stale === null ? ALL_JOBS : [...ALL_JOBS, readerJob]);
@@ -198,7 +212,7 @@ export class OutcomeFeed implements Running {
    */
   checks(): readonly Check[] {
     const { clock, metrics } = this.#deps;
-    const { problem } = this;
+    const problem = this.#ownProblem;
     const nowMs = clock.monotonicMs();
     this.#problemSinceMs = problem === null ? null : (this.#problemSinceMs ?? nowMs);
     const isLasting = nowMs - (this.#problemSinceMs ?? nowMs) >= LASTING_MS;
@@ -224,7 +238,8 @@ export class OutcomeFeed implements Running {
   }
 
   async #keep(): Promise<void> {
-    const { file, clock, metrics } = this.#deps;
+    const { file, clock, metrics, isBehind } = this.#deps;
+    if (this.#followedAtMs === null || !isBehind?.()) this.#followedAtMs = clock.monotonicMs();
     this.#forged = file.forgedSince(clock.nowMs() - FORGED_MS);
     metrics.feedEntries.set({}, this.#writer.size);
     metrics.feedForged.set({}, this.#forged.length);

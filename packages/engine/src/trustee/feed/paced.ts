@@ -17,8 +17,11 @@ export async function* paced<Page>(
   let beganMs = clock.monotonicMs();
   for await (const page of pages) {
     yield page;
-    const restMs = (clock.monotonicMs() - beganMs) * restFactor;
-    await clock.sleep(Math.min(restMs, REST_MS_MAX), options);
+    await clock.sleep(restAfter(clock.monotonicMs() - beganMs, restFactor), options);
     beganMs = clock.monotonicMs();
   }
 }
+
+/** The pause after a page that took this long, both in ms. */
+export const restAfter = (pageMs: number, restFactor: number): number =>
+  Math.min(pageMs * restFactor, REST_MS_MAX);

@@ -61,7 +61,6 @@ export class RecordReader implements Running {
     const request = { fromBlock, toBlock, span: this.#span, isCatchingUp: toBlock < final };
     const read = fromBlock > final ? { keys: [] } : await readRecorded(chain, request, options);
     this.#isCatchingUp = read === null || toBlock < final;
-    if (read !== null)
-      review.onRecorded({ fromBlock, throughBlock: toBlock, final, keys: read.keys });
+    if (read !== null) review.onRecorded({ ...read, fromBlock, throughBlock: toBlock, final });
   }
 }
