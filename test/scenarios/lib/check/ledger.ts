@@ -161,11 +161,16 @@ export async function checkLedger(cluster: Cluster, { paid, mayStop }: Forged = 
     return txIds.filter((txId) => !final.has(txId)).map((txId) => `${txId} is not final`);
   };
   let problems: string[] = [];
+  // Under load the newest record is seldom in the checkpoint. So a retry asks only for the records
+  // that the first audit saw, as `quorate audit` does.
+  let recordsThrough: bigint | undefined;
   const isRight = async (): Promise<boolean> => {
     problems = await (paid ? missing(paid) : differencesAt(source, places));
     if (problems.length > 0) return false;
     const chain = contractEventsAt({ rpcUrl: places.rpcUrl, fromBlock: 0n }, { clock: realClock });
-    const { report } = await auditAt(source, { chain, charter: cluster.set.fingerprint });
+    const charter = cluster.set.fingerprint;
+    const { report } = await auditAt(source, { chain, charter, recordsThrough });
+    if (report.retryThrough !== undefined) recordsThrough = BigInt(report.retryThrough);
     if (report.verdict !== "PASS") problems = [`${report.verdict}: ${report.problem}`];
     return report.verdict !== "UNFINISHED";
   };
