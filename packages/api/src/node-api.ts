@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { eventMessage } from "./event-messages.ts";
 import { EVIDENCE_FILTERS, evidencePage, violationId } from "./evidence.ts";
 import {
   API_LIMITS,
@@ -254,6 +255,7 @@ export const NODE_API = {
         examples: ['data: {"type":"hello","position":"P","revision":"7","resumed":false}\n\n'],
       }),
       mediaType: EVENT_STREAM,
+      message: eventMessage,
       refusals: ["TOO_MANY_LISTENERS"],
     },
     bans: {

@@ -1,4 +1,5 @@
 import type { z } from "zod";
+import * as events from "./event-messages.ts";
 import { NODE_API } from "./node-api.ts";
 import { outcomeEntry, outcomePage } from "./outcomes.ts";
 
@@ -20,6 +21,7 @@ function named<Schema extends z.ZodType>(
 const VOTE = { txId: "invoice-17", value: "42" };
 const RECORDED = { ...VOTE, outcome: "RECORDED", status: "COLLECTING" } as const;
 const CHAIN = { txHash: `0x${"5e".repeat(32)}`, blockNumber: "1204" };
+const PLACE = { position: "POSITION-OF-THIS-MESSAGE", revision: "7" };
 
 const RESULT = {
   cursor: "CURSOR-OF-THIS-ENTRY",
@@ -95,6 +97,26 @@ export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, S
   named("TransactionVote", votes.element),
   named("TransactionViolation", violations.element),
   named("TransactionPage", routes.transactions.answer),
+  named("EventMessage", events.eventMessage),
+  named("HelloMessage", events.helloMessage, { type: "hello", ...PLACE, resumed: false }),
+  named("RevisionMessage", events.revisionMessage, {
+    type: "revision",
+    ...PLACE,
+    events: [
+      {
+        type: "transaction",
+        transaction: { ...VOTE, status: "CONFIRMED", final: true },
+        newVotes: 0,
+      },
+    ],
+  }),
+  named("CommittedEvent", events.committedEvent),
+  named("TransactionEvent", events.transactionEvent),
+  named("BanEvent", events.banEvent),
+  named("UnbanEvent", events.unbanEvent),
+  named("ViolationEvent", events.violationEvent),
+  named("PresenceEvent", events.presenceEvent),
+  named("EpochEvent", events.epochEvent),
   named("NodeStatus", routes.status.answer),
   named("BanList", routes.bans.answer),
   named("ReceiptList", routes.receipts.answer),

@@ -60,7 +60,7 @@ function operation(operationId: string, route: Route): object {
   const { summary, description, access, params, query, headers, body } = route;
   const responses: Record<string, object> = {};
   for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
-    responses[status] = { description: summary, content: content(schema, route.mediaType) };
+    responses[status] = { description: summary, content: content(schema, route) };
   const own = route.refusals ?? [];
   for (const status of new Set(own.map((name) => REFUSALS[name].status)))
     responses[status] = refusalResponse(own.filter((name) => REFUSALS[name].status === status));
@@ -101,8 +101,16 @@ function refusalResponse(names: readonly RefusalName[]): object {
   return { description: lines.join("\n"), content: { "application/json": { schema } } };
 }
 
-function content(schema: z.ZodType, type = "application/json"): object {
-  return { [type]: { schema: jsonSchema(schema) } };
+function content(
+  schema: z.ZodType,
+  { mediaType = "application/json", message }: Pick<Route, "mediaType" | "message"> = {},
+): object {
+  // OpenAPI 3.1 has no keyword for streams, so the text is described as a list of messages.
+  const stream = message && {
+    contentMediaType: mediaType,
+    contentSchema: jsonSchema(z.array(message)),
+  };
+  return { [mediaType]: { schema: { ...jsonSchema(schema), ...stream } } };
 }
 
 function jsonSchema(schema: z.ZodType): Readonly<Record<string, unknown>> {

@@ -28,6 +28,8 @@ export interface Route {
   readonly answer: z.ZodType;
   /** The media type of `answer`, if it is not JSON. */
   readonly mediaType?: string;
+  /** The schema of each message, if the answer is a stream. It is only documented. */
+  readonly message?: z.ZodType;
   /** Responses other than HTTP 200 that are not refusals, by status. */
   readonly otherAnswers?: Readonly<Record<number, z.ZodType>>;
   /** The route's refusals, in addition to those that any route may return. */

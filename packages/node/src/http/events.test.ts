@@ -1,3 +1,4 @@
+import { NODE_API } from "@quorate/api";
 import type { TxStatus } from "@quorate/core";
 import { TallyView } from "@quorate/engine";
 import type { ChangeSet } from "@quorate/ports";
@@ -49,5 +50,7 @@ it("a revision is told as what is committed: the transaction as it is now, and e
     transaction: { status: "ABORTED_BYZANTINE" },
     newVotes: 0,
   });
-  expect(() => JSON.stringify(told)).not.toThrow();
+  const message = { type: "revision", position: "p", revision: "2", events: told };
+  const sent = JSON.parse(JSON.stringify(message));
+  expect(NODE_API.routes.events.message.parse(sent)).toEqual(sent);
 });
