@@ -8,7 +8,8 @@ import { depositHint } from "../render/deposit-hint.ts";
 import { renderReceipts } from "../render/receipts.ts";
 import { isBlind, renderStatus } from "../render/status.ts";
 import { table } from "../render/table.ts";
-import { paintGrade, renderTransaction } from "../render/transaction.ts";
+import { paintGrade } from "../render/grade.ts";
+import { renderTransaction } from "../render/transaction.ts";
 import { healthFromNode } from "../submitter-health.ts";
 import { sayMissing } from "./vote.ts";
 

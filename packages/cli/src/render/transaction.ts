@@ -18,9 +18,6 @@ export function paintHealth(health: SubmitterHealth, style: Style): string {
   return health.state === "unknown" ? style.warn(line) : style.bad(line);
 }
 
-export const paintGrade = (grade: string, style: Style): string =>
-  grade === "PROOF" ? style.bad(grade) : style.warn(grade);
-
 /** Whether too few trustees have voted to start the id's deadline. */
 export const isLone = (tx: TransactionView): boolean =>
   tx.status === "COLLECTING" && tx.deadlineAt === null;

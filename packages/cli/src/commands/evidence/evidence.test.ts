@@ -119,7 +119,7 @@ describe("quorate evidence verify", () => {
       import { registerHooks } from "node:module";
       registerHooks({ resolve(specifier, context, next) {
         const found = next(specifier, context);
-        process.stderr.write("loaded " + found.url + "\\n");
+        process.stderr.write("loaded " + found.url + " by " + context.parentURL + "\\n");
         return found;
       } });`;
     await writeFile(at("hooks.mjs"), hooks);
@@ -128,7 +128,12 @@ describe("quorate evidence verify", () => {
     const hooked = [process.execPath, "--import", at("hooks.mjs"), ...main];
     const { code, stderr } = await runProcess([...hooked, "evidence", "verify", at("good.json")]);
     expect(code).toBe(0);
-    const loaded = stderr.split("\n").flatMap((line) => /^loaded (.*)$/.exec(line)?.[1] ?? []);
+    // The start-up step of every command imports node:net only to set a default timeout.
+    const isStartUp = (line: string) => /^loaded node:net by .*\/configure-node\.ts$/.test(line);
+    const loaded = stderr
+      .split("\n")
+      .filter((line) => !isStartUp(line))
+      .flatMap((line) => /^loaded (\S*) by /.exec(line)?.[1] ?? []);
     expect(loaded.some((url) => url.endsWith("/evidence-verify.ts"))).toBe(true);
     const reaching =
       /node:(?:net|http|https|tls|dgram|dns|http2)|libp2p|etcd3|\/pg\/|viem|fastify|store-|grpc/;

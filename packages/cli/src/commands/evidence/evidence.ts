@@ -6,7 +6,7 @@ import { argument, command, flag, flagOr, group, toggle } from "../../command.ts
 import { CliError, codeOf, exitCodeIf } from "../../failure.ts";
 import { httpUrl, NODE, parsedBy, wholeNumber } from "../../options.ts";
 import { fields, table } from "../../render/table.ts";
-import { paintGrade } from "../../render/transaction.ts";
+import { paintGrade } from "../../render/grade.ts";
 import { judgeBytes, sentenceOf, verifyFiles } from "./evidence-verify.ts";
 
 /** Page size of a request for the list of violations. */
