@@ -21,6 +21,7 @@ function fullEtcd(entries: Readonly<Record<string, string>>) {
       throw new StoreError("NO_SPACE", "full", { retryable: true });
     },
     range: async ({ key, range_end: end }: { key: Buffer; range_end?: Buffer }) => ({
+      header: { revision: "9" },
       kvs: within(key, end).map((k) => ({
         key: Buffer.from(k),
         value: Buffer.from(stored.get(k) ?? ""),
