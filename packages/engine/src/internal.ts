@@ -5,7 +5,7 @@ export type { OwnLogPorts } from "./wire-ordering.ts";
 export { withLists } from "./shared/tally/with-lists.ts";
 export { type ExportDependencies, exportEvidence } from "./shared/evidence/export-evidence.ts";
 export {
-  checksOfRollback,
+  recordedRollbackChecks,
   describeRollback,
   judgeContinuity,
 } from "./submitter/history/continuity.ts";

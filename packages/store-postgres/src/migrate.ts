@@ -143,6 +143,7 @@ export async function migrate(parameters: MigrateParameters): Promise<boolean> {
   return await withConnection(where, task, options);
 }
 
+/** Runs in the transaction of `beginWithSchemaLock`, and commits it. */
 async function migrateOlder(
   connection: Session,
   { version, mayMigrate }: Extract<SchemaState, { kind: "older" }>,
@@ -233,6 +234,7 @@ async function addWhatLacks(
   }
 }
 
+/** Runs in the transaction of `beginWithSchemaLock`, and commits it. */
 async function create(
   connection: Session,
   state: Extract<SchemaState, { kind: "missing" }>,

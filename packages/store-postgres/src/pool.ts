@@ -127,6 +127,7 @@ export function createPool(options: PoolOptions): Pool {
   };
   const prepare = async (client: Client): Promise<void> => {
     using _timeout = setTimeout(() => {
+      // This is pg's own text, which store-error.ts and explain-timeout.ts match.
       client.connection.stream.destroy(new Error("timeout expired"));
     }, PREPARE_TIMEOUT_MS);
     const { pid, mayReadCatalog } = await checkServer(client);

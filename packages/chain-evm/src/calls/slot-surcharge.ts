@@ -24,7 +24,7 @@ const CACHE_MS = { known: 600_000, unknown: 60_000 } as const;
  * Where a call can't be estimated, its gas is a figure measured at the old price, plus this
  * surcharge for each slot that it fills.
  *
- * Two endpoints must support the surcharge, unless only one is configured.
+ * Two endpoints must give a plausible estimate, unless only one is configured.
  */
 export class SlotSurcharge {
   readonly #pool: EndpointPool;

@@ -136,7 +136,7 @@ export interface AccountCounts {
 }
 
 /**
- * The lowest nonce that is safe to assign: the highest transaction count that two endpoints have
+ * The lowest nonce that may be free: the highest transaction count that two endpoints have
  * reached, pending transactions included. A skipped nonce that is unused costs an empty transfer,
  * whereas a used nonce that is assigned again only costs time. The result is at most
  * `pooledNoncesMax` above their mined count, because no larger gap is filled.

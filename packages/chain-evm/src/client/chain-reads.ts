@@ -110,6 +110,7 @@ export function keptBy<T>(
         throw pruned(error.message, error);
       throw error;
     });
+    // Besu reports a transaction count of 0 for a pruned state.
     if (value === 0n && (await lacksState(call, address, at)))
       throw pruned("it answers eth_getCode with null");
     return value;

@@ -1,4 +1,8 @@
-import { checksOfRollback, describeRollback, judgeContinuity } from "@quorate/engine/internal";
+import {
+  recordedRollbackChecks,
+  describeRollback,
+  judgeContinuity,
+} from "@quorate/engine/internal";
 import type { AuditLog, Clock, TallyStore } from "@quorate/ports";
 import { CompactedError } from "@quorate/ports/internal";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
@@ -62,7 +66,7 @@ export async function checkProjector(
           : `history is at revision ${position}, up to date with etcd`;
       if (rollback === null) return ok(current);
       const detail = `${current}. Earlier, ${describeRollback(rollback)}`;
-      if (checksOfRollback(rollback, clock.nowMs()).length === 0) return ok(detail);
+      if (recordedRollbackChecks(rollback, clock.nowMs()).length === 0) return ok(detail);
       return warn(detail, `cast lost votes again, with the same values; ${SEE_ROLLBACK}`);
     }
     if (!leader.ok) return skip(leader.problem);

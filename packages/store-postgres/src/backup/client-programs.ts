@@ -105,10 +105,10 @@ export async function withLibpqEnvironment<T>(
 ): Promise<T> {
   assert(client instanceof GuardedClient, "a session's client comes from createPool");
   const { config, protections } = connectionPlan(parameters);
-  // Only this user can access the directory. libpq takes certificates only as files.
   const usesRelay = protections.areGiven || protections.prefersTls;
-  const isTooLong = usesRelay && Buffer.byteLength(tmpdir()) > SOCKET_PARENT_BYTES_MAX;
-  const parent = isTooLong ? "/tmp" : tmpdir();
+  const isTmpdirTooLong = usesRelay && Buffer.byteLength(tmpdir()) > SOCKET_PARENT_BYTES_MAX;
+  const parent = isTmpdirTooLong ? "/tmp" : tmpdir();
+  // Only this user can access the directory. libpq takes certificates only as files.
   await using directory = await mkdtempDisposable(join(parent, "quorate-libpq-"));
   // The server must release a dead program's locks. A pooler would refuse these start-up options.
   const keepalives = Object.entries((await isDirect(client)) ? SERVER_KEEPALIVES : {});

@@ -53,7 +53,7 @@ const EPOCHS_SKIPPED = 1_000_000;
 const PARKED = "quorate_parked_by_restore";
 
 /**
- * Settings in pg_restore's script that are blanked out, because `settingsStatement` has made them.
+ * Settings in pg_restore's script that are blanked out, because `settingsStatement` sets them.
  * Servers before 17 reject the first. The second would let a silent restore keep its locks.
  */
 const UNWANTED_SETTINGS: readonly string[] = [
@@ -83,7 +83,7 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
         // Wait for the lock here first, because psql's error would not name its holder.
         await beginWithSchemaLock(connection, schema);
         const { before, after, keptAs } = await planRoom(connection, parameters);
-        await connection.query("handing the schema's lock to psql", "COMMIT");
+        await connection.query("releasing the schema's lock", "COMMIT");
         const { text: definitions, tables } = schemaAt(facts.schemaVersion);
         const triggers = (state: "DISABLE" | "ENABLE"): string[] =>
           tables.map((name) => `ALTER TABLE ${name} ${state} TRIGGER USER`);

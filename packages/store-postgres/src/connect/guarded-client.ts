@@ -16,7 +16,7 @@ type Done = (error: Error | null) => void;
 /** pg sends no server name (SNI) if it is given an IP address for the host. */
 const NAMELESS = "0.0.0.0";
 /** How long TCP may be silent before it probes the peer. That also keeps a NAT's entry alive. */
-const KEEPALIVE_AFTER_MS = 15_000;
+const KEEPALIVE = { keepAlive: true, keepAliveInitialDelayMillis: 15_000 } as const;
 
 /**
  * A client that enforces the security parameters of the server's URL. Every connection to PostgreSQL
@@ -38,8 +38,7 @@ export class GuardedClient extends Client {
       password,
       ssl,
       enableChannelBinding: plan.protections.channelBinding !== "disable",
-      keepAlive: true,
-      keepAliveInitialDelayMillis: KEEPALIVE_AFTER_MS,
+      ...KEEPALIVE,
     });
     this.#plan = plan;
     this.#address = config.address;
@@ -133,8 +132,7 @@ export class GuardedClient extends Client {
     const { connection } = new Client({
       ssl,
       sslnegotiation: this.#plan.config.sslnegotiation,
-      keepAlive: true,
-      keepAliveInitialDelayMillis: KEEPALIVE_AFTER_MS,
+      ...KEEPALIVE,
     });
     const unused = { _connecting: false, _connectionError: false, _ended: false };
     Object.assign(this, unused, { connection, ssl, enableChannelBinding: false });

@@ -130,7 +130,7 @@ function tlsOptions(
     // Anyone can get a certificate from a public authority, so only a configured one may stand in
     // for the check of the host's name.
     ...(level === "ca" && hasAuthority && { checkServerIdentity: () => undefined }),
-    // A lower minimum than that of Node.js, TLS 1.2, is not needed to satisfy the parameter.
+    // Node.js already requires TLS 1.2, so only a minimum of 1.3 must be passed on.
     ...(tlsVersionMin === "TLSv1.3" && { minVersion: tlsVersionMin }),
     ...(tlsVersionMax !== undefined && { maxVersion: tlsVersionMax }),
   };

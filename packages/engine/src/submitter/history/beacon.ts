@@ -4,8 +4,8 @@ import type { Options } from "../../shared/uses.ts";
 import type { Projector } from "./projector.ts";
 
 /**
- * Minimum time between two writes, in ms. A rollback that loses less than this may leave no trace
- * once etcd has compacted the lost revisions' numbers.
+ * Minimum time between two writes, in ms. A rollback of less than this may go unnoticed once etcd
+ * has reused and compacted the lost revision numbers.
  */
 const EVERY_MS = 5_000;
 

@@ -44,7 +44,7 @@ const PROJECTION_WAIT_MS = 10_000;
 const PROJECTION_POLL_MS = 100;
 /**
  * How long watchers get to catch up before an early compaction, in ms. A node whose watch is still
- * behind then exits.
+ * behind must then read the tally again.
  */
 const WATCHERS_GRACE_MS = 15_000;
 /**

@@ -86,5 +86,8 @@ export const describeRollback = ({ atMs, loss }: Rollback): string =>
   `etcd went back to an older copy of its data, noticed at ${isoTime(atMs)}. History has kept its rows, and continues. ${loss}`;
 
 /** The advisory check that reports a recent rollback. Empty if there is none. */
-export const checksOfRollback = (rollback: Rollback | null, nowMs: number): readonly Check[] =>
+export const recordedRollbackChecks = (
+  rollback: Rollback | null,
+  nowMs: number,
+): readonly Check[] =>
   rollback === null ? [] : rollbackChecks(describeRollback(rollback), nowMs - rollback.atMs);

@@ -23,7 +23,7 @@ import {
 import { ReputationKeeper } from "../reputation-keeper.ts";
 import { type CandidateOptions, holdRole, type Role } from "../role.ts";
 import { beaconWriter } from "./beacon.ts";
-import { checksOfRollback } from "./continuity.ts";
+import { recordedRollbackChecks } from "./continuity.ts";
 import type { History, HistoryStatus } from "./history.ts";
 import { Projector, TASK as PROJECTING } from "./projector.ts";
 import type { Retirer } from "./retirer.ts";
@@ -178,7 +178,7 @@ export class HistoryService implements History {
     const { position, rollback } = this.#mode === "standby" ? idle : this.#projector;
     const checks = [
       checkOf("projector", null, describe(this.#mode, position)),
-      ...checksOfRollback(rollback, this.#deps.clock.nowMs()),
+      ...recordedRollbackChecks(rollback, this.#deps.clock.nowMs()),
       ...(this.#writer && this.#hasBeenElected ? [this.#writer.check()] : []),
       ...(this.#deps.collector?.checks?.() ?? []),
     ];

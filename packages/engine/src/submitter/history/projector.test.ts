@@ -29,7 +29,7 @@ import {
 } from "../../testing/fixtures.ts";
 import { World } from "../../testing/node-world.ts";
 import { whyNotPurge } from "./collection.ts";
-import { checksOfRollback } from "./continuity.ts";
+import { recordedRollbackChecks } from "./continuity.ts";
 import { Projector, type ProjectorDependencies } from "./projector.ts";
 
 let world: World;
@@ -334,10 +334,10 @@ test("a rollback is noticed after etcd has passed its old revision, and its loss
   const loss = "etcd has lost 2 ids (lost-silent, lost-good)";
   expect(projector.rollback).toMatchObject({ loss, isInLedger: false });
   const { rollback } = projector;
-  expect(checksOfRollback(rollback, world.clock.nowMs())).toMatchObject([
+  expect(recordedRollbackChecks(rollback, world.clock.nowMs())).toMatchObject([
     { name: "rollback", ok: false, advisory: true, detail: expect.stringContaining(loss) },
   ]);
-  expect(checksOfRollback(rollback, world.clock.nowMs() + DAY_MS)).toEqual([]);
+  expect(recordedRollbackChecks(rollback, world.clock.nowMs() + DAY_MS)).toEqual([]);
 });
 
 test("the collector purges nothing between a rollback and the restart of history", async () => {

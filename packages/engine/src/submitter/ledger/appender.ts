@@ -81,7 +81,7 @@ export class Appender {
     return this.#present?.lostAt ?? this.#feed.position;
   }
 
-  /** Whether the first turn has entered any gap that a restore or a rollback requires. */
+  /** Whether the first turn has checked for a restore or a rollback, and entered any gap. */
   get hasBegun(): boolean {
     return this.#lineage !== null;
   }
