@@ -140,6 +140,8 @@ async function project(log, ids) {
   ]);
   expect(await log.append(null, { revision: 2n, rows })).toBe("appended");
   await log.reputations();
+  await log.continuity();
+  expect(await log.newestIds(1_000)).toEqual(expect.arrayContaining(ids));
 }
 
 async function writeLedger(ledger, ids) {

@@ -25,11 +25,19 @@ const READ = `
     (SELECT body FROM ledger_document WHERE path = '${BOOKMARK}') AS bookmark,
     (SELECT body FROM ledger_document WHERE path = '${ROLLBACK}') AS rollback
   FROM projector_position`;
-// It scans the table, which is acceptable once for each rollback.
+// `revision` has no index. So the candidates are the ids that settled last and the unsettled ones,
+// which the indexes of retention find without reading finished history.
 const NEWEST_IDS = `
-  SELECT tx_id FROM transaction_history
-  WHERE purged_at IS NULL AND recorded_at IS NOT NULL
-    AND revision > (SELECT revision_offset FROM projector_position)
+  SELECT tx_id FROM (
+    (SELECT tx_id, revision FROM transaction_history
+      WHERE purged_at IS NULL AND settled_at IS NOT NULL
+      ORDER BY settled_at DESC, tx_id DESC LIMIT $1)
+    UNION SELECT tx_id, revision FROM transaction_history
+      WHERE status = 'COLLECTING' AND recorded_at IS NOT NULL
+    UNION SELECT tx_id, revision FROM transaction_history
+      WHERE status IN ('THRESHOLD_REACHED', 'SUBMITTED')
+  ) AS candidate
+  WHERE revision > (SELECT revision_offset FROM projector_position)
   ORDER BY revision DESC, tx_id LIMIT $1`;
 
 const text = textLike(/^[^]{1,10000}$/, "a text");
