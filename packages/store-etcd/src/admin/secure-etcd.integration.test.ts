@@ -121,6 +121,7 @@ const SUBMITTERS: readonly string[] = [
   "purge",
   "retire",
   "moveRetiredThrough",
+  "writeBeacon",
   "storage",
   "compact",
   "defragment",
