@@ -60,8 +60,11 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   await untilReasons(
     /^chain endpoint: .*HTTP 401\): Your plan has expired: ask the provider, or add another endpoint$/,
   );
-  for (const words of [["status"], ["tx", "tx-1"]])
-    expect(await saidBy(...words, ...asked)).toMatch(/^submitter +not ready: chain endpoint: /m);
+  const said = await saidBy("status", ...asked);
+  expect(said).toMatch(/^ChainEndpointDown: the submitter says: chain endpoint: /m);
+  expect(said).toMatch(/^submitter +not ready/m);
+  expect(said.match(/Your plan has expired/g)).toHaveLength(1);
+  expect(await saidBy("tx", "tx-1", ...asked)).toMatch(/^submitter +not ready: chain endpoint: /m);
   expect(await saidBy("submissions", "list", "--submitter", cluster.submitter.url)).toContain(
     "the submitter: not ready: chain endpoint: ",
   );
@@ -74,7 +77,7 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   // A node repeats the submitter's last answer for a second.
   await expect
     .poll(() => saidBy("status", ...asked))
-    .toMatch(/^submitter +not ready: postgres: PostgreSQL at/m);
+    .toMatch(/the submitter says: postgres: PostgreSQL at[^]*^submitter +not ready/m);
   const headers = { authorization: `Bearer ${cluster.submitter.token}` };
   const status = await fetch(`${cluster.submitter.url}/v1/status`, { headers });
   expect(await status.json()).toMatchObject({ counts: null });
