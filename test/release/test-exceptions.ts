@@ -18,6 +18,12 @@ export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly st
       ],
   },
   "0.5.0": {
+    "The outcome feed has added a route and four refusals. These tests look up today's lists in the release's private tables, so they forbid any addition.":
+      [
+        "packages/api/src/openapi.test.ts > every refusal is described in a document, with its status",
+        "packages/api/src/refusals.test.ts > the table of errors has every code, with its status, the client's rule for retries, and advice",
+        "packages/node/src/http/api-description.test.ts > the node serves the routes of its contract and no others, and tells that contract",
+      ],
     "One endpoint could make a sender skip up to 64 nonces, each at the cost of an empty transfer. Two must now report a count.":
       [
         "packages/chain-evm/src/client/agreement.test.ts > the nonce floor is the highest count of any, pools included",
