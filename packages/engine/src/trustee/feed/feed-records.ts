@@ -223,7 +223,8 @@ export class FeedRecords implements Running {
 
   /**
    * Skips the search if the contract is younger than the covered range. If an earlier process
-   * searched down to block 0 in vain, it starts again, because the endpoints may be others now.
+   * reached block 0 without finding the deployment, the search starts again, because the endpoints
+   * may differ now.
    */
   async #beginSearch(options: Options): Promise<void> {
     const { fromBlock, throughBlock } = this.#covered();
