@@ -10,7 +10,7 @@ const COMMANDS = "packages/cli/src/commands";
 const COMMAND_TEST = `${COMMANDS}/bridge/bridge.integration.test.ts`;
 const OWNER_TEST = `${COMMANDS}/payments/approval-guard.integration.test.ts`;
 const CONFIRMATIONS = `${COMMANDS}/bridge/confirmations.ts`;
-const INSTALLATION = "packages/chain-evm/src/adapters/installation";
+const INSTALLATION = "packages/chain-evm/src/bridge/adapters/installation";
 const FINDINGS = `${INSTALLATION}/findings.ts`;
 
 /** `stop` is the name of a test of the refusal, or the message that a command prints. */

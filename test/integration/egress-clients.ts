@@ -3,7 +3,7 @@ import { lookAtChain } from "@quorate/chain-evm";
 import { ledgerAt } from "@quorate/ledger-io";
 import { SILENT } from "@quorate/ports";
 import { createTracing, systemClock } from "@quorate/telemetry";
-import { describeError } from "../../packages/cli/src/failure.ts";
+import { describeError } from "../../packages/cli/src/shell/failure.ts";
 import { problemsOfSubmitter } from "../../packages/node/src/http/submitter-routes.ts";
 
 // Makes one request with each outgoing HTTP client to each server in the arguments, and prints what the

@@ -10,7 +10,10 @@ import { askRpc, stopAll } from "@quorate/devkit";
 import { appCommand } from "@quorate/localcluster";
 import { systemClock } from "@quorate/telemetry";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { SOURCE_CONFIRMATIONS, startObserver } from "../../packages/cli/src/demo/observers.ts";
+import {
+  SOURCE_CONFIRMATIONS,
+  startObserver,
+} from "../../packages/cli/src/local/demo/observers.ts";
 import { makeEvmKey } from "../../packages/provision/src/index.ts";
 import { installChains, startChain } from "./chains/start.ts";
 import { newDirectory, soon } from "./world.ts";

@@ -21,7 +21,7 @@ const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
 const RELAY = "packages/relay/src/relay.integration.test.ts";
 const COMMANDS = "packages/deposits/src/rules/commands.test.ts";
-const PAYMENTS = "packages/cli/src/commands/payments/payments.integration.test.ts";
+const PAYMENTS = "packages/cli/src/bridge/payments/payments.integration.test.ts";
 const SCOPE = "packages/observer/src/source/scope.test.ts";
 
 const BY_PART: Record<string, Omit<Fault, "part">[]> = {
@@ -551,7 +551,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "filter-before-ordinals",
       rule: "ordinals are counted before source.where applies",
-      module: "chain-evm/src/source/log-endpoint.ts",
+      module: "chain-evm/src/bridge/source/log-endpoint.ts",
       text: "wholeEventOf(options)",
       instead: "options",
       test: [SCOPE, "a vote under their own KEY"],
@@ -561,7 +561,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-passes-a-displacement",
       rule: "a deposit that is still displaced fails the check",
-      module: "cli/src/commands/payments/guard-check.ts",
+      module: "cli/src/bridge/payments/guard-check.ts",
       text: "isOld && !blocksDeposit(finding)",
       instead: "isOld",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -569,7 +569,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-resumes-unverified",
       rule: "no resumption is printed while a payment can't be verified",
-      module: "cli/src/commands/payments/guard.ts",
+      module: "cli/src/bridge/payments/guard.ts",
       text: "({ isOld }) => !isOld)",
       instead: '({ isOld, verdict }) => !isOld && verdict !== "unverified")',
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -577,7 +577,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-check-ignores-the-end",
       rule: "a payment after source.endBlock fails the check",
-      module: "cli/src/commands/payments/guard-check.ts",
+      module: "cli/src/bridge/payments/guard-check.ts",
       text: "firstSourceBlock, place.source.endBlock)",
       instead: "firstSourceBlock)",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -585,7 +585,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-check-skips-holds",
       rule: "open holds are compared too",
-      module: "cli/src/commands/payments/guard-check.ts",
+      module: "cli/src/bridge/payments/guard-check.ts",
       text: "[...paid, ...(await openHoldsAmong(events, access))]",
       instead: "paid",
       test: [PAYMENTS, "the printed calls recover from a theft"],
@@ -593,7 +593,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-events-out-of-order",
       rule: "pages of events keep the chain's order",
-      module: "cli/src/commands/payments/guard-events.ts",
+      module: "cli/src/bridge/payments/guard-events.ts",
       text: "pages.reverse().flat()",
       instead: "pages.flat()",
       test: [PAYMENTS, "the printed calls recover from a theft"],
@@ -601,7 +601,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-move-skips-first-block",
       rule: "the search for unpaid deposits begins at firstSourceBlock",
-      module: "cli/src/commands/payments/guard-move.ts",
+      module: "cli/src/bridge/payments/guard-move.ts",
       text: "startBlock = origin.firstSourceBlock;",
       instead: "startBlock = origin.firstSourceBlock + 1;",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -609,7 +609,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-believes-empty-logs",
       rule: "endpoints that omit logs rule out no theft",
-      module: "cli/src/commands/payments/guard-check.ts",
+      module: "cli/src/bridge/payments/guard-check.ts",
       text: "stall ?? omission",
       instead: "stall",
       test: [PAYMENTS, "rule out no theft"],

@@ -29,7 +29,7 @@ import { loadSettings, nodeSchema, readSeed } from "@quorate/settings";
 import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { migrate } from "@quorate/store-postgres";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { findResumable } from "../../packages/cli/src/dev/last-run.ts";
+import { findResumable } from "../../packages/cli/src/local/dev/last-run.ts";
 import { prepareKeptFiles } from "../../packages/node/src/kept-files.ts";
 import { writesInSnapshot } from "../../packages/precharter/src/source/etcd-snapshot.ts";
 import {

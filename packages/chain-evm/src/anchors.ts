@@ -5,7 +5,7 @@ import { readCurrent } from "./calls/payer-reads.ts";
 import { readAgreed } from "./client/agreement.ts";
 import { callContract } from "./client/chain-reads.ts";
 import { EndpointPool, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
-import { type PayerOptions, sendCall } from "./payer.ts";
+import { type PayerOptions, sendCall } from "./calls/payer.ts";
 import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
 import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
 import { addressHex } from "./rpc/hex.ts";

@@ -6,7 +6,7 @@ import { keccak256 } from "viem";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { lookAtChain } from "./records/look-at-chain.ts";
 import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
-import { type PayerOptions, sendCall } from "./payer.ts";
+import { type PayerOptions, sendCall } from "./calls/payer.ts";
 import { recorderRuntimeBytecode } from "./recorder/recorder.generated.ts";
 import { evmCluster, useAnvilWorld } from "./testing/anvil-world.ts";
 import { failure } from "./testing/scripted-chain.ts";

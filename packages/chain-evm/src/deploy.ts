@@ -13,7 +13,7 @@ import { concatHex, getContractAddress } from "viem";
 import { codeAt } from "./client/chain-reads.ts";
 import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { checkNotSyncing } from "./client/sync-status.ts";
-import { chainOf, pay, type PayerOptions } from "./payer.ts";
+import { chainOf, pay, type PayerOptions } from "./calls/payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
 import { probeRecorderSupport } from "./records/recorder-support.ts";
 import { recorderCreationCode } from "./recorder/creation-code.ts";

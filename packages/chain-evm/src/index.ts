@@ -1,5 +1,5 @@
-export { payoutAbi, vaultAbi } from "./bridge/bridge.generated.ts";
-export { type Bridge, DEPOSIT_EVENT, deployBridge } from "./bridge/deploy-bridge.ts";
+export { payoutAbi, vaultAbi } from "./bridge/setup/bridge.generated.ts";
+export { type Bridge, DEPOSIT_EVENT, deployBridge } from "./bridge/setup/deploy-bridge.ts";
 export { createEvmChain } from "./records/evm-chain.ts";
 export { type ChainLook, lookAtChain } from "./records/look-at-chain.ts";
 export {
@@ -10,9 +10,9 @@ export {
   numberLogs,
   type ObservedLog,
   type Route,
-} from "./consumer/ids.ts";
+} from "./bridge/consumer/ids.ts";
 export { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
-export { sendCall } from "./payer.ts";
+export { sendCall } from "./calls/payer.ts";
 export {
   createAnchorReader,
   createAnchorsAtBlocks,

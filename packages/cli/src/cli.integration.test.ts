@@ -1,7 +1,7 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { isAlive } from "./dev/process-ref.ts";
-import { readState } from "./dev/state.ts";
+import { isAlive } from "./local/dev/process-ref.ts";
+import { readState } from "./local/dev/state.ts";
 import { failure, quorateProgram, runProcess, useScratch } from "./testing/fixtures.ts";
 
 const at = useScratch("test");

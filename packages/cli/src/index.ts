@@ -1,4 +1,4 @@
-export { runDemo } from "./demo/run-demo.ts";
+export { runDemo } from "./local/demo/run-demo.ts";
 
 export { run } from "./program.ts";
-export { processTerminal, type Terminal } from "./terminal.ts";
+export { processTerminal, type Terminal } from "./shell/terminal.ts";

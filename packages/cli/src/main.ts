@@ -1,6 +1,6 @@
 import { configureNode } from "@quorate/settings/internal/configure-node";
 import { run } from "./program.ts";
-import { processTerminal } from "./terminal.ts";
+import { processTerminal } from "./shell/terminal.ts";
 
 configureNode();
 // A bundle has no top-level await. Preset a failure, so that a command whose promise never settles

@@ -1,13 +1,13 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { VERSION } from "@quorate/settings/version";
 import { Command, CommanderError } from "commander";
-import type { CommandContext, Commands } from "./command.ts";
-import { appInvocation } from "./commands/app.ts";
-import { CliError, describeError, EXIT } from "./failure.ts";
-import { nameConfig, nameTokenFile } from "./find-tokens.ts";
-import { addPrecharterFlags } from "./precharter.ts";
-import { addHeadersFlags, readHeadersFlag } from "./rpc-headers/flag.ts";
-import type { Terminal } from "./terminal.ts";
+import type { CommandContext, Commands } from "./shell/command.ts";
+import { appInvocation } from "./shell/app.ts";
+import { CliError, describeError, EXIT } from "./shell/failure.ts";
+import { nameConfig, nameTokenFile } from "./shell/find-tokens.ts";
+import { addPrecharterFlags } from "./shell/precharter.ts";
+import { addHeadersFlags, readHeadersFlag } from "./shell/rpc-headers/flag.ts";
+import type { Terminal } from "./shell/terminal.ts";
 
 type Load = () => Promise<{ readonly COMMANDS: Commands }>;
 const words = (load: Load, about: Readonly<Record<string, string>>) => ({ load, about });
@@ -21,116 +21,116 @@ const RUN_PROCESS = "Run a process:";
  */
 const GROUPS = {
   "Try it:": [
-    words(() => import("./commands/dev.ts"), {
+    words(() => import("./local/dev.ts"), {
       dev: "run a whole cluster on this machine",
       demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
     }),
   ],
   "Check health:": [
-    words(() => import("./commands/query.ts"), {
+    words(() => import("./client/query.ts"), {
       status: "show a node and its cluster: trustees, bans, and what is wrong",
     }),
-    words(() => import("./commands/doctor.ts"), {
+    words(() => import("./doctor/doctor.ts"), {
       doctor:
         "check everything that a node, submitter, observer or relay needs, by its configuration",
     }),
-    words(() => import("./commands/healthcheck.ts"), {
+    words(() => import("./doctor/healthcheck.ts"), {
       healthcheck: "check that a node, submitter, observer or relay is live; exit code 0 or 1",
     }),
-    words(() => import("./watch/watch.ts"), {
+    words(() => import("./client/watch/watch.ts"), {
       watch: "show a live view of trustees and transactions (a guard's watch runs in observe)",
     }),
   ],
   "Operate a bridge:": [
-    words(() => import("./commands/bridge/bridge.ts"), {
+    words(() => import("./bridge/setup/bridge.ts"), {
       bridge: "set up a bridge from one public file: keys, deployment, configurations, check",
     }),
-    words(() => import("./commands/payments/deposit.ts"), {
+    words(() => import("./bridge/payments/deposit.ts"), {
       deposit: "find a deposit by its transaction hash, and follow it to its payment",
     }),
-    words(() => import("./commands/payments/guard.ts"), {
+    words(() => import("./bridge/payments/guard.ts"), {
       guard: "show or pause a guard, export its payments, and print its owner's calls",
     }),
   ],
   "Vote and read results:": [
-    words(() => import("./commands/vote.ts"), {
+    words(() => import("./client/voting/vote.ts"), {
       vote: "cast a trustee's vote, or a file of votes",
     }),
-    words(() => import("./commands/pending.ts"), {
+    words(() => import("./client/pending.ts"), {
       pending: "list the ids that await this trustee's vote",
     }),
-    words(() => import("./commands/query.ts"), {
+    words(() => import("./client/query.ts"), {
       tx: "show a transaction: status, votes, violations, chain record",
       receipts: "show what was refused in the last hour: by which node, why, how often",
     }),
-    words(() => import("./commands/result.ts"), {
+    words(() => import("./client/result.ts"), {
       result: "read the value of an id from the chain alone",
     }),
-    words(() => import("./commands/outcomes.ts"), {
+    words(() => import("./client/outcomes.ts"), {
       outcomes: "list or follow each final result and abort, once, from a cursor",
     }),
-    words(() => import("./export/export.ts"), {
+    words(() => import("./client/export/export.ts"), {
       export: "print all final results as CSV or JSON Lines",
     }),
   ],
   [RUN_PROCESS]: [
-    words(() => import("./commands/observe.ts"), {
+    words(() => import("./bridge/observe.ts"), {
       observe: "vote on the final logs of a source chain, and watch the guard that pays them",
     }),
-    words(() => import("./commands/relay.ts"), {
+    words(() => import("./bridge/relay.ts"), {
       relay: "pay recorded deposits: present their logs to the consumer contract",
     }),
   ],
   "Manage a cluster and its trustees:": [
-    words(() => import("./commands/cluster/cluster.ts"), {
+    words(() => import("./cluster/create/cluster.ts"), {
       cluster: "create, deploy and upgrade a cluster",
     }),
-    words(() => import("./commands/trustee/trustee.ts"), {
+    words(() => import("./cluster/trustee/trustee.ts"), {
       trustee: "create and list trustees; propose changes of members, threshold or rules",
       proposals: "list open proposals, with their approvals and expiry",
       approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
       ban: "lift a ban",
     }),
-    words(() => import("./commands/token.ts"), {
+    words(() => import("./cluster/token.ts"), {
       token: "tokens for the HTTP API of nodes and submitters",
     }),
   ],
   "Audit:": [
-    words(() => import("./commands/query.ts"), {
+    words(() => import("./client/query.ts"), {
       bans: "list banned trustees, with time, reason and evidence",
     }),
-    words(() => import("./commands/evidence/evidence.ts"), {
+    words(() => import("./client/evidence/evidence.ts"), {
       evidence: "list violations, export their evidence, and verify it offline",
     }),
-    words(() => import("./commands/audit.ts"), {
+    words(() => import("./client/audit.ts"), {
       audit: "replay the ledger from its first entry, and trust no server: PASS or FAIL",
     }),
-    words(() => import("./commands/records.ts"), {
+    words(() => import("./cluster/records.ts"), {
       records: "list the contract's records that no decision explains, and acknowledge them",
     }),
   ],
   "Back up and recover:": [
-    words(() => import("./commands/backup.ts"), {
+    words(() => import("./cluster/backup.ts"), {
       backup: "back up etcd and PostgreSQL of a cluster while it runs",
       restore: "restore PostgreSQL, etcd or both from a backup",
     }),
-    words(() => import("./commands/log/log.ts"), {
+    words(() => import("./cluster/log/log.ts"), {
       log: "show who can sign the trustees' consensus log, and restart it after lost blocks",
     }),
-    words(() => import("./commands/submissions/submissions.ts"), {
+    words(() => import("./cluster/submissions/submissions.ts"), {
       submissions: "inspect and control the results on their way to the chain",
     }),
-    words(() => import("./commands/submissions/certificate.ts"), {
+    words(() => import("./cluster/submissions/certificate.ts"), {
       certificate: "export the trustees' signatures on a transaction's outcome",
       deliver: "send a certificate to the contract, from any funded account",
     }),
-    words(() => import("./commands/migrate/migrate.ts"), {
+    words(() => import("./cluster/migrate/migrate.ts"), {
       migrate: "migrate a stopped pre-charter cluster, or its backup, into a new cluster",
     }),
   ],
   "Get help:": [
-    words(() => import("./commands/docs.ts"), { docs: "print a page of the manual" }),
-    words(() => import("./completion/completion.ts"), {
+    words(() => import("./shell/docs.ts"), { docs: "print a page of the manual" }),
+    words(() => import("./shell/completion/completion.ts"), {
       completion: "print a script that completes this command in a shell",
     }),
   ],
@@ -157,7 +157,7 @@ export async function buildProgram(
       nameTokenFile(root.opts<{ tokenFile?: string }>().tokenFile);
       nameConfig(command.opts<{ config?: string }>().config);
       if (readHeadersFlag(command, terminal))
-        (await import("./rpc-headers/use-headers.ts")).useRpcHeaders();
+        (await import("./shell/rpc-headers/use-headers.ts")).useRpcHeaders();
     })
     .configureOutput({
       writeOut: (text) => terminal.data(text.trimEnd()),
@@ -209,7 +209,7 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
       .helpGroup(RUN_PROCESS)
       .description(`run ${what} (quorate ${name} --config FILE; --help shows its flags)`);
     if (name === "submitter" && isWanted("doctor"))
-      (await import("./commands/doctor.ts")).submitterDoctor(app.command("doctor"), context);
+      (await import("./doctor/doctor.ts")).submitterDoctor(app.command("doctor"), context);
   }
   addConfigFlags(program);
   addHeadersFlags(program);

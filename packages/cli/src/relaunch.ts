@@ -3,9 +3,9 @@
 
 import { ensureFromNpm, NODE_RUNTIME } from "@quorate/devkit";
 import { configureNode } from "@quorate/settings/internal/configure-node";
-import { runAttached } from "./commands/app.ts";
-import { EXIT, messageOf } from "./failure.ts";
-import { interruptible } from "./signals.ts";
+import { runAttached } from "./shell/app.ts";
+import { EXIT, messageOf } from "./shell/failure.ts";
+import { interruptible } from "./shell/signals.ts";
 
 const note = (line: string): void => void process.stderr.write(`${line}\n`);
 

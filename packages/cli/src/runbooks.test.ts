@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { nodeSchema, settingsOf, submitterSchema } from "@quorate/settings";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
-import { appInvocation } from "./commands/app.ts";
+import { appInvocation } from "./shell/app.ts";
 import { buildProgram } from "./program.ts";
 import { recordingTerminal } from "./testing/test-terminal.ts";
 

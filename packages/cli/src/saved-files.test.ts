@@ -12,13 +12,13 @@ import {
 } from "@quorate/settings";
 import { JSON_SAVINGS, TEXT_SAVINGS } from "@quorate/testkit";
 import { beforeAll, describe, expect, test } from "vitest";
-import { accessTo } from "./clients.ts";
-import { readCard } from "./commands/card-file.ts";
+import { accessTo } from "./shell/clients.ts";
+import { readCard } from "./cluster/access/card-file.ts";
 // Commands load on demand. These load here, so that no hook spends its time limit on that.
-import "./commands/cluster/cluster.ts";
-import "./commands/trustee/trustee.ts";
-import { must } from "./failure.ts";
-import { readCharterFile } from "./signed-files.ts";
+import "./cluster/create/cluster.ts";
+import "./cluster/trustee/trustee.ts";
+import { must } from "./shell/failure.ts";
+import { readCharterFile } from "./shell/signed-files.ts";
 import { done, failure, quorate, useScratch } from "./testing/fixtures.ts";
 
 const at = useScratch();

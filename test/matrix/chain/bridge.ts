@@ -15,11 +15,11 @@ import { bytesToHex } from "@quorate/core";
 import { deliveryOf, testCluster } from "@quorate/testkit";
 import { encodeDeployData, encodeFunctionData } from "viem";
 import { privateKeyToAddress } from "viem/accounts";
-import { vaultBytecode } from "../../../packages/chain-evm/src/bridge/bridge.generated.ts";
+import { vaultBytecode } from "../../../packages/chain-evm/src/bridge/setup/bridge.generated.ts";
 import {
   guardedPayoutAbi,
   guardedPayoutBytecode,
-} from "../../../packages/chain-evm/src/guard/guard.generated.ts";
+} from "../../../packages/chain-evm/src/bridge/guard/guard.generated.ts";
 import { recorderCreationCode } from "../../../packages/chain-evm/src/recorder/creation-code.ts";
 import { charterStruct } from "../../../packages/chain-evm/src/recorder/recorder-codec.ts";
 import { wordOf } from "./evm.ts";

@@ -10,7 +10,8 @@ const NAMING_FUNCTION =
   /(?:function (\w+)|const (\w+) = (?:async )?)\(\s*name: (?:string|Finding\[)/g;
 const SOURCES = [
   "packages/cli/src/doctor/**/*.ts",
-  "packages/chain-evm/src/adapters/installation/*.ts",
+  "packages/cli/src/bridge/doctor/**/*.ts",
+  "packages/chain-evm/src/**/adapters/installation/*.ts",
 ];
 
 /** One line for each name that `doctor` gives a check. A variable part, such as a host, is `*`. */

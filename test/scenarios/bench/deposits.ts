@@ -8,7 +8,7 @@ import { deployGuardedBridge } from "@quorate/chain-evm/internal";
 import { waitUntil } from "@quorate/devkit";
 import { chromium } from "playwright-core";
 import { toEventSelector } from "viem";
-import { startObserver } from "../../../packages/cli/src/demo/observers.ts";
+import { startObserver } from "../../../packages/cli/src/local/demo/observers.ts";
 import { nameOfRoute } from "../../../packages/deposits/src/rules/route.ts";
 import { DepositBook } from "../../../packages/observer/src/tracker/deposit-book.ts";
 import { CHROMIUM } from "../../lib/chromium.ts";

@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
-import * as built from "../../../packages/chain-evm/src/guard/guard.generated.ts";
+import * as built from "../../../packages/chain-evm/src/bridge/guard/guard.generated.ts";
 import { buildRelease, releaseOf } from "../../release/lib/releases.ts";
 import { deployGuard, editConfig } from "../lib/bridge/new-route.ts";
 import { FINALITY, type ObserverProcess } from "../lib/bridge/observer-process.ts";

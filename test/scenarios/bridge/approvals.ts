@@ -3,14 +3,17 @@ import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
 import { guardCalls } from "@quorate/chain-evm/internal";
-import { SOURCE_CONFIRMATIONS, startObserver } from "../../../packages/cli/src/demo/observers.ts";
+import {
+  SOURCE_CONFIRMATIONS,
+  startObserver,
+} from "../../../packages/cli/src/local/demo/observers.ts";
 import {
   accountOf,
   ETHER,
   GuardedStage,
   TERMS,
-} from "../../../packages/cli/src/demo/theft/guarded-stage.ts";
-import { Thieves } from "../../../packages/cli/src/demo/theft/thieves.ts";
+} from "../../../packages/cli/src/local/demo/theft/guarded-stage.ts";
+import { Thieves } from "../../../packages/cli/src/local/demo/theft/thieves.ts";
 import { commandLine, CURRENT } from "../../release/lib/releases.ts";
 import { startChain, startCluster } from "../lib/bridge/own-chains.ts";
 import { type RelayProcess, startRelay } from "../lib/bridge/relay-process.ts";

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
 import { attemptIdOf, FIRST_ATTEMPT, logKeyOf } from "@quorate/chain-evm";
-import * as built from "../../../packages/chain-evm/src/guard/guard.generated.ts";
+import * as built from "../../../packages/chain-evm/src/bridge/guard/guard.generated.ts";
 import { buildRelease, commandLine, CURRENT, releaseOf } from "../../release/lib/releases.ts";
 import { deployGuard, editConfig } from "../lib/bridge/new-route.ts";
 import { FINALITY } from "../lib/bridge/observer-process.ts";

@@ -11,8 +11,12 @@ import {
 } from "@quorate/chain-evm";
 import { encodeAdvance, guardCalls } from "@quorate/chain-evm/internal";
 import { makeCharter, unwrap } from "@quorate/core";
-import { ETHER, GuardedStage, TERMS } from "../../../packages/cli/src/demo/theft/guarded-stage.ts";
-import { Thieves } from "../../../packages/cli/src/demo/theft/thieves.ts";
+import {
+  ETHER,
+  GuardedStage,
+  TERMS,
+} from "../../../packages/cli/src/local/demo/theft/guarded-stage.ts";
+import { Thieves } from "../../../packages/cli/src/local/demo/theft/thieves.ts";
 import { makeEvmKey } from "../../../packages/provision/src/index.ts";
 import { startChain, startCluster } from "../lib/bridge/own-chains.ts";
 import type { Cluster } from "../lib/cluster/cluster.ts";

@@ -8,7 +8,7 @@ import {
   toolDependencies,
 } from "@quorate/localcluster";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
-import { openWallet } from "../../../packages/chain-evm/src/bridge/wallet.ts";
+import { openWallet } from "../../../packages/chain-evm/src/bridge/setup/wallet.ts";
 import { type ObserverProcess, startObserver } from "../lib/bridge/observer-process.ts";
 import { type RelayProcess, startRelay } from "../lib/bridge/relay-process.ts";
 import type { Cluster } from "../lib/cluster/cluster.ts";

@@ -2,7 +2,7 @@ import { memoryLogger, SimClock } from "@quorate/testkit";
 import { keccak256, parseTransaction, toHex } from "viem";
 import { describe, expect, test } from "vitest";
 import { createAnchorReader } from "../anchors.ts";
-import { sendCall } from "../payer.ts";
+import { sendCall } from "./payer.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
 import { hex, KEY } from "../testing/test-world.ts";
 import { CallSender } from "./call-sender.ts";

@@ -12,6 +12,16 @@ export {
   type ObservedLog,
   type Route,
   type SourceLog,
-} from "./ids.ts";
-export { type PayableLog, payableLogs, type PayableLogsOptions } from "./payable-logs.ts";
-export { type Block, type Cluster, recordedAttemptOf, resultOf, resultsOf } from "./results.ts";
+} from "../bridge/consumer/ids.ts";
+export {
+  type PayableLog,
+  payableLogs,
+  type PayableLogsOptions,
+} from "../bridge/consumer/payable-logs.ts";
+export {
+  type Block,
+  type Cluster,
+  recordedAttemptOf,
+  resultOf,
+  resultsOf,
+} from "../bridge/consumer/results.ts";

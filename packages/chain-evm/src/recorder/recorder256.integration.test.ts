@@ -5,7 +5,7 @@ import { createPublicClient, http, keccak256, toHex } from "viem";
 import { expect, onTestFinished, test } from "vitest";
 import { lookAtChain } from "../records/look-at-chain.ts";
 import { deployRecorder } from "../deploy.ts";
-import { sendCall } from "../payer.ts";
+import { sendCall } from "../calls/payer.ts";
 import { evmCluster, useAnvilWorld } from "../testing/anvil-world.ts";
 import { revertOf } from "../testing/recorder-stage.ts";
 import { parts } from "../testing/test-world.ts";

@@ -18,7 +18,7 @@ import { findLedgerDamage } from "@quorate/ledger-io";
 import { LogFiles } from "@quorate/ordering/internal";
 import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate/settings";
 import { readEtcdSize } from "@quorate/settings/internal";
-import { messageOf } from "../failure.ts";
+import { messageOf } from "../shell/failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
 import { checkJournal, checkVoteJournal } from "./key-file.ts";
 import { checkOldIds } from "./old-ids.ts";

@@ -12,12 +12,12 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import { type NodeSettings, readSeed } from "@quorate/settings";
-import { checkChainLogs } from "./events/chain-logs.ts";
+import { checkChainLogs } from "../bridge/doctor/chain-logs.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
-import { checkForeignKeys } from "./events/foreign-keys.ts";
+import { checkForeignKeys } from "../bridge/doctor/foreign-keys.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
 import { lookAtLog, readStoredLog } from "./log-look.ts";

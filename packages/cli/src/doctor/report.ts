@@ -1,6 +1,6 @@
-import { exitCodeIf } from "../failure.ts";
-import { table } from "../render/table.ts";
-import type { Output } from "../terminal.ts";
+import { exitCodeIf } from "../shell/failure.ts";
+import { table } from "../shell/table.ts";
+import type { Output } from "../shell/terminal.ts";
 import type { DoctorCheck } from "./check.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { outputOf, type Style, type Terminal } from "../terminal.ts";
+import { outputOf, type Style, type Terminal } from "../shell/terminal.ts";
 
 export const PLAIN: Style = { bold: String, dim: String, good: String, bad: String, warn: String };
 

@@ -1,7 +1,7 @@
 import { FIRST_ATTEMPT, type ObservedLog, type Route } from "@quorate/chain-evm";
 import { waitUntil } from "@quorate/devkit";
 import { keccak256, parseAbi } from "viem";
-import { Thieves } from "../../../../packages/cli/src/demo/theft/thieves.ts";
+import { Thieves } from "../../../../packages/cli/src/local/demo/theft/thieves.ts";
 import { type ObserverProcess, startObserver } from "../bridge/observer-process.ts";
 import { startRelay } from "../bridge/relay-process.ts";
 import { type Cluster, withChain } from "../cluster/cluster.ts";

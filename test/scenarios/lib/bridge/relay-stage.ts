@@ -57,7 +57,7 @@ export async function setRelayStage(
     stepsDirectory: null,
   });
   const { deployGuardedBridge } = await release.load(
-    "chain-evm/src/guard/deploy-guarded-bridge.ts",
+    "chain-evm/src/bridge/setup/deploy-guarded-bridge.ts",
   );
   const bridge: GuardedBridge = await deployGuardedBridge({
     source: accountOn(from, 9),

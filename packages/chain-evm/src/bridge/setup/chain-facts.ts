@@ -1,0 +1,74 @@
+// Chain reads that are needed to set up a bridge. Each function may reject with a ChainError.
+
+import type { AbortOptions, Hex } from "@quorate/ports";
+import { getAddress, toFunctionSelector } from "viem";
+import type { AgreedChain } from "../../calls/agreed-chain.ts";
+import { CallSender } from "../../calls/call-sender.ts";
+import { commandPolicy } from "../../calls/policies.ts";
+import { middleOf, readAgreed, readSeveral } from "../../client/agreement.ts";
+import { codeAt } from "../../client/chain-reads.ts";
+import type { PoolDependencies, Work } from "../../client/endpoint-pool.ts";
+import { callAt, type ContractAt } from "../consumer/consumer-views.ts";
+import { NATIVE_ASSET } from "../guard/guard-calls.ts";
+import { NO_CAP_WEI, type PayerOptions, SENDING } from "../../calls/payer.ts";
+import { requireBlock } from "../../rpc/common-reads.ts";
+import { toEvmAddress } from "../../rpc/hex.ts";
+import { quantity } from "../../rpc/rpc-shapes.ts";
+
+/** The address with its EIP-55 checksum casing, which reveals typing errors. */
+export const withChecksum = (address: string): string => getAddress(address);
+
+export function hasCode({ pool }: AgreedChain, address: string, block?: number): Promise<boolean> {
+  const tag = block === undefined ? "latest" : quantity(BigInt(block));
+  return readAgreed(pool, "code", async (call) => (await codeAt(call, address, tag)) !== "0x", {});
+}
+
+/** The number of blocks that follow the finalized block now, by the endpoints' median. */
+export async function finalizedDepth(
+  { pool }: AgreedChain,
+  options: AbortOptions,
+): Promise<number> {
+  const read: Work<bigint> = async (call) => {
+    const finalized = await requireBlock(call, "finalized");
+    return (await requireBlock(call, "latest")).number - finalized.number;
+  };
+  return Number(middleOf(await readSeveral(pool, read, options)));
+}
+
+/**
+ * The 32-byte words that a view without parameters returns. Empty if the contract lacks the view.
+ */
+export async function readWords(contract: ContractAt, view: string): Promise<readonly bigint[]> {
+  const data: Hex = await callAt(contract, toFunctionSelector(`function ${view}()`));
+  return (data.slice(2).match(/.{64}/g) ?? []).map((word) => BigInt(`0x${word}`));
+}
+
+/** Null unless the view returns exactly one word. */
+export async function readWord(contract: ContractAt, view: string): Promise<bigint | null> {
+  const [word = null, another] = await readWords(contract, view);
+  return another === undefined ? word : null;
+}
+
+export interface CallSize {
+  readonly gas: bigint;
+  /** The storage slots that the call fills, if `gas` assumes Ethereum's old price for them. */
+  readonly newSlots?: bigint;
+  readonly dataBytes: number;
+}
+
+/** The balance that an account needs to send a call now, as `CallSender` would price it. */
+export async function costOfCall(
+  { rpcUrls, chainId, leastTipGwei }: Omit<PayerOptions, "privateKey">,
+  { gas, newSlots = 0n, dataBytes }: CallSize,
+  dependencies: PoolDependencies,
+): Promise<bigint> {
+  const signer = {
+    address: toEvmAddress(NATIVE_ASSET),
+    sign: () => Promise.reject(new Error("this signer only serves fee quotes, and cannot sign")),
+  };
+  const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, signer };
+  const caps = { feeCapWei: NO_CAP_WEI, loneCapWei: NO_CAP_WEI };
+  const sender = new CallSender({ ...settings, ...caps, policy: commandPolicy() }, dependencies);
+  const surcharge = newSlots === 0n ? 0n : newSlots * (await sender.readSlotSurcharge({}));
+  return (await sender.quote(gas + surcharge, dataBytes, {})).costWei;
+}

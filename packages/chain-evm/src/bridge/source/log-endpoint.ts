@@ -1,0 +1,366 @@
+import { isRecord } from "@quorate/core";
+import { BlockSpan } from "@quorate/core/internal";
+import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/ports";
+import { HeadPoller, type HeadTag, type PollOptions } from "../../heads/head-poller.ts";
+import { blockUpTo, receiptByHash } from "../../logs/blocks.ts";
+import { isAboutRate, listEntries, requestLogs } from "../../logs/list-logs.ts";
+import { pageLogs } from "../../logs/log-pages.ts";
+import { type BlockRange, listOf } from "../../logs/log-shapes.ts";
+import type { Rank } from "../../rpc/budget.ts";
+import { chainIdOf, requireBlock } from "../../rpc/common-reads.ts";
+import {
+  createRpcEndpoint,
+  isRefusal,
+  malformed,
+  type RpcCall,
+  RpcFailure,
+} from "../../rpc/json-rpc.ts";
+import { isOversized } from "../../rpc/rpc-errors.ts";
+import { quantity, readBytes, readData, readHeight } from "../../rpc/rpc-shapes.ts";
+import type { ArgumentFilter } from "./argument-filter.ts";
+import { HeadBounds } from "./head-bounds.ts";
+import { receiptReaderOf } from "./receipt-stream.ts";
+import {
+  type EventFilter,
+  filterOf,
+  readCountableLogs,
+  readHeader,
+  readListedLogs,
+  readSourceReceipt,
+  refuseOrphanedCopies,
+  type SourceHeader,
+  type SourceLog,
+  type SourceReceipt,
+  wholeEventOf,
+} from "./source-shapes.ts";
+
+export interface LogEndpointOptions {
+  readonly url: string;
+  readonly timeoutMs: number;
+  readonly chainId: number;
+  /** The contract, in lower case. */
+  readonly address: string;
+  /** The event's first topic, or those of several events. */
+  readonly topic: Hex | readonly Hex[];
+  /**
+   * Applies to `logs` and `mayHaveEvent`. A receipt keeps all logs of the event, because each log's
+   * key depends on its position among them.
+   */
+  readonly filter?: ArgumentFilter | undefined;
+  readonly finality: FinalityMode;
+  /** Maximum blocks in one `eth_getLogs` request. */
+  readonly rangeBlocksMax: number;
+  /**
+   * When to use a transaction's `eth_getLogs` entries instead of its receipt: if the receipt is too
+   * large for the provider or the timeout, or on any failure except a rate limit or quota. A
+   * listing may omit logs, so a voter never sets this.
+   */
+  readonly listsInsteadOf?: "oversized" | "failed" | undefined;
+  readonly rank?: Rank | undefined;
+}
+
+interface ReceiptOptions extends AbortOptions {
+  /** The header of the block that is expected to contain the transaction. */
+  readonly header?: SourceHeader;
+}
+
+interface HeaderOptions extends AbortOptions {
+  /**
+   * Uses the answer of the last poll if that was this block. The block may have been reorged since,
+   * so the caller must be able to notice that later.
+   */
+  readonly acceptsPolled?: boolean;
+}
+
+interface ListOptions extends AbortOptions {
+  /**
+   * Lenient mode, for a caller that takes the logs' positions and content from `receipt`. The list
+   * may then contain logs of reorged blocks. A malformed log is listed without topics and data, and
+   * an entry that was not asked for is dropped.
+   */
+  readonly keepsUnreadable?: boolean;
+  /**
+   * Called with all transactions of a block whose logs can't be listed completely. If omitted, that
+   * block's receipts are read instead, and any failed receipt fails the call.
+   */
+  readonly onUnlisted?: (block: number, transactions: readonly Hex[]) => void;
+}
+
+/** The initial range size, in blocks: the narrowest limit that providers commonly set. */
+const RANGE_BLOCKS_FIRST = 10;
+/**
+ * Maximum pages for one range. This bounds the memory of a range that turns out to have many logs.
+ */
+const PAGES_MAX = 64;
+/**
+ * Maximum response size. A single block can't be split, so this must fit 20,000 logs of one block.
+ * Receipts have their own limits.
+ */
+const RESPONSE_BYTES_MAX = 16 * 1_048_576;
+/**
+ * After `eth_getBlockReceipts` has failed, `blockReceipts` does not call it again for this many ms.
+ */
+const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
+
+const tagOf = ({ kind }: FinalityMode): HeadTag => (kind === "confirmations" ? "latest" : kind);
+
+/**
+ * One event's logs as one endpoint reports them. Nothing here is compared with another endpoint.
+ * Each method rejects with an error whose message holds no secret of the URL.
+ */
+export class LogEndpoint {
+  /** Host and port. */
+  readonly label: string;
+  /**
+   * How many of this process's requests timed out in the endpoint's rate-limit queue without ever
+   * being sent.
+   */
+  readonly crowdedOut: () => number;
+  readonly #options: LogEndpointOptions;
+  readonly #wholeEvent: EventFilter;
+  readonly #call: RpcCall;
+  readonly #clock: Clock;
+  readonly #span: BlockSpan;
+  readonly #bounds: HeadBounds;
+  #blockReceiptsAtMs = Number.NEGATIVE_INFINITY;
+  #isVerified = false;
+  #head: HeadPoller | null = null;
+
+  constructor(options: LogEndpointOptions, dependencies: { readonly clock: Clock }) {
+    this.#wholeEvent = wholeEventOf(options);
+    // Extend the timeout for large receipts only if there is no fallback. A watch must not wait,
+    // and can use `eth_getLogs` instead.
+    const isPatient = options.listsInsteadOf === undefined;
+    const reader = receiptReaderOf(filterOf(this.#wholeEvent), isPatient);
+    const bodyReaders = { eth_getTransactionReceipt: reader, eth_getBlockReceipts: reader };
+    const rpc = createRpcEndpoint(
+      { ...options, responseBytesMax: RESPONSE_BYTES_MAX, bodyReaders },
+      dependencies,
+    );
+    this.label = rpc.label;
+    this.crowdedOut = rpc.crowdedOut;
+    this.#call = rpc.call;
+    this.#clock = dependencies.clock;
+    this.#bounds = new HeadBounds(dependencies.clock);
+    this.#options = options;
+    this.#span = new BlockSpan(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
+  }
+
+  /** The polls that `finalBlock` makes. */
+  get head(): HeadPoller {
+    const { url, finality } = this.#options;
+    return (this.#head ??= new HeadPoller(url, tagOf(finality), this.#clock));
+  }
+
+  /** How many blocks the endpoint is expected to serve in one `eth_getLogs` request. */
+  get rangeBlocks(): number {
+    return this.#span.blocks;
+  }
+
+  /** The endpoint's newest final block. Negative on a chain that is too short to have one. */
+  async finalBlock(options: PollOptions): Promise<number> {
+    await this.verify(options);
+    const { finality } = this.#options;
+    if (finality.kind === "confirmations") return (await this.#poll(options)) - finality.blocks;
+    try {
+      return await this.#poll(options);
+    } catch (error) {
+      if (!isRefusal(error) || isAboutRate(error)) throw error;
+      const advice = `If the chain has no tag ${finality.kind}, set source.finality to a number of confirmations`;
+      throw new RpcFailure("error", `${error.message}. ${advice}`, { cause: error });
+    }
+  }
+
+  block(at: number | "latest" | "safe" | "finalized", options: AbortOptions): Promise<BlockRef> {
+    return requireBlock(this.#callWith(options), at);
+  }
+
+  /**
+   * A block's header with its transactions, and whether its bloom filter may contain the event. A
+   * skipped height has no transactions, and the hash and time of the previous block.
+   */
+  async header(block: number, { acceptsPolled, ...options }: HeaderOptions): Promise<SourceHeader> {
+    await this.verify(options);
+    const last = this.#head?.last;
+    const polled = acceptsPolled && last?.block?.number === BigInt(block) ? last.answer : null;
+    const fields = isRecord(polled) ? polled : await blockUpTo(this.#callWith(options), block);
+    const header = readHeader(fields, this.#options);
+    await this.#bounds.checkTime(this.#callWith(options), header.timeMs);
+    return header.block === block
+      ? header
+      : { ...header, block, parentHash: null, transactions: [], mayHaveEvent: false };
+  }
+
+  /**
+   * The logs that the endpoint's index lists from `from` to `to` inclusive, sorted by block,
+   * transaction hash and position in the transaction. By default it rejects a list in which a log
+   * could be counted twice. An index may also omit logs, which only `receipt` reveals.
+   */
+  async logs(
+    from: number,
+    to: number,
+    { keepsUnreadable = false, onUnlisted, ...options }: ListOptions,
+  ): Promise<readonly SourceLog[]> {
+    const standIn =
+      onUnlisted &&
+      (async (block: number, cut: readonly unknown[] | null): Promise<readonly unknown[]> => {
+        const { transactions } = await this.header(block, options);
+        if (transactions === null) throw new RpcFailure("error", `it has pruned block ${block}`);
+        onUnlisted(block, transactions);
+        return cut ?? [];
+      });
+    const read = (range: BlockRange): Promise<readonly unknown[]> =>
+      listEntries(this.#callWith(options), filterOf(this.#options), range, standIn);
+    const pages: (readonly SourceLog[])[] = [];
+    for await (const { found, ...range } of pageLogs({ from, to }, { read, span: this.#span })) {
+      pages.push(
+        keepsUnreadable
+          ? readListedLogs(found, this.#options, range, true)
+          : readCountableLogs(found, this.#options, range),
+      );
+      if (pages.length === PAGES_MAX && range.to < to)
+        throw new RpcFailure("error", `it serves only ${this.rangeBlocks} blocks a request`);
+    }
+    const logs = pages.flat();
+    if (!keepsUnreadable) refuseOrphanedCopies(logs);
+    return logs;
+  }
+
+  /** A transaction's receipt. Null if the endpoint has none, which it may have pruned. */
+  async receipt(transactionHash: Hex, options: ReceiptOptions): Promise<SourceReceipt | null> {
+    try {
+      return await this.#readReceipt(transactionHash, options);
+    } catch (error) {
+      const { listsInsteadOf } = this.#options;
+      if (!(error instanceof RpcFailure) || listsInsteadOf === undefined) throw error;
+      const isTooLarge = isOversized(error.words);
+      if (!isTooLarge && (listsInsteadOf === "oversized" || isAboutRate(error))) throw error;
+      const listed = await this.#listedReceipt(transactionHash, options);
+      // After a possibly transient failure, an empty listing must not be taken as proof that there
+      // is no log.
+      if (listed === null || (!isTooLarge && listed.logs.length === 0)) throw error;
+      return listed;
+    }
+  }
+
+  /** False for a while after the endpoint has failed at `blockReceipts`. */
+  get servesBlockReceipts(): boolean {
+    return this.#clock.monotonicMs() >= this.#blockReceiptsAtMs;
+  }
+
+  /**
+   * The usable receipts of a block, in one call. The list may lack any of them, and is empty if the
+   * endpoint does not serve the method: ask for those that are missing by `receipt`.
+   */
+  async blockReceipts(block: number, options: AbortOptions): Promise<readonly SourceReceipt[]> {
+    if (!this.servesBlockReceipts) return [];
+    try {
+      const answer = await this.#call("eth_getBlockReceipts", [quantity(BigInt(block))], options);
+      return listOf(answer, "receipts").flatMap((one) => this.#usableReceipt(one) ?? []);
+    } catch (error) {
+      if (!(error instanceof RpcFailure)) throw error;
+      this.#blockReceiptsAtMs = this.#clock.monotonicMs() + BLOCK_RECEIPTS_PAUSE_MS;
+      return [];
+    }
+  }
+
+  /**
+   * A transaction's logs from its receipt. Also empty if there is no receipt: use `receipt` to tell
+   * the two cases apart.
+   */
+  async logsOfTransaction(
+    transactionHash: Hex,
+    options: AbortOptions,
+  ): Promise<readonly SourceLog[]> {
+    return (await this.receipt(transactionHash, options))?.logs ?? [];
+  }
+
+  /** Verifies that the endpoint serves the right chain and has the contract. Success is cached. */
+  async verify(options: AbortOptions): Promise<void> {
+    if (this.#isVerified) return;
+    const { chainId, address } = this.#options;
+    const found = await chainIdOf(this.#callWith(options));
+    if (found !== chainId)
+      throw new RpcFailure("error", `it serves chain ${found}, not ${chainId}`);
+    const code = readData(await this.#call("eth_getCode", [address, "latest"], options), "code");
+    if (code === "0x") throw new RpcFailure("error", `it has no contract at ${address}`);
+    this.#isVerified = true;
+  }
+
+  /** Any other request, such as for a view function of the contract. */
+  async request(
+    method: string,
+    params: readonly unknown[],
+    options: AbortOptions,
+  ): Promise<unknown> {
+    await this.verify(options);
+    return await this.#call(method, params, options);
+  }
+
+  async #poll(options: PollOptions): Promise<number> {
+    const call = this.head.wrap(this.#callWith(options), options);
+    const block = await requireBlock(call, tagOf(this.#options.finality));
+    this.#bounds.notePoll(block);
+    return Number(block.number);
+  }
+
+  async #readReceipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
+    const answer = await receiptByHash(this.#callWith(options), transactionHash);
+    const receipt = readSourceReceipt(answer, this.#wholeEvent);
+    if (receipt !== null && receipt.transactionHash !== transactionHash)
+      throw malformed("is another transaction's receipt");
+    if (receipt !== null)
+      await this.#bounds.checkHeight(this.#callWith(options), receipt.block, "receipt blockNumber");
+    return receipt;
+  }
+
+  /**
+   * Builds a substitute receipt from the transaction's block and its `eth_getLogs` entries. Null if
+   * the transaction is not mined.
+   */
+  async #listedReceipt(
+    transactionHash: Hex,
+    { header, ...options }: ReceiptOptions,
+  ): Promise<SourceReceipt | null> {
+    // Prefer the header, because the transaction itself may also be too large to read.
+    const place = header?.transactions?.includes(transactionHash)
+      ? { block: header.block, blockHash: header.hash }
+      : await this.#placeOf(transactionHash, options);
+    if (place === null) return null;
+    await this.#bounds.checkHeight(this.#callWith(options), place.block, "transaction blockNumber");
+    const range = { from: place.block, to: place.block };
+    const entries = await requestLogs(this.#callWith(options), filterOf(this.#wholeEvent), range);
+    const listed = readListedLogs(entries, this.#wholeEvent, range, false);
+    const logs = listed.filter((log) => log.transactionHash === transactionHash);
+    return { transactionHash, ...place, logs };
+  }
+
+  async #placeOf(
+    transactionHash: Hex,
+    options: AbortOptions,
+  ): Promise<{ readonly block: number; readonly blockHash: Hex } | null> {
+    const answer = await this.#call("eth_getTransactionByHash", [transactionHash], options);
+    if (!isRecord(answer) || answer["blockNumber"] === null) return null;
+    return {
+      block: readHeight(answer["blockNumber"], "transaction blockNumber"),
+      blockHash: readBytes(answer["blockHash"], 32, "transaction blockHash"),
+    };
+  }
+
+  /**
+   * Parses a receipt, or returns null if it is invalid, so that one bad receipt does not fail its
+   * whole block.
+   */
+  #usableReceipt(answer: unknown): SourceReceipt | null {
+    try {
+      return readSourceReceipt(answer, this.#wholeEvent);
+    } catch (error) {
+      if (error instanceof RpcFailure) return null;
+      throw error;
+    }
+  }
+
+  #callWith(options: AbortOptions): RpcCall {
+    return (method, params) => this.#call(method, params, options);
+  }
+}

@@ -1,0 +1,54 @@
+import { LogProbe } from "@quorate/chain-evm/internal";
+import { hostOf } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import type { NodeSettings } from "@quorate/settings";
+import { type DoctorCheck, PART_TIMEOUT_MS, probe, verdicts } from "../../doctor/check.ts";
+
+/**
+ * Timeout, in ms, for one endpoint. The search for an old block takes about thirty sequential
+ * requests.
+ */
+const SEARCH_MS = 30_000;
+/**
+ * The number of block ranges that a node reads per day, at one per second, while it builds its
+ * index of the results on the chain.
+ */
+const STEPS_A_DAY = 86_400n;
+const CONSEQUENCE =
+  "or this node's outcome feed lacks earlier results. In etcd mode it also can't vote during a chain outage once results leave etcd";
+
+/**
+ * Checks that each endpoint serves the recorder's old and new events, from which a node builds its
+ * outcome feed, and in etcd mode its index of the results on the chain.
+ */
+export async function checkChainLogs(
+  { rpcUrls, contractAddress }: Pick<NodeSettings["chain"], "rpcUrls" | "contractAddress">,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const { ok, warn } = verdicts("chain logs");
+  const checkOne = async (url: string): Promise<DoctorCheck> => {
+    const host = hostOf(url);
+    let step = "new logs";
+    const served = await probe(async (signal) => {
+      const logs = new LogProbe({ url, timeoutMs: PART_TIMEOUT_MS }, { clock }, { signal });
+      const newest = await logs.newestBlock();
+      await logs.countLogs(contractAddress, newest, newest);
+      step = "old logs";
+      const oldest = await logs.readCharterEvent(contractAddress, newest);
+      return { oldest, newest, span: await logs.span(contractAddress, newest) };
+    }, SEARCH_MS);
+    if (!served.ok)
+      return warn(
+        `${host} does not serve ${step}: ${served.problem}`,
+        `put endpoints that serve eth_getLogs back to the contract's deployment into chain.rpcUrls, ${CONSEQUENCE}`,
+      );
+    const { oldest, newest, span } = served.value;
+    const days = (newest - oldest) / span / STEPS_A_DAY;
+    if (days === 0n) return ok(`${host} serves those of blocks ${oldest} and ${newest}`);
+    return warn(
+      `${host} serves about ${span} blocks a request, so a new node reads old logs for over ${days * 24n} hours`,
+      "put an endpoint with a wider limit into chain.rpcUrls",
+    );
+  };
+  return await Promise.all(rpcUrls.map(checkOne));
+}

@@ -1,0 +1,162 @@
+import { guardCalls } from "@quorate/chain-evm/internal";
+import { parseClusterId } from "@quorate/core";
+import {
+  paymentsToUnspend,
+  readDeposits,
+  routeOf,
+  safeStartBlocks,
+} from "@quorate/deposits/internal";
+import { loadCharter } from "@quorate/files";
+import type { Hex } from "@quorate/ports";
+import { toolDependencies } from "@quorate/provision";
+import { command, flag, flagOr, required, toggle } from "../../shell/command.ts";
+import { timeoutSeconds } from "../../shell/duration-flags.ts";
+import { CliError, messageOf, must } from "../../shell/failure.ts";
+import { parsedBy } from "../../shell/options.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { whyTooFew } from "./approval-count.ts";
+import { compareWithSource, renderCheck } from "./guard-check.ts";
+import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
+import { announced, type OwnerCall } from "./owner/owner-calls.ts";
+import { printCalls, SAFE } from "./owner/print-calls.ts";
+import {
+  GUARD,
+  type GuardAccess,
+  openGuard,
+  openSourceOf,
+  SOURCE,
+  settledHashOf,
+} from "./route-access.ts";
+import { address } from "./words.ts";
+
+/**
+ * Maximum number of forged payments that one call of the guard's `move` lists. Such a call takes
+ * about 5 million gas, and fits a transaction pool's limit of 128 KiB.
+ */
+const PAIRS_PER_MOVE = 500;
+
+export const move = command({
+  about: "print the owner's calls that move the guard to a new cluster, with the forged payments",
+  inputs: {
+    recorder: required("--recorder <address>", "the new cluster's recorder", address),
+    clusterId: required("--cluster-id <id>", "the new cluster's name", parsedBy(parseClusterId)),
+    charter: flag("--charter <file>", "a charter of the new cluster, to verify those two"),
+    ...GUARD,
+    ...SOURCE,
+    fromBlock: FROM_BLOCK,
+    skipsCheck: toggle("--skip-check", "list no forged payments, for a move without a theft"),
+    timeout: flagOr(
+      300,
+      "-t, --timeout <duration>",
+      "how long it searches for the oldest unpaid deposit: in seconds, or such as 1h",
+      timeoutSeconds,
+    ),
+    safe: SAFE,
+  },
+  examples: [
+    "quorate guard move --recorder 0x… --cluster-id bridge-2 --charter charter.json --config relay.json",
+  ],
+  notes: `It compares the payments with the source as \`check\` does, and lists those that displace a true log.
+Their keys become unspent. It also prints the block from which observers and relays must read then:
+in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
+  run: async ({ recorder, clusterId, charter, fromBlock, skipsCheck, safe, ...given }, out) => {
+    const access = await openGuard(given);
+    await checkCluster(access, { recorder, clusterId, charter }, out);
+    const checked = skipsCheck ? null : await compareWithSource(access, { fromBlock }, out);
+    const paid = checked?.findings.filter(({ kind }) => kind === "paid") ?? [];
+    if (checked !== null) out.note(`${renderCheck(checked, out)}\n`);
+    if (checked !== null && !access.status.isPaused)
+      out.warn("the guard is not paused, so this list of forged payments may still grow");
+    if (paid.some(({ verdict }) => verdict === "missing" || verdict === "unverified"))
+      out.warn(
+        "missing and unverified payments stay spent. If one turns out to displace a true log, move the guard again to the same cluster",
+      );
+    const forged = paymentsToUnspend(checked?.findings ?? []);
+    const { status } = access;
+    const change = `cluster ${status.clusterId} at ${status.recorder} → ${clusterId} at ${recorder}`;
+    const calls: OwnerCall[] = [];
+    for (let from = 0; from === 0 || from < forged.length; from += PAIRS_PER_MOVE) {
+      const pairs = forged.slice(from, from + PAIRS_PER_MOVE);
+      calls.push(...(await announced(access, guardCalls.move(recorder, clusterId, pairs), change)));
+    }
+    const startBlock = await findStartBlock(access, given.timeout, out);
+    printCalls(access, calls, out, safe, { forged, startBlock });
+    const byHand = access.isApprovalGuard
+      ? "paid by hand without `guard settle`"
+      : "settled by hand";
+    if (!out.json)
+      out.data(
+        `\nAfter the move, source.startBlock must be at most ${startBlock}, for every observer and relay.\nThat block counts a deposit that was ${byHand} as unpaid, and the guard would pay it again.`,
+      );
+    const present = access.route?.source.startBlock ?? 0;
+    if (startBlock < present)
+      out.warn(
+        `block ${startBlock} is below the present source.startBlock ${present}. If that excludes deposits that were ${byHand}, lowering it pays them a second time. \`quorate guard export\` lists them`,
+      );
+  },
+});
+
+/**
+ * Checks the new recorder and cluster id. The guard would accept any id, and a recorder stores only
+ * fingerprints, so verifying the id needs the charter file.
+ */
+async function checkCluster(
+  { history, status, block }: GuardAccess,
+  next: {
+    readonly recorder: Hex;
+    readonly clusterId: string;
+    readonly charter: string | undefined;
+  },
+  out: Output,
+): Promise<void> {
+  const { recorder, clusterId } = next;
+  if (!(await history.isWideRecorder(recorder)))
+    throw new CliError(
+      `${recorder} is not the recorder of a 256-bit cluster. Create the cluster with --value-bits 256, and deploy its contract first`,
+    );
+  const isSameRecorder = recorder === status.recorder;
+  if (isSameRecorder)
+    out.warn(
+      "the guard has this recorder already: keys that can write to it can still authorize payments",
+    );
+  if (next.charter === undefined) {
+    if (isSameRecorder && clusterId === status.clusterId) return;
+    return out.warn(
+      `the recorder may not know the cluster id ${clusterId}. With a mistyped one nothing is paid until another move. --charter with the cluster's charter.json verifies it`,
+    );
+  }
+  const { charter } = must(loadCharter(next.charter));
+  if ((await history.charterAt(recorder, charter.epoch)) !== charter.fingerprint)
+    throw new CliError(`the recorder ${recorder} does not have the charter of ${next.charter}`);
+  if (charter.clusterId !== clusterId)
+    throw new CliError(`the recorder's cluster is ${charter.clusterId}, and not ${clusterId}`);
+  const required = await history.guard.approvalsRequired(block);
+  const risk = required === null ? null : whyTooFew(required, charter.threshold);
+  if (risk !== null) out.warn(`${risk}. Raise k with \`quorate guard set-approvals\``);
+}
+
+/**
+ * Finds the source block from which observers and relays must read after the move. If the search
+ * fails or times out, it returns an earlier block, which is safe, so the owner still gets the call.
+ */
+async function findStartBlock(access: GuardAccess, seconds: number, out: Output): Promise<number> {
+  const { origin, history, block } = access;
+  const signal = AbortSignal.timeout(seconds * 1_000);
+  const note = pacedNotes(out);
+  const spentHashOf = async (key: Hex): Promise<Hex | null> =>
+    (await settledHashOf(access, key)) ?? (await history.guard.paidHashOf(key, block));
+  let startBlock = origin.firstSourceBlock;
+  try {
+    const { source, place } = openSourceOf(access, "filtered");
+    const range = { route: routeOf(place), from: startBlock, endBlock: place.source.endBlock };
+    const pages = readDeposits(source, range, { ...toolDependencies(), signal });
+    for await (startBlock of safeStartBlocks(pages, spentHashOf))
+      note(`all deposits before block ${startBlock} are paid`);
+  } catch (error) {
+    const why = signal.aborted ? "--timeout has passed" : messageOf(error);
+    out.warn(
+      `the search for the oldest unpaid deposit ended at block ${startBlock}, which is safe but may be needlessly early: ${why}`,
+    );
+  }
+  return startBlock;
+}

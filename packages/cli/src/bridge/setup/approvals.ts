@@ -1,0 +1,137 @@
+// Chooses and checks k, the number of approvals that a bridge's guard requires. The bridge file
+// stores k among the constructor's arguments, so that release 0.4.0 can read and compare it too.
+
+import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal";
+import type { Bridge } from "@quorate/settings/internal";
+import { COMMAND } from "../../shell/command-name.ts";
+import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
+import { OVERRIDE_ADVICE, spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
+import { type BridgeFile, withGroups } from "./bridge-file.ts";
+
+/** The name of both the constructor's parameter and the guard's view. */
+export const APPROVALS_ARGUMENT = "approvalsRequired";
+const KEY = `arguments.${APPROVALS_ARGUMENT}`;
+
+const UNKNOWN_THRESHOLD = `the cluster's present threshold is unknown, and k must exceed it. Give --threshold, as ${COMMAND} trustee list shows it`;
+
+export const BASIC_GUARD: DoctorCheck = check(
+  "guard",
+  "warn",
+  "it is a basic guard, which pays each hold after the delay unless a watch pauses it in time. It lacks approvals, withdraw and settle",
+  "prefer a contract that inherits QuorateApprovalGuard, as in docs/operate/bridge.md",
+);
+
+const writtenApprovals = (bridge: Bridge): unknown =>
+  Object.entries(bridge.arguments).find(([name]) => bareName(name) === APPROVALS_ARGUMENT)?.[1];
+
+/**
+ * The number of required approvals (k) in the bridge file. Null if it is missing or not a whole
+ * number.
+ */
+export function approvalsOf(bridge: Bridge): number | null {
+  const required = integerOf(writtenApprovals(bridge));
+  return required === null ? null : Number(required);
+}
+
+/**
+ * Defaults the number of required approvals to the cluster's threshold plus one, if the constructor
+ * takes that argument and the bridge file omits it.
+ */
+export function withDefaultApprovals(
+  file: BridgeFile,
+  artifact: Artifact,
+  threshold: number | null,
+): BridgeFile {
+  const isOpen = takesApprovals(artifact) && writtenApprovals(file.bridge) === undefined;
+  if (!isOpen || threshold === null) return file;
+  return withGroups(file, {
+    arguments: { ...file.bridge.arguments, [APPROVALS_ARGUMENT]: threshold + 1 },
+  });
+}
+
+function takesApprovals({ abi, isApprovalGuard }: Artifact): boolean {
+  const parameters = abi.find((item) => item.type === "constructor")?.inputs ?? [];
+  return (
+    isApprovalGuard && parameters.some(({ name = "" }) => bareName(name) === APPROVALS_ARGUMENT)
+  );
+}
+
+/**
+ * Checks the number of required approvals before a deployment.
+ * @param allowsFew reports an unsafe or unverified number as a warning instead of a failure
+ */
+export function checkPlannedApprovals(
+  bridge: Bridge,
+  artifact: Artifact,
+  threshold: number | null,
+  allowsFew: boolean,
+): readonly DoctorCheck[] {
+  const { guard } = bridge;
+  if (guard === undefined || !artifact.isGuard) return [];
+  if (!artifact.isApprovalGuard) return [BASIC_GUARD];
+  const guardians = Object.values<string>(guard.guardians);
+  if (guardians.includes(guard.owner))
+    return [
+      check("guard.owner", "fail", "is also a guardian, but the owner must not approve holds"),
+    ];
+  const { fail, warn } = verdicts(KEY);
+  if (!takesApprovals(artifact))
+    return [
+      fail(
+        `${artifact.name}'s constructor has no parameter of this name, so the number of required approvals cannot be checked before the deployment. Add the parameter`,
+      ),
+    ];
+  if (writtenApprovals(bridge) === undefined) return [fail(UNKNOWN_THRESHOLD)];
+  const required = approvalsOf(bridge);
+  if (required === null || required < 1) return [fail("must be a whole number of at least 1")];
+  if (required > guardians.length)
+    return [
+      fail(
+        `the approval threshold k = ${required} needs as many guardians, but guard.guardians has ${guardians.length}. Add guardians, which need no node: see ${COMMAND} bridge configure watch`,
+      ),
+    ];
+  const risk = threshold === null ? UNKNOWN_THRESHOLD : whyTooFew(required, threshold);
+  if (risk === null) return checkSpareGuardian(bridge, required);
+  if (allowsFew) return [warn(risk), ...checkSpareGuardian(bridge, required)];
+  const remedy = threshold === null ? "" : ` Set it to at least ${threshold + 1}.`;
+  return [fail(`${risk}.${remedy} ${OVERRIDE_ADVICE}`)];
+}
+
+/**
+ * Compares the number of approvals that the contract requires with the number in the bridge file.
+ * @param found the contract's number, or null for a basic guard, which has no approvals
+ */
+export function compareApprovals(bridge: Bridge, found: number | null): readonly DoctorCheck[] {
+  const { ok, fail } = verdicts(KEY);
+  const expected = approvalsOf(bridge);
+  if (found === expected) return found === null ? [] : [ok(String(found))];
+  const contract = found === null ? "is a basic guard without approvals" : `has ${found}`;
+  return [fail(`the contract ${contract}, and the file has ${expected ?? "none"}`)];
+}
+
+/**
+ * Warns about a deployed guard that matches the bridge file but is still risky: it requires no
+ * approvals, too few, or those of all its guardians.
+ */
+export function adviseOnApprovals(
+  bridge: Bridge,
+  threshold: number | null,
+): readonly DoctorCheck[] {
+  if (bridge.guard === undefined) return [];
+  const required = approvalsOf(bridge);
+  if (required === null) return [BASIC_GUARD];
+  const { skip, warn } = verdicts(KEY);
+  const spare = checkSpareGuardian(bridge, required);
+  if (threshold === null) return [skip(UNKNOWN_THRESHOLD), ...spare];
+  const risk = whyTooFew(required, threshold);
+  if (risk === null) return spare;
+  return [
+    warn(risk, `the owner raises it with ${COMMAND} guard set-approvals ${threshold + 1}`),
+    ...spare,
+  ];
+}
+
+function checkSpareGuardian({ guard }: Bridge, required: number): readonly DoctorCheck[] {
+  const advice = spareGuardianAdvice(required, Object.keys(guard?.guardians ?? {}).length);
+  return advice === null ? [] : [check("guard.guardians", "warn", advice)];
+}

@@ -1,0 +1,85 @@
+import { loadArtifact } from "@quorate/chain-evm/internal";
+import { command, flag, group } from "../../shell/command.ts";
+import { reportChecks } from "../../doctor/report.ts";
+import { must } from "../../shell/failure.ts";
+import { THRESHOLD } from "../payments/approval-count.ts";
+import { adviseOnApprovals } from "./approvals.ts";
+import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
+import { FILE, placeOf, readBridgeFile } from "./bridge-file.ts";
+import { CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
+import { checkDeployment, checkPlan } from "./compare.ts";
+import { configure } from "./configure.ts";
+import { tellConfirmations } from "./confirmations.ts";
+import { checkCode } from "./counterparts/code.ts";
+import { ALLOW_MISMATCH, applyOverrides, checkCounterparts } from "./counterparts/counterparts.ts";
+import { checkInstallation } from "./counterparts/installation.ts";
+import { deploy } from "./deploy.ts";
+import { checkAccounts, checkGuardFunds, guardiansOf, tellNext } from "./funds.ts";
+import { key } from "./key.ts";
+import { checkOverlaps } from "./routes/check-overlaps.ts";
+
+const check = command({
+  about: "compare the chains with the bridge file, and list the accounts that lack funds",
+  inputs: {
+    path: FILE,
+    ...ENDPOINTS,
+    artifact: flag(
+      "--artifact <file>",
+      "your own build of the consumer, to compare the deployed code",
+    ),
+    contract: flag("--contract <name>", "the consumer's name, if that file has several contracts"),
+    observer: flag(
+      "--observer <file>",
+      "an observer's configuration, to look for overlapping routes",
+    ),
+    cluster: CLUSTER,
+    threshold: THRESHOLD,
+    allowedMismatches: ALLOW_MISMATCH,
+  },
+  examples: [
+    "quorate bridge check \\",
+    "  --source-rpc https://a.example,https://b.example,https://c.example \\",
+    "  --rpc https://x.example,https://y.example,https://z.example",
+  ],
+  notes: `It compares the contract's views with the file and with the source, the tokens and an adapter's
+other half, and simulates one deposit. It looks for overlapping routes in the file's directory.
+With --artifact it compares the code, and with --cluster it checks the trustees' accounts.
+With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
+It does not ask the watches: see docs/operate/bridge.md before you fund a guard.
+Exit code 1 if anything differs, or an account can't pay for one call.`,
+  run: async (given, out) => {
+    const file = readBridgeFile(given.path);
+    const artifact =
+      given.artifact === undefined ? null : must(loadArtifact(given.artifact, given.contract));
+    const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
+    const chains = await openChains(file, given, out);
+    const access = { file, chains, allowances: await allowancesOf(file, chains) };
+    const compared = [
+      ...(await checkPlan(access)),
+      ...(await checkDeployment(access)),
+      ...applyOverrides(await checkCode(access, artifact), given.allowedMismatches),
+      ...applyOverrides(await checkOverlaps(access, given.observer), given.allowedMismatches),
+      ...(await checkCounterparts(access, given)),
+    ];
+    const installation = await checkInstallation(access, given);
+    const accounts = [...guardiansOf(file.bridge), ...(cluster?.payers ?? [])];
+    const funds = [...(await checkGuardFunds(access)), ...(await checkAccounts(access, accounts))];
+    const isSame = [...compared, ...installation].every(({ level }) => level !== "fail");
+    const threshold = await presentThreshold(chains, cluster, given.threshold);
+    const risks = isSame ? adviseOnApprovals(file.bridge, threshold) : [];
+    const placed = [...compared, ...risks].map((one) =>
+      out.json ? one : { ...one, name: placeOf(file, one.name) },
+    );
+    const exitCode = reportChecks([...placed, ...installation, ...funds], out);
+    if (isSame) tellConfirmations(access, { isClusterVerified: cluster !== null }, out);
+    if (!out.json)
+      tellNext(out, isSame ? funds : [], [
+        isSame
+          ? "confirm each warning above. Then make a small deposit, and follow it: see docs/operate/bridge.md"
+          : "send no money to the contract until you know why it differs from the file. After an owner's change, update the file",
+      ]);
+    return exitCode;
+  },
+});
+
+export const COMMANDS = { bridge: group({ key, deploy, configure, check }) };

@@ -1,0 +1,107 @@
+import { readWords } from "@quorate/chain-evm/internal";
+import { type Charter, valueBitsOf } from "@quorate/core";
+import type { BridgeProblem } from "@quorate/settings/internal";
+import { flag } from "../../shell/command.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { usageError } from "../../shell/failure.ts";
+import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
+import type { BridgeChains } from "./bridge-chains.ts";
+import { type BridgeFile, refusal } from "./bridge-file.ts";
+import type { Account } from "./funds.ts";
+
+export const CLUSTER = flag(
+  "--cluster <dir>",
+  "the directory that `cluster create` made",
+  directoryOf,
+);
+
+/** The cluster's identity, which must match the bridge file. */
+export interface ClusterFacts {
+  readonly clusterId: string;
+  readonly chain: { readonly chainId: number; readonly contractAddress: string };
+}
+
+export interface BridgeCluster extends ClusterFacts {
+  /** The cluster's first charter. */
+  readonly charter: Charter;
+  /** The trustees' accounts in BFT mode, where trustees pay for deliveries. Empty in etcd mode. */
+  readonly payers: readonly Account[];
+}
+
+/** @throws CliError if the cluster can't serve a bridge, or is not the one that the file names */
+export async function openCluster(directory: string, file: BridgeFile): Promise<BridgeCluster> {
+  const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
+  if (valueBitsOf(charter) !== 256)
+    throw usageError(
+      `the cluster in ${directory} has 64-bit values, which are too small for a hash and can't be widened. Create a new cluster from the same cards: ${COMMAND} cluster create --value-bits 256`,
+    );
+  insistOnCluster(file, settings, directory);
+  const trustees = charter.trustees.map(
+    ({ nodeId, evmAddress }): Account => ({ role: "trustee", name: nodeId, address: evmAddress }),
+  );
+  refuseCharterKeys(file, trustees);
+  const { clusterId, chain } = settings;
+  return { clusterId, chain, charter, payers: configs.has("submitter") ? [] : trustees };
+}
+
+/**
+ * The cluster's current threshold. Its directory holds only the first charter, so that charter's
+ * threshold is used only while it is still in force at the recorder.
+ * @param given the value of `--threshold`
+ * @returns null if the threshold is unknown
+ * @throws CliError if `--threshold` contradicts the charter in force
+ */
+export async function presentThreshold(
+  chains: BridgeChains,
+  cluster: BridgeCluster | null,
+  given: number | undefined,
+): Promise<number | null> {
+  if (cluster === null) return given ?? null;
+  const [, inForce] = await readWords(chains.at(cluster.chain.contractAddress), "inForce");
+  const { fingerprint, threshold } = cluster.charter;
+  if (inForce !== BigInt(fingerprint)) return given ?? null;
+  if (given !== undefined && given !== threshold)
+    throw usageError(
+      `--threshold is ${given}, but the charter in force has ${threshold}: leave out --threshold`,
+    );
+  return threshold;
+}
+
+/**
+ * Checks that the bridge file names this cluster.
+ * @param origin the file or directory that the cluster's facts came from, for the error
+ * @throws CliError
+ */
+export function insistOnCluster(
+  file: BridgeFile,
+  { clusterId, chain }: ClusterFacts,
+  origin: string,
+): void {
+  const { destination, cluster } = file.bridge;
+  const pairs = [
+    ["destination.chainId", destination.chainId, chain.chainId],
+    ["cluster.id", cluster?.id, clusterId],
+    ["cluster.recorder", cluster?.recorder, chain.contractAddress],
+  ] as const;
+  const problems = pairs
+    .filter(([, written, actual]) => written !== undefined && written !== actual)
+    .map(([path, , actual]) => ({ path, message: `is ${actual} in ${origin}` }));
+  if (problems.length > 0) throw refusal(file, problems);
+}
+
+/**
+ * Refuses a guardian that uses a trustee's charter account, because stealing the charter's keys
+ * must not yield the guardians' keys too.
+ * @throws CliError
+ */
+export function refuseCharterKeys(file: BridgeFile, trustees: readonly Account[]): void {
+  const problems = Object.entries<string>(file.bridge.guard?.guardians ?? {})
+    .filter(([, address]) => trustees.some((trustee) => trustee.address === address))
+    .map(
+      ([name]): BridgeProblem => ({
+        path: `guard.guardians.${name}`,
+        message: `is a trustee's account in the charter. A guardian needs its own key: ${COMMAND} bridge key`,
+      }),
+    );
+  if (problems.length > 0) throw refusal(file, problems);
+}

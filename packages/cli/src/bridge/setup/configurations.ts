@@ -1,0 +1,200 @@
+// Builds an observer's or a relay's configuration from the bridge file, the operator's own
+// endpoints, and the existing configuration's other settings.
+
+import { existsSync } from "node:fs";
+import { mkdir, rm } from "node:fs/promises";
+import { isIPv6 } from "node:net";
+import { dirname } from "node:path";
+import { isRecord, type Result } from "@quorate/core";
+import { describeProblems, type NodeSettings, replaceFile } from "@quorate/settings";
+import { usageError } from "../../shell/failure.ts";
+import type { KeySettings } from "../../shell/keys/sending-key.ts";
+import { readConfig } from "../../cluster/create/cluster-directory.ts";
+import { type BridgeFile, refusal, type Tree } from "./bridge-file.ts";
+
+interface Own {
+  readonly sourceRpc: readonly string[];
+  readonly rpc: readonly string[];
+  readonly apiPort: number | undefined;
+  readonly warn: (text: string) => void;
+}
+
+const groupOf = (json: unknown): Tree => (isRecord(json) ? json : {});
+
+export const readExistingConfig = (path: string): Tree =>
+  existsSync(path) ? readConfig(path) : {};
+
+const routesOf = (config: Tree): readonly Tree[] => [config["routes"] ?? []].flat().map(groupOf);
+
+/** The settings of the watch on the bridge's route. Empty if it has none. */
+export const watchIn = (config: Tree, { bridge }: BridgeFile): Tree =>
+  groupOf(routesOf(config).find((route) => route["name"] === bridge.name)?.["watch"]);
+
+/**
+ * Builds an observer's configuration, adding or updating the route with the bridge's name.
+ * @param own `key` is null for no watch, and `node` is null for a watch without a node
+ * @throws CliError
+ */
+export function observerConfig(
+  file: BridgeFile,
+  own: Own & { readonly node: NodeSettings | null; readonly key: KeySettings | null },
+  before: Tree,
+): Tree {
+  const { name, destination, deployment } = file.bridge;
+  const shared = ["source", "destination", "watch"].filter((key) => key in before);
+  if (shared.length > 0)
+    throw usageError(
+      `observer.json has ${shared.join(", ")} outside the list routes, which a new route would inherit. Move them into their routes: see docs/build/observer.md#several-routes`,
+    );
+  const routes = routesOf(before);
+  const old = routes.find((route) => route["name"] === name);
+  refuseOtherConsumer(
+    file,
+    old ?? {},
+    `observer.json has a route of this name for another consumer: give the new bridge another name. If it replaces that consumer, first end the old route: see docs/build/consumers.md#replace-a-consumer`,
+  );
+  for (const other of routes.filter((route) => route !== old)) {
+    if (isSameConsumer(file, other))
+      throw refusal(file, [
+        {
+          path: "name",
+          message: `observer.json already has this bridge, under the name ${String(other["name"])}`,
+        },
+      ]);
+    if (own.key !== null && "watch" in other && keyOf(groupOf(other["watch"])) === keyOf(own.key))
+      throw usageError(
+        `the watch of ${String(other["name"])} uses ${keyOf(own.key)}, and each needs its own key: give --key or --signer`,
+      );
+  }
+  const { chainId, quiet, leastTipGwei } = destination;
+  const watch = {
+    ...groupOf(old?.["watch"]),
+    rpcUrls: own.rpc,
+    startBlock: deployment?.block,
+    ...own.key,
+    standalone: own.node === null ? true : undefined,
+    ...defined({ quiet, leastTipGwei, mints: file.bridge.guard?.mints }),
+  };
+  const route = {
+    ...old,
+    name,
+    source: sourceOf(file, own, old ?? {}),
+    destination: { ...groupOf(old?.["destination"]), chainId, consumer: consumerOf(file) },
+    watch: own.key === null ? undefined : watch,
+  };
+  return {
+    ...(own.node && { node: { url: urlOf(own.node.api), tokenFile: "vote.token" } }),
+    ...withApiPort(before, own),
+    routes:
+      old === undefined ? [...routes, route] : routes.map((one) => (one === old ? route : one)),
+  };
+}
+
+/**
+ * Identifies a watch's key, to detect reuse: by its account in a remote signer, or else by its
+ * file.
+ */
+function keyOf({ keyFile = "guardian.key", signer }: Partial<KeySettings>): string {
+  const { address, file = keyFile } = groupOf(signer);
+  return typeof address === "string" ? address.toLowerCase() : String(file);
+}
+
+/** @throws CliError */
+export function relayConfig(
+  file: BridgeFile,
+  own: Own & { readonly key: KeySettings },
+  before: Tree,
+): Tree {
+  refuseOtherConsumer(
+    file,
+    before,
+    "relay.json is for another consumer, and a relay serves only one: name another directory with --dir",
+  );
+  const { leastTipGwei, ...destination } = groupOf(file.tree["destination"]);
+  const sender = { ...groupOf(before["sender"]), ...defined({ leastTipGwei }) };
+  return {
+    ...withApiPort(before, own),
+    source: sourceOf(file, own, before),
+    destination: {
+      ...groupOf(before["destination"]),
+      ...destination,
+      rpcUrls: own.rpc,
+      consumer: consumerOf(file),
+    },
+    payerKeyFile: own.key.keyFile,
+    payerSigner: own.key.signer,
+    sender: Object.keys(sender).length > 0 ? sender : undefined,
+  };
+}
+
+/**
+ * Merges the bridge file's `source` into the existing one. An outdated file must not widen the
+ * block range: deposits before a raised start may have been paid by hand, and those after an end
+ * belong to a successor.
+ */
+function sourceOf(file: BridgeFile, { sourceRpc, warn }: Own, before: Tree): Tree {
+  const { where: _replaced, finality, ...old } = groupOf(before["source"]);
+  const written = groupOf(file.tree["source"]);
+  const startBlock = Math.max(file.bridge.source.startBlock, Number(old["startBlock"] ?? 0));
+  const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, startBlock };
+  for (const key of ["startBlock", "endBlock"].filter((one) => source[one] !== written[one]))
+    warn(
+      `your source.${key} stays ${String(source[key])}, although ${file.path} covers more blocks`,
+    );
+  const [was, agreed] = [finality, written["finality"] ?? "finalized"].map(String);
+  if (finality !== undefined && was !== agreed)
+    warn(
+      `your source.finality was ${was}, and is now ${agreed}, as in ${file.path}. All trustees need the same: ask the coordinator if that is too weak`,
+    );
+  return source;
+}
+
+const consumerOf = ({ tree }: BridgeFile): unknown => groupOf(tree["deployment"])["address"];
+
+function isSameConsumer({ bridge }: BridgeFile, route: Tree): boolean {
+  return (
+    String(groupOf(route["destination"])["consumer"]).toLowerCase() === bridge.deployment?.address
+  );
+}
+
+function refuseOtherConsumer(file: BridgeFile, route: Tree, message: string): void {
+  if ("destination" in route && !isSameConsumer(file, route)) throw usageError(message);
+}
+
+const defined = (tree: Tree): Tree =>
+  Object.fromEntries(Object.entries(tree).filter(([, value]) => value !== undefined));
+
+const withApiPort = (config: Tree, { apiPort }: Own): Tree => ({
+  ...config,
+  api: { ...groupOf(config["api"]), ...defined({ port: apiPort }) },
+});
+
+function urlOf({ host, port }: NodeSettings["api"]): string {
+  const local = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
+  return `http://${isIPv6(local) ? `[${local}]` : local}:${port}`;
+}
+
+/**
+ * Writes a configuration, but only if its process would load it without errors.
+ * @param beforeWrite may refuse the loaded settings by throwing
+ * @throws CliError
+ */
+export async function writeConfig<Settings>(
+  path: string,
+  config: Tree,
+  load: (draft: string) => Result<Settings, Parameters<typeof describeProblems>[0]>,
+  beforeWrite?: (settings: Settings) => void,
+): Promise<void> {
+  const text = `${JSON.stringify(config, null, 2)}\n`;
+  const draft = `${path}.draft`;
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await replaceFile(draft, text);
+  const loaded = load(draft);
+  await rm(draft);
+  if (!loaded.ok)
+    throw usageError(
+      `${path} was not written: ${describeProblems(loaded.error).replaceAll(draft, path)}`,
+    );
+  beforeWrite?.(loaded.value);
+  await replaceFile(path, text);
+}

@@ -1,0 +1,36 @@
+import { finalizedDepth, integerOf } from "@quorate/chain-evm/internal";
+import { toggle } from "../../../shell/command.ts";
+import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
+import { argumentNamed } from "../adapter-path.ts";
+import type { BridgeChains } from "../bridge-chains.ts";
+import type { BridgeFile } from "../bridge-file.ts";
+import { finalityProblem } from "@quorate/observer/internal";
+
+export const ALLOW_SHALLOW_FINALITY = toggle(
+  "--allow-shallow-finality",
+  "deploy a DVN although finalized blocks have fewer confirmations than it vouches for",
+);
+
+/**
+ * Checks that finalized blocks are deep enough. A DVN tells LayerZero that each packet has
+ * `confirmationsMax` confirmations, but a chain may finalize a block sooner. Only a new deployment
+ * is refused for this: an existing route's observers must all keep the same finality, or they miss
+ * each other's deadlines.
+ */
+export async function checkFinalityDepth(
+  { bridge }: BridgeFile,
+  { source }: BridgeChains,
+  isAllowed: boolean,
+): Promise<readonly DoctorCheck[]> {
+  const { warn, fail, skip } = verdicts("source.finality");
+  const vouched = Number(integerOf(argumentNamed(bridge.arguments, "confirmationsMax")) ?? 0);
+  const problem = finalityProblem(bridge.source.finality, vouched);
+  if (problem !== null) return [fail(problem)];
+  if (vouched === 0 || bridge.source.finality.kind !== "finalized") return [];
+  const depth = await probe((signal) => finalizedDepth(source, { signal }));
+  if (!depth.ok) return [skip(`the depth of a finalized block is unknown: ${depth.problem}`)];
+  if (depth.value >= vouched) return [];
+  const detail = `a finalized block of chain ${bridge.source.chainId} has ${depth.value} confirmations, but arguments.confirmationsMax is ${vouched}, so the DVN would vouch for blocks that its observers have not waited for`;
+  const advice = `set source.finality to ${vouched} or more, or lower confirmationsMax. To rely on the chain's finality instead, add --allow-shallow-finality`;
+  return [isAllowed ? warn(detail) : fail(detail, advice)];
+}

@@ -1,0 +1,52 @@
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isRecord } from "@quorate/core";
+import { replaceFile } from "@quorate/settings";
+import { usageError } from "../../../shell/failure.ts";
+import { observerDirectoryOf, SEPARATE_KEYS_PAGE } from "../../../shell/keys/directories.ts";
+import { shellWord } from "../../../shell/shell-word.ts";
+import type { Output } from "../../../shell/terminal.ts";
+import type { Tree } from "../bridge-file.ts";
+
+const TOKEN = "vote.token";
+
+/**
+ * Chooses the directory of `observer.json`, and guards against creating a second such file. A
+ * second file would lack the first one's routes and route history, so overlaps would go undetected.
+ * @param given `directory` is the node's, and `home` is the value of `--out`
+ * @throws CliError
+ */
+export function chooseObserverDirectory(
+  { directory, home }: { readonly directory: string; readonly home: string | undefined },
+  out: Output,
+): string {
+  const hasObserver = (place: string): boolean => existsSync(join(place, "observer.json"));
+  if (home === undefined) {
+    const usual = observerDirectoryOf(directory);
+    if (hasObserver(usual) || existsSync(join(usual, "guardian.key")))
+      out.warn(
+        `${usual} looks like this trustee's observer, but the command uses ${directory}. To use the observer's own directory, add --out ${shellWord(usual)}`,
+      );
+    return directory;
+  }
+  if (hasObserver(directory) && !hasObserver(home))
+    throw usageError(
+      `${directory} has an observer.json, whose routes and state a new one in ${home} would lack. First move the observer there: see ${SEPARATE_KEYS_PAGE}`,
+    );
+  return home;
+}
+
+/** Copies the node's vote token, unless the observer has a token or its configuration names another. */
+export async function giveVoteToken(
+  nodeDirectory: string,
+  directory: string,
+  { node }: Tree,
+  out: Output,
+): Promise<void> {
+  const [from, to] = [join(nodeDirectory, TOKEN), join(directory, TOKEN)];
+  if (!isRecord(node) || node["tokenFile"] !== TOKEN || existsSync(to)) return;
+  if (!existsSync(from)) return out.warn(`${to} is missing: put a vote token of your node there`);
+  await replaceFile(to, await readFile(from, "utf8"));
+  out.note(`${to} is a copy of ${from}`);
+}

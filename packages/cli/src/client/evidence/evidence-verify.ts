@@ -1,0 +1,170 @@
+import {
+  type EvidenceVerdict,
+  isRecord,
+  markedVersion,
+  parseBytes32,
+  verifyEvidenceFile,
+  whyNewer,
+} from "@quorate/core";
+import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
+import { loadEvidence, readJson, whyCharterIsNewer } from "@quorate/files";
+import * as precharter from "@quorate/precharter/evidence";
+import { argument, command, flag, repeated } from "../../shell/command.ts";
+import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
+import { readCharterFile } from "../../shell/signed-files.ts";
+import type { Style } from "../../shell/terminal.ts";
+
+export type FileVerdict =
+  | ({
+      readonly file: string;
+      readonly ok: true;
+      readonly pinned: boolean;
+      /**
+       * Set if the pre-charter release exported the file. `sets` then holds trustee sets, not
+       * charters.
+       */
+      readonly precharter?: true;
+    } & EvidenceVerdict)
+  | {
+      readonly file: string;
+      readonly ok: false;
+      readonly problem: string;
+      /**
+       * Set if a newer release exported the file. It could not be checked, and may well be valid.
+       */
+      readonly newer?: true;
+    };
+
+/** The exit code for a file that could not be checked, as for an unfinished `quorate audit`. */
+const EXIT_NOT_CHECKED = 2;
+
+/** Verifies each evidence file, and prints one sentence on what it proves. */
+export const verifyFiles = command({
+  about: "check evidence files, with no network and no database",
+  inputs: {
+    files: argument<readonly string[]>("<file...>", "files as exported"),
+    charter: repeated(
+      "--charter <hash or file>",
+      "a charter that you trust: its fingerprint, or charter.json; may be given several times",
+    ),
+    setFingerprint: repeated(
+      "--set-fingerprint <hex>",
+      "a pre-charter trustee set that you trust; may be given several times",
+    ),
+    cluster: flag(
+      "--cluster <file>",
+      "a pre-charter cluster.json with the trustee set that you trust",
+    ),
+  },
+  examples: [
+    "quorate evidence verify tx-1.evidence.json",
+    "quorate evidence verify *.evidence.json --charter my-cluster/charter.json",
+    "quorate evidence verify old.evidence.json --cluster old-cluster/cluster.json",
+    "quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'",
+  ],
+  notes: `The charter inside a file may be forged. Without --charter, the output gives the charter
+fingerprint under which the evidence is valid; with --charter every charter of the file must be one that you
+named. Exit code 0: every file is good, 1: one is not, 2: one needs a newer release.`,
+  run: async ({ files, charter, setFingerprint, cluster }, out) => {
+    const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];
+    const pins = named.length === 0 ? null : new Set(named);
+    const verdicts = files.map((file) => judgeFile(file, pins));
+    const ok = verdicts.every((verdict) => verdict.ok);
+    const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
+    out.answer({ ok, files: verdicts }, sentences.join("\n"));
+    const isAnyBad = verdicts.some((verdict) => !verdict.ok && !verdict.newer);
+    if (!ok && !isAnyBad) return EXIT_NOT_CHECKED;
+    return exitCodeIf(ok);
+  },
+});
+
+/** The fingerprints of the charters that the user trusts, from `--charter`. */
+async function charterPins(charter: readonly string[]): Promise<readonly string[]> {
+  const named = charter.map(async (text): Promise<string> => {
+    const fingerprint = parseBytes32(text);
+    return fingerprint.ok ? fingerprint.value : (await readCharterFile(text)).fingerprint;
+  });
+  return await Promise.all(named);
+}
+
+/**
+ * The trusted fingerprints from the pre-charter flags `--set-fingerprint` and `--cluster`. These
+ * accept a charter too, so that an old script also works on new evidence.
+ */
+async function setPins(
+  fingerprints: readonly string[],
+  clusterFile: string | undefined,
+): Promise<readonly string[]> {
+  const pins = fingerprints.flatMap((text) => {
+    const digits = /^(?:0x)?([0-9a-f]{64})$/.exec(text.toLowerCase())?.[1];
+    if (digits === undefined) throw usageError("--set-fingerprint must be 64 hexadecimal digits");
+    return [digits, `0x${digits}`];
+  });
+  if (clusterFile === undefined) return pins;
+  const json = readJson(clusterFile);
+  if (json.ok && markedVersion(json.value, "charter") !== null)
+    return [...pins, (await readCharterFile(clusterFile)).fingerprint];
+  return [...pins, precharter.trusteeSetFingerprint(must(precharter.loadClusterFile(clusterFile)))];
+}
+
+function judgeFile(file: string, pins: ReadonlySet<string> | null): FileVerdict {
+  const bytes = loadEvidence(file);
+  if (bytes.ok) return judgeBytes(file, bytes.value, pins);
+  const problem = whyEvidenceIsNewer(file);
+  if (problem !== null) return { file, ok: false, problem, newer: true };
+  return { file, ok: false, problem: bytes.error };
+}
+
+function whyEvidenceIsNewer(file: string): string | null {
+  const json = readJson(file);
+  if (!json.ok || !isRecord(json.value)) return null;
+  const charters = [json.value["charters"]].flat();
+  return (
+    whyNewer(json.value, "evidence", "the file") ??
+    charters.map((one) => whyCharterIsNewer(one, "a charter in the file")).find(Boolean) ??
+    null
+  );
+}
+
+/** @param pins the fingerprints of the trusted charters, or null to accept those in the file */
+export function judgeBytes(
+  file: string,
+  bytes: Uint8Array,
+  pins: ReadonlySet<string> | null,
+): FileVerdict {
+  const isPrecharter = precharter.hasEvidenceMark(bytes);
+  const read = (isPrecharter ? precharter.verifyEvidenceFile : verifyEvidenceFile)(bytes, verify);
+  if (!read.ok) return { file, ok: false, problem: read.error };
+  const foreign = read.value.sets.find((set) => pins?.has(set.fingerprint) === false);
+  if (foreign !== undefined) {
+    const { epoch, fingerprint } = foreign;
+    const problem = `its ${isPrecharter ? "trustee set" : "charter"} of epoch ${epoch} has the fingerprint ${fingerprint}, which is not one that you named`;
+    return { file, ok: false, problem };
+  }
+  return {
+    file,
+    ok: true,
+    pinned: pins !== null,
+    ...read.value,
+    ...(isPrecharter && { precharter: true }),
+  };
+}
+
+/** Formats one file's verdict as a sentence. */
+export function sentenceOf(verdict: FileVerdict, style: Style): string {
+  if (!verdict.ok && verdict.newer)
+    return `${verdict.file}: ${style.warn("NOT CHECKED")}: ${verdict.problem}`;
+  if (!verdict.ok) return `${verdict.file}: ${style.bad("NOT GOOD")}: ${verdict.problem}`;
+  const { file, grade, finding, pinned, sets } = verdict;
+  const proven = finding.replace(/\.$/, "");
+  const list = new Intl.ListFormat("en");
+  const epochs = list.format(sets.map((set) => `epoch ${set.epoch}`));
+  const named = list.format(
+    sets.map((set) => `that of epoch ${set.epoch} has the fingerprint ${set.fingerprint}`),
+  );
+  const basis = verdict.precharter ? "trustee set" : "charter";
+  const holds = pinned
+    ? `under the ${basis} of ${epochs}, which you named`
+    : `provided that the ${basis} is real: ${named}`;
+  return `${file}: ${style.good(`GOOD, ${grade}`)}: ${proven}; ${holds}.`;
+}

@@ -1,0 +1,121 @@
+import { recoverSigner } from "@quorate/chain-evm";
+import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
+import { readVotes } from "@quorate/files/votes";
+import { sampleLedger } from "@quorate/ledger";
+import { expect, test } from "vitest";
+import {
+  done,
+  failure,
+  quorate,
+  quorateProgram,
+  runProcess,
+  serve,
+} from "../../testing/fixtures.ts";
+import { FORMATS } from "./formats.ts";
+
+const IDS = Array.from({ length: 7 }, (_, i) => `sample-${i}`);
+const ledger = await sampleLedger(
+  { transactions: IDS.length, frameVotes: 3, signerOf: createVoteSigner },
+  { verify: verifyEd25519, recover: recoverSigner },
+);
+
+/** A node's ledger, as a proxy serves it below a path. */
+async function serveNode(): Promise<string> {
+  const origin = await serve(async ({ url = "" }, response) => {
+    const [, path] = url.split(/^\/quorate\/ledger\//);
+    const bytes = path === undefined ? null : await ledger.read(path);
+    response.writeHead(bytes === null ? 404 : 200).end(bytes);
+  });
+  return `${origin}/quorate`;
+}
+
+/** Three pages. Every tenth result is aborted, and number 3 is still on its way. */
+function serveSubmitter(): Promise<string> {
+  const stateOf = (i) => (i === 3 ? "INCLUDED" : i % 10 === 0 ? "ABORTED" : "FINALIZED");
+  const empty = { nonce: null, txHash: null, blockNumber: null, reason: null, finalizedAt: null };
+  const rest = { key: "", epoch: 1, decisionRevision: "1", tries: 0, confirmedAt: null };
+  const times = { queuedAt: new Date(0).toISOString(), archivedAt: null };
+  const all = Array.from({ length: 1_100 }, (_, i) => ({
+    ...empty,
+    ...rest,
+    ...times,
+    txId: `tx-${i}`,
+    value: String(i),
+    state: stateOf(i),
+  }));
+  return serve(({ url = "" }, response) => {
+    const query = new URL(url, "http://localhost").searchParams;
+    const from = Number(query.get("after"));
+    const to = from + Number(query.get("limit"));
+    const next = to < all.length ? String(to) : null;
+    response.end(JSON.stringify({ submissions: all.slice(from, to), next }));
+  });
+}
+
+async function idsInPages(source: string, limit: number): Promise<string[]> {
+  const ids: string[] = [];
+  for (let after = []; ; ) {
+    const page = JSON.parse(await done("export", source, "--json", `--limit=${limit}`, ...after));
+    expect(page.results.length).toBeLessThanOrEqual(limit);
+    ids.push(...page.results.map(({ id }) => id));
+    after = [`--after=${page.cursor}`];
+    if (page.hasMore) continue;
+    expect(JSON.parse(await done("export", source, "--json", ...after)).results).toEqual([]);
+    return ids;
+  }
+}
+
+test.each([1, 2, 3, 7, 100])("pages of %d hold each result of a ledger once", async (limit) => {
+  expect(await idsInPages(`--node=${await serveNode()}`, limit)).toEqual(IDS);
+});
+
+test("pages hold each final result of a submitter once, and an unfinished one is named", async () => {
+  const source = `--submitter=${await serveSubmitter()}`;
+  const final = [...Array(1_100).keys()].filter((i) => i !== 3 && i % 10 !== 0);
+  for (const limit of [300, 449])
+    expect(await idsInPages(source, limit)).toEqual(final.map((i) => `tx-${i}`));
+  expect((await quorate("export", source)).stderr).toContain("tx-3 is not final yet");
+});
+
+test("CSV has a header, and its end says how to go on", async () => {
+  const { stdout, stderr } = await quorate("export", "--node", await serveNode(), "--limit=2");
+  expect(stdout.split("\n")).toEqual([
+    "id,value,valueHex,chainTx",
+    expect.stringContaining(`"'sample-0","'0","'0x${"0".repeat(64)}",`),
+    expect.stringContaining(`"'sample-1","'1",`),
+  ]);
+  expect(stderr).toMatch(/results: 2; there are more: --after 2027-\d+-2$/);
+});
+
+test("no cell is a number, a date or a formula to a spreadsheet", () => {
+  const row = { id: "may-1", value: String(2n ** 255n), valueHex: null, chainTx: '=A1&",x"' };
+  expect(FORMATS.csv.lineOf(row)).toBe(`"'may-1","'${2n ** 255n}",,"'=A1&"",x"""`);
+});
+
+test("vote --file reads exported JSON Lines", async () => {
+  const lines = await done("export", "--node", await serveNode(), "--format=jsonl");
+  const read = await readVotes([Buffer.from(lines)], { valueBits: 64 });
+  expect(read.value.votes).toMatchObject(IDS.map((txId, i) => ({ txId, value: BigInt(i) })));
+});
+
+test("a wrong cursor or a missing ledger gives an error and no rows", async () => {
+  const node = await serveNode();
+  const exported = (...flags) => quorate("export", "--node", ...flags);
+  expect(await exported(node, "--after=s-1")).toEqual(failure(2, "from the same source"));
+  expect(await exported(node, "--after=2027-9999-1")).toEqual(failure(1, "ends before --after"));
+  expect(await exported(`${node}/none`)).toEqual(failure(1, "--submitter URL"));
+});
+
+test.each(["", "/", "/ledger"])("audit finds the ledger at /quorate%s", async (end) => {
+  const { stdout } = await quorate("audit", `${await serveNode()}${end}`, "--json");
+  expect(JSON.parse(stdout)).toMatchObject({ verdict: "PASS" });
+});
+
+test("an export to a full disk fails, and names no cursor", async () => {
+  const line = [...quorateProgram(), "export", "--node", await serveNode()];
+  expect(await runProcess(["sh", "-c", '"$@" >/dev/full', "sh", ...line])).toEqual({
+    code: 1,
+    stdout: "",
+    stderr: "quorate: the output can't be written (the disk is full), so its file is incomplete\n",
+  });
+});

@@ -1,0 +1,82 @@
+import { ledgerAt } from "@quorate/ledger-io";
+import { configuredKind, nodeClientFrom, submitterClientFrom } from "../../shell/clients.ts";
+import { choice, command, flag, type ValuesOf } from "../../shell/command.ts";
+import { OutputError, usageError } from "../../shell/failure.ts";
+import { NODE, SUBMITTER, wholeNumber } from "../../shell/options.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { FORMATS, type ResultRow, rowOf } from "./formats.ts";
+import { type FinalResult, resultsAtSubmitter, resultsInLedger } from "./sources.ts";
+
+/** The default `--limit` with `--json`, because the whole document is built in memory. */
+const JSON_LIMIT_DEFAULT = 10_000;
+
+const INPUTS = {
+  format: choice("--format <format>", "the default is csv", ["csv", "jsonl"]),
+  limit: flag("-l, --limit <count>", "maximum number of results", wholeNumber(1, 2 ** 48)),
+  after: flag("--after <cursor>", "continue an earlier export, from the cursor that it printed"),
+  node: NODE,
+  submitter: SUBMITTER,
+};
+
+const exportResults = command({
+  inputs: INPUTS,
+  json: `print one JSON document, by default with up to ${JSON_LIMIT_DEFAULT} results`,
+  examples: [
+    "quorate export > results.csv",
+    "quorate export --format jsonl --limit 1000",
+    "quorate export --format jsonl --after 2027-5310-1 >> results.jsonl",
+    "quorate export --submitter http://127.0.0.1:7600",
+  ],
+  notes: `It reads a node's ledger, or the submitter's history, and trusts that process.
+To keep an application up to date, use "quorate outcomes", which also lists aborts.
+Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
+  run: async (given, out) => {
+    if (out.json && given.format !== undefined)
+      throw usageError("give --json or --format, not both");
+    const limit = given.limit ?? (out.json ? JSON_LIMIT_DEFAULT : Number.POSITIVE_INFINITY);
+    const format = FORMATS[given.format ?? "csv"];
+    const results: ResultRow[] = [];
+    const writeHeader = (): void => {
+      if (!out.json && format.header !== null) out.data(format.header);
+    };
+    let cursor = given.after ?? null;
+    let count = 0;
+    let hasMore = false;
+    try {
+      for await (const result of resultsFrom(given, out)) {
+        if (out.isClosed?.()) return;
+        hasMore = count === limit;
+        if (hasMore) break;
+        if (count++ === 0) writeHeader();
+        if (out.json) results.push(rowOf(result));
+        else out.data(format.lineOf(rowOf(result)));
+        cursor = result.cursor;
+      }
+    } catch (error) {
+      if (count > 0 && !out.json && !(error instanceof OutputError))
+        out.warn(
+          `the export was interrupted after ${count} results; continue with --after ${cursor}`,
+        );
+      throw error;
+    }
+    if (count === 0) writeHeader();
+    out.answer({ results, hasMore, cursor }, null);
+    if (out.json) return;
+    const next = `${hasMore ? "there are more" : "for later ones"}: --after ${cursor}`;
+    out.note(`results: ${count}${cursor === null ? "" : `; ${next}`}`);
+  },
+});
+
+export const COMMANDS = { export: exportResults };
+
+function resultsFrom(
+  { node, submitter, after }: ValuesOf<typeof INPUTS>,
+  out: Output,
+): AsyncIterable<FinalResult> {
+  if (node !== undefined && submitter !== undefined)
+    throw usageError("give --node or --submitter, not both");
+  const asksSubmitter =
+    submitter !== undefined || (node === undefined && configuredKind() === "submitter");
+  if (asksSubmitter) return resultsAtSubmitter(submitterClientFrom(submitter), after, out.warn);
+  return resultsInLedger(ledgerAt(`${nodeClientFrom(node).url}/ledger`), after, out.warn);
+}

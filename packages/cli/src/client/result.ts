@@ -1,0 +1,240 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { createEvmChain } from "@quorate/chain-evm";
+import {
+  type ClusterId,
+  type EvmAddress,
+  formatValue,
+  formatValueHex,
+  parseClusterId,
+  parseEvmAddress,
+  recordKeyOf,
+  type TxId,
+} from "@quorate/core";
+import { ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
+import type { FullChain } from "@quorate/ports/internal";
+import { toolDependencies } from "@quorate/provision";
+import { CONFIG, settingsIn } from "../cluster/access/cluster-access.ts";
+import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.ts";
+import { runningState } from "../local/dev/state.ts";
+import { DEVELOPMENT_CHAINS } from "../doctor/chain-look.ts";
+import { timeoutSeconds } from "../shell/duration-flags.ts";
+import { exitCodeIf, usageError } from "../shell/failure.ts";
+import { findConfigFile } from "../shell/find-tokens.ts";
+import { DEV_DIRECTORY_DEFAULT, httpUrls, parsedBy, TX } from "../shell/options.ts";
+import { depositHint } from "./render/deposit-hint.ts";
+import { fields } from "../shell/table.ts";
+import type { Output } from "../shell/terminal.ts";
+import { type Finality, finalityFrom } from "../cluster/create/chain-choice.ts";
+import { chainIdAt } from "../cluster/create/chain-id.ts";
+import { waitFor } from "./voting/wait-for.ts";
+
+const TIMEOUT_MS = 10_000;
+const POLL_MS = 1_000;
+/** The finality that `cluster create` chooses for a development chain that mines on a timer. */
+const DEVELOPMENT_CONFIRMATIONS = 2;
+/** After this many ms without a block, suggest that the chain may mine only on demand. */
+const STILL_MS = 15_000;
+const AGREED = { agreed: true };
+
+const PLACE = {
+  rpc: flag(
+    "--rpc <urls>",
+    "EVM endpoints, separated by commas; of several, two must agree",
+    httpUrls,
+  ),
+  contract: flag("--contract <address>", "the cluster's recorder", parsedBy(parseEvmAddress)),
+  clusterId: flag("--cluster-id <id>", "the cluster's name", parsedBy(parseClusterId)),
+  finality: flag(
+    "--finality <depth>",
+    "finalized, safe or a number of confirmations",
+    finalityFrom,
+  ),
+  config: CONFIG,
+};
+
+interface Place {
+  readonly rpcUrls: readonly string[];
+  readonly chainId: number;
+  readonly contractAddress: EvmAddress;
+  readonly clusterId: ClusterId;
+  readonly finality: FinalityMode;
+  readonly timeoutMs: number;
+}
+
+interface Reading {
+  readonly record: ChainRecord | null;
+  /** Whether the record is final. Null if the endpoints can't determine that. */
+  readonly final: boolean | null;
+}
+
+const result = command({
+  inputs: {
+    txId: TX,
+    ...PLACE,
+    wait: toggle("-w, --wait", "wait until the result is final"),
+    timeout: flagOr(
+      1_800,
+      "-t, --timeout <duration>",
+      "how long --wait waits: in seconds, or such as 2h",
+      timeoutSeconds,
+    ),
+  },
+  examples: [
+    "quorate result tx-1 --wait",
+    "quorate result tx-1 --rpc https://… --contract 0x… --cluster-id my-cluster",
+    "quorate result tx-1 --config node.json --json | jq -r .value",
+  ],
+  notes: `It needs no node and no token. Without --contract it reads a configuration, or that of \`dev up\`.
+Aborts are not recorded on the chain: \`quorate tx\` says why an id has no result.
+Exit code 0: the result is final, 1: there is none, it is not final, or the chain can't be read.`,
+  run: async ({ txId, wait, timeout, ...given }, out) => {
+    const place = await findPlace(given);
+    const { clusterId, chainId, contractAddress } = place;
+    const chain = createEvmChain(place, toolDependencies());
+    const read = (): Promise<Reading> => readResult(chain, place, txId);
+    const hint = depositHint(txId);
+    if (hint !== null && wait) out.note(hint);
+    const reading = wait ? untilFinal(read, explainerOf(chain), timeout * 1_000, out) : read();
+    const { record, final } = await reading.finally(() => chain.stop());
+    const key = recordKeyOf(clusterId, txId);
+    out.answer(
+      {
+        txId,
+        recorded: record !== null,
+        value: record?.value ?? null,
+        valueHex: record && formatValueHex(record.value),
+        final,
+        blockNumber: record?.blockNumber ?? null,
+        key,
+        clusterId,
+        chainId,
+        contractAddress,
+      },
+      fields([
+        ["id", `${txId} of cluster ${clusterId}`],
+        ...describeReading({ record, final }),
+        ["key", key],
+        ["contract", `${contractAddress} on chain ${chainId}`],
+      ]),
+    );
+    if (hint !== null && !wait && record === null) out.note(hint);
+    return exitCodeIf(final === true);
+  },
+});
+
+export const COMMANDS = { result };
+
+function describeReading({ record, final }: Reading): readonly (readonly [string, string])[] {
+  if (record === null) return [["value", "none: the id is unused, open or aborted"]];
+  return [
+    ["value", formatValue(record.value)],
+    ["final", describeFinality(final)],
+    ["block", String(record.blockNumber)],
+  ];
+}
+
+function describeFinality(final: boolean | null): string {
+  if (final === null) return "unknown: ask an endpoint that keeps the final block's state";
+  return final ? "yes" : "not yet: a reorg can undo it";
+}
+
+/**
+ * @returns a function that explains why a recorded result is not final yet. It tracks the head
+ * across calls, to detect a stalled chain.
+ */
+function explainerOf(chain: FullChain): () => Promise<string> {
+  let head = { number: -1n, sinceMs: 0 };
+  return async () => {
+    const { number } = await chain.head();
+    if (number !== head.number) head = { number, sinceMs: performance.now() };
+    if (performance.now() - head.sinceMs < STILL_MS) return "waiting until it is final…";
+    return `waiting for blocks on top of it, but the chain is stalled at block ${number}. If it never has reorgs and mines only for transactions, like Hardhat and Ganache, give --finality 0, and set the cluster's chain.finality to 0`;
+  };
+}
+
+/**
+ * Polls until the result is final, and retries transient endpoint errors. On timeout it resolves to
+ * the last reading.
+ */
+function untilFinal(
+  read: () => Promise<Reading>,
+  whyNotFinal: () => Promise<string>,
+  timeoutMs: number,
+  out: Output,
+): Promise<Reading> {
+  const progressOf = async ({ record, final }: Reading): Promise<string | null> => {
+    if (final !== false) return null;
+    return record === null ? "waiting for a result…" : await whyNotFinal();
+  };
+  const mayPass = (error: unknown): boolean => error instanceof ChainError && error.retryable;
+  return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
+}
+
+async function readResult(chain: FullChain, place: Place, txId: TxId): Promise<Reading> {
+  await chain.start();
+  const [record = null] = await chain.recordsOf([txId], "latest", AGREED);
+  const block = record === null ? null : await chain.finalizedHead(place.finality, AGREED);
+  if (record === null || block === null) return { record, final: false };
+  try {
+    const [settled = null] = await chain.recordsOf([txId], block.number, AGREED);
+    return { record: settled ?? record, final: settled !== null };
+  } catch (error) {
+    // The final block's state may be pruned, which endpoints report in many ways. So any ChainError
+    // falls through to the logs below, where a real outage fails again.
+    if (!(error instanceof ChainError)) throw error;
+  }
+  // Fall back to logs, which endpoints keep longer than state. On some rollups the record's block
+  // number is the parent chain's, so trust it only if the event is in that block.
+  if (record.blockNumber > (await chain.head()).number) return { record, final: null };
+  const { keys } = await chain.recordedIn(record.blockNumber, record.blockNumber, AGREED);
+  const wanted = recordKeyOf(place.clusterId, txId);
+  const isThere = keys.some(({ key, value }) => key === wanted && value === record.value);
+  return { record, final: isThere ? record.blockNumber <= block.number : null };
+}
+
+async function findPlace(given: ValuesOf<typeof PLACE>): Promise<Place> {
+  const { rpc, contract, clusterId, finality } = given;
+  if (contract === undefined && clusterId === undefined) {
+    const { chain, ...settings } = settingsIn(given.config ?? (await findConfig()));
+    return {
+      ...chain,
+      clusterId: settings.clusterId,
+      rpcUrls: rpc ?? chain.rpcUrls,
+      finality: finality === undefined ? chain.finality : modeOf(finality),
+    };
+  }
+  if (given.config !== undefined)
+    throw usageError("--config names the cluster already: leave out --contract and --cluster-id");
+  if (rpc === undefined || contract === undefined || clusterId === undefined)
+    throw usageError("give all of --rpc, --contract and --cluster-id");
+  const chainId = await chainIdAt(rpc);
+  const usual = DEVELOPMENT_CHAINS.includes(chainId) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
+  return {
+    rpcUrls: rpc,
+    chainId,
+    contractAddress: contract,
+    clusterId,
+    finality: modeOf(finality ?? usual),
+    timeoutMs: TIMEOUT_MS,
+  };
+}
+
+async function findConfig(): Promise<string> {
+  const own = findConfigFile(undefined, ["node.json", "submitter.json"]);
+  if (own !== null) return own;
+  const directory = process.env["QUORATE_CLUSTER_DIR"] ?? (await devClusterDirectory()) ?? ".";
+  const files = ["trustee-1/node.json", "submitter/submitter.json"];
+  const found = files.map((file) => join(directory, file)).find(existsSync);
+  if (found !== undefined) return found;
+  throw usageError("name the cluster: give --rpc, --contract and --cluster-id, or --config");
+}
+
+async function devClusterDirectory(): Promise<string | undefined> {
+  const summary = (await runningState(resolve(DEV_DIRECTORY_DEFAULT)))?.summary;
+  return summary && join(summary.directory, "cluster");
+}
+
+function modeOf(depth: Finality): FinalityMode {
+  return typeof depth === "number" ? { kind: "confirmations", blocks: depth } : { kind: depth };
+}

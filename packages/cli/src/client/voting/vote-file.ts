@@ -1,0 +1,139 @@
+import type { NodeClient, NodeStatus } from "@quorate/api";
+import { formatValue, valueBitsOf } from "@quorate/core";
+import { streamInput, type FileVote, readVotes } from "@quorate/files/votes";
+import { formatDuration } from "@quorate/settings/duration";
+import { COMMAND } from "../../shell/command-name.ts";
+import { CliError, describeError, exitCodeIf, usageError } from "../../shell/failure.ts";
+import { exitCodeAfter, interruptible } from "../../shell/signals.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { answerDryRun, confirmConflicts, findConflicts } from "./conflicts.ts";
+import { FileCaster, type RowFailure, WINDOW } from "./file-caster.ts";
+import { firstAnswering, readPatiently } from "./look-up.ts";
+import { listSome, progressOf } from "./progress.ts";
+
+export interface FileOptions {
+  readonly file: string;
+  readonly idColumn: string | undefined;
+  readonly valueColumn: string | undefined;
+  readonly asWritten: true | undefined;
+  readonly dryRun: true | undefined;
+  readonly wait: true | undefined;
+  readonly park: true | undefined;
+  /** Whether to ask the user before casting votes that conflict with recorded ones. */
+  readonly asks: boolean;
+  readonly timeoutMs: number;
+}
+
+type NodeReport = FileCaster["counts"] & {
+  readonly url: string;
+  readonly nodeId: string | null;
+  /** Why the run stopped early, or null if it reached the end of the file. */
+  readonly stopped: string | null;
+  readonly failures: readonly RowFailure[];
+};
+
+const LINES_NAMED_MAX = 10;
+
+export const nameOfInput = (path: string): string => (path === "-" ? "standard input" : path);
+
+/** Checks a whole file, and then casts it through each node. @returns the exit code */
+export async function voteFile(
+  clients: readonly NodeClient[],
+  options: FileOptions,
+  out: Output,
+): Promise<number> {
+  const { client, status } = await firstAnswering(clients);
+  const name = nameOfInput(options.file);
+  const read = await readVotes(streamInput(options.file), {
+    ...options,
+    valueBits: valueBitsOf(status),
+  });
+  if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));
+  const { votes, duplicates, ambiguousLines } = read.value;
+  out.note(`${name} is valid; votes: ${votes.length}, repeated rows: ${duplicates}`);
+  if (ambiguousLines !== undefined) out.warn(describeAmbiguous(ambiguousLines));
+
+  if (options.dryRun) {
+    const conflicts = await findConflicts(client, votes, out);
+    const rows = votes
+      .toSorted((a, b) => a.line - b.line)
+      .map(({ line, txId, value }) => ({ line, txId, value: value.toString() }));
+    if (!out.json)
+      for (const { line, txId, value } of rows)
+        out.data(`line ${line}: ${txId} = ${formatValue(value)}`);
+    answerDryRun(votes.length, conflicts, out, { duplicates, rows });
+    return exitCodeIf(conflicts.length === 0);
+  }
+  if (options.asks) await confirmConflicts(await findConflicts(client, votes, out), out);
+  if (votes.length > WINDOW && clients.length < status.threshold)
+    out.note(
+      `A file of this size is cast in step with the other trustees: ${status.threshold} of them must start casting it within the deadline of ${formatDuration(status.rules.deadlineMs)}.`,
+    );
+
+  return await interruptible(
+    (signal) => new CliError(`interrupted by ${signal}`, { exitCode: exitCodeAfter(signal) }),
+    async (signal) => {
+      const nodes = await Promise.all(
+        clients.map((one) => castThrough(one, votes, { ...options, signal }, out)),
+      );
+      out.answer(
+        { votes: votes.length, duplicates, nodes },
+        nodes.map((node) => renderReport(node, options)).join("\n"),
+      );
+      if (nodes.some(({ remaining }) => remaining > 0))
+        out.note("To continue, run the same command again: a repeated vote counts once.");
+      signal.throwIfAborted();
+      return exitCodeIf(nodes.every(({ stopped, failed }) => stopped === null && failed === 0));
+    },
+  );
+}
+
+function describeAmbiguous(lines: readonly number[]): string {
+  const named = `${lines.length === 1 ? "line" : "lines"} ${lines.slice(0, LINES_NAMED_MAX).join(", ")}`;
+  const more = lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : "";
+  return `rows that could be read two ways, like 1,500 as two cells or one, are taken as written: ${named}${more}. If a row is right, put its value in quotes`;
+}
+
+/** Casts the votes through one node. Never rejects: the report says how far the run got. */
+async function castThrough(
+  client: NodeClient,
+  votes: readonly FileVote[],
+  { wait, park, timeoutMs, signal }: FileOptions & { readonly signal: AbortSignal },
+  out: Output,
+): Promise<NodeReport> {
+  let nodeId: string | null = null;
+  let stopped: string | null = null;
+  const progress = progressOf(out);
+  const onProgress = (text: string): void => progress(`${nodeId}: ${text}`);
+  const caster = new FileCaster(client, votes, { timeoutMs, park, signal, onProgress });
+  try {
+    const status = await readPatiently(() => client.status({ signal }));
+    nodeId = status.nodeId;
+    refuseIfBanned(status);
+    await caster.cast();
+    if (wait) await caster.awaitResults();
+    // Check for a ban again, because a vote against a confirmed result is also answered RECORDED.
+    refuseIfBanned(await readPatiently(() => client.status({ signal })));
+  } catch (error) {
+    stopped = describeError(error);
+  }
+  const failures = caster.failures.toSorted((a, b) => a.line - b.line);
+  return { url: client.url, nodeId, ...caster.counts, stopped, failures };
+}
+
+function refuseIfBanned({ nodeId, trustees }: NodeStatus): void {
+  if (trustees.some((trustee) => trustee.nodeId === nodeId && trustee.banned))
+    throw new CliError(`this trustee is banned: see \`${COMMAND} bans\``);
+}
+
+function renderReport(report: NodeReport, { wait }: FileOptions): string {
+  const { recorded, confirmed, failed, remaining, stopped, failures } = report;
+  const name = report.nodeId ?? report.url;
+  const onChain = wait ? `, ${confirmed} confirmed` : "";
+  const lines = [
+    `${name}: ${recorded} recorded${onChain}, ${failed} failed, ${remaining} remaining`,
+  ];
+  if (failed > 0) lines.push(listSome(failures));
+  if (stopped !== null) lines.push(`${name} stopped: ${stopped}`);
+  return lines.join("\n");
+}

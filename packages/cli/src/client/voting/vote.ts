@@ -1,0 +1,293 @@
+import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
+import {
+  fitsValueBits,
+  formatValue,
+  parseTxId,
+  parseValueInput,
+  TX_STATUSES,
+  type TxStatus,
+  valueBitsOf,
+} from "@quorate/core";
+import { streamInput, HASH_ALGORITHMS, hashFile, InputError } from "@quorate/files/votes";
+import { configuredKind, localNodeUrls, nodeClientFrom } from "../../shell/clients.ts";
+import {
+  argument,
+  choice,
+  command,
+  flag,
+  flagOr,
+  toggle,
+  type ValuesOf,
+} from "../../shell/command.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { timeoutSeconds } from "../../shell/duration-flags.ts";
+import {
+  CliError,
+  describeError,
+  exitCodeIf,
+  usageError,
+  usageErrors,
+} from "../../shell/failure.ts";
+import { httpUrl } from "../../shell/options.ts";
+import { receiptLine } from "../render/receipts.ts";
+import { isLone, missingVotes, paintStatus, renderTransaction } from "../render/transaction.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { answerDryRun, confirmConflicts, findConflicts } from "./conflicts.ts";
+import { firstAnswering } from "./look-up.ts";
+import { nameOfInput, voteFile } from "./vote-file.ts";
+
+const LONG_POLL_MS = 10_000;
+const WAITS_FOR_CHAIN =
+  "it is decided, and waits for its delivery and a final block. If the chain never has reorgs and mines only for transactions, like Hardhat and Ganache, set chain.finality to 0. `quorate status` names other causes";
+
+/** The statuses in which an id has ended. */
+const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
+
+const INPUTS = {
+  tx: argument<string | undefined>("[tx]", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -"),
+  number: argument<string | undefined>(
+    "[value]",
+    "whole number of the cluster's 64 or 256 bits, in decimal or as 0x and hexadecimal",
+  ),
+  file: flag("-f, --file <file>", "cast each row of a CSV or JSON Lines file; - is standard input"),
+  idColumn: flag("--id-column <name>", 'with --file: the column of the ids, if not "id"'),
+  valueColumn: flag(
+    "--value-column <name>",
+    'with --file: the column of the values, if not "value"',
+  ),
+  asWritten: toggle(
+    "--as-written",
+    "with --file: read a row such as a,1,500 as three cells; check with --dry-run first",
+  ),
+  hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
+  algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),
+  dryRun: toggle("--dry-run", "check, compare with the recorded votes, and cast nothing"),
+  yes: toggle("-y, --yes", "do not ask before a vote against other trustees"),
+  node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
+  all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
+  park: toggle("--park", "let an overloaded node keep the vote; it may be cast after a timeout"),
+  wait: toggle("-w, --wait", "follow each transaction to its end; exit code 1 if one is aborted"),
+  timeout: flagOr(
+    120,
+    "-t, --timeout <duration>",
+    "how long to retry a busy node and to --wait, or with --file to go without progress: in seconds, or such as 8h",
+    timeoutSeconds,
+  ),
+};
+type Given = ValuesOf<typeof INPUTS>;
+
+interface Ballot extends Pick<Given, "timeout" | "park"> {
+  readonly txId: string;
+  readonly value: string;
+}
+
+const vote = command({
+  inputs: INPUTS,
+  examples: [
+    "quorate vote tx-1 42 --all --wait",
+    "quorate vote tx-2 7",
+    "quorate vote tx-3 42 --node http://127.0.0.1:7702 --json",
+  ],
+  notes: `Many votes:    quorate vote --file payouts.csv    (its header is id,value)
+A file's hash: quorate vote report-7 --hash report.pdf
+
+One vote decides nothing: each trustee votes through its own node. An id is used once.
+A vote can't be changed, and one against the deciding majority gets the trustee banned.
+To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote.`,
+  run: async (given, out) => {
+    checkFlags(given);
+    const { file, yes, timeout } = given;
+    const asks = out.isInteractive === true && !yes;
+    if (file === undefined) return await voteOnce(given, asks, out);
+    const timeoutMs = Math.round(timeout * 1_000);
+    return await voteFile(clientsOf(given), { ...given, file, asks, timeoutMs }, out);
+  },
+});
+
+export const COMMANDS = { vote };
+
+function checkFlags(given: Given): void {
+  const has = (name: keyof Given): boolean => given[name] !== undefined;
+  if (has("all") && has("node")) throw usageError("give --all or --node, not both");
+  if (has("all") && configuredKind() !== null) throw usageError("give --all or --config, not both");
+  if (has("file") && (has("tx") || has("hash")))
+    throw usageError("--file takes ids and values from the file: give no id, value or --hash");
+  if (has("hash") && has("number")) throw usageError("give a value or --hash, not both");
+  if (has("algorithm") && !has("hash")) throw usageError("--algorithm needs --hash");
+  if ((has("idColumn") || has("valueColumn")) && !has("file"))
+    throw usageError("--id-column and --value-column need --file");
+  if (has("asWritten") && !has("file")) throw usageError("--as-written needs --file");
+}
+
+function clientsOf({ all, node }: Given): NodeClient[] {
+  const clients = (all ? localNodeUrls() : [node]).map(nodeClientFrom);
+  if (clients.length > 0) return clients;
+  throw new CliError(`no local cluster is found; set QUORATE_CLUSTER_DIR, or: ${COMMAND} dev up`);
+}
+
+async function voteOnce(given: Given, asks: boolean, out: Output): Promise<number> {
+  if (given.tx === undefined) throw usageError("missing required argument 'tx', or --file");
+  const text = await valueTextOf(given, out);
+  const { txId, value } = checkVote(given.tx, text);
+  const clients = clientsOf(given);
+  if (!fitsValueBits(value, 64)) {
+    const { status } = await firstAnswering(clients);
+    const fitting = parseValueInput(text, valueBitsOf(status));
+    if (!fitting.ok)
+      throw usageError(
+        given.hash === undefined
+          ? fitting.error.message
+          : "a hash is too wide for this 64-bit cluster, and needs one created with --value-bits 256",
+      );
+  }
+  const ballot = { txId, value: value.toString() };
+  if (given.dryRun || asks) {
+    const { client } = await firstAnswering(clients);
+    const conflicts = await findConflicts(client, [{ txId, value }], out);
+    if (given.dryRun) {
+      answerDryRun(1, conflicts, out, ballot);
+      return exitCodeIf(conflicts.length === 0);
+    }
+    // Do not prompt the user about a vote that the node will refuse anyway. With `--all`, do
+    // prompt, because another node may accept it.
+    await confirmConflicts(
+      conflicts.filter(({ refused }) => given.all || !refused),
+      out,
+    );
+  }
+  return await castAndFollow(
+    clients,
+    { ...ballot, timeout: given.timeout, park: given.park },
+    given,
+    out,
+  );
+}
+
+async function valueTextOf(
+  { number, hash, algorithm = "sha256" }: Given,
+  out: Output,
+): Promise<string> {
+  if (number !== undefined) return number;
+  if (hash === undefined) throw usageError("missing required argument 'value', or --hash");
+  try {
+    const digest = await hashFile(streamInput(hash), algorithm);
+    out.note(`${algorithm} of ${nameOfInput(hash)} is ${digest}`);
+    return digest;
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    throw usageError(`no vote was cast for ${nameOfInput(hash)}: ${error.message}`);
+  }
+}
+
+async function castAndFollow(
+  clients: readonly NodeClient[],
+  ballot: Ballot,
+  { all, wait }: Given,
+  out: Output,
+): Promise<number> {
+  const { txId, timeout } = ballot;
+  const casts = await Promise.allSettled(clients.map((client) => cast(client, ballot, out)));
+  const taken = casts.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  const failures = casts.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
+  if (taken[0] === undefined) throw failures[0];
+  for (const failure of failures) out.warn(describeError(failure));
+  const { client, receipt } = taken[0];
+  const answer = all ? { votes: taken.map((one) => one.receipt) } : receipt;
+  const lines = taken.map((one) => one.line).join("\n");
+  if (wait) out.note(lines);
+  else out.answer(answer, lines);
+  if (!out.json && taken.every((one) => one.receipt.status === "COLLECTING"))
+    await sayMissing(client, txId, out);
+  if (!wait) return exitCodeIf(failures.length === 0);
+  const end = await follow(client, txId, {
+    timeoutMs: timeout * 1_000,
+    onStatus: (now) => out.note(`${txId} is ${paintStatus(now.status, out.style)}`),
+    onSlow: (why) => out.note(`${txId}: ${why}`),
+  });
+  out.answer({ ...answer, transaction: end }, renderTransaction(end, out.dataStyle));
+  return exitCodeIf(end.status === "CONFIRMED");
+}
+
+async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, out: Output) {
+  let retries = 0;
+  const onRetry = (error: ApiError): void => {
+    // Do not retry an unreachable node, so that a mistyped URL fails at once. The exception is a
+    // retry with `--park`, where the node has answered before.
+    if (error.code === "UNREACHABLE" && !(park && retries > 0)) throw error;
+    if (retries++ === 0) out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
+  };
+  const retry = { retryMs: timeout * 1_000, onRetry, park };
+  const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
+    if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
+    if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
+    const what =
+      cause.code === "TX_ABORTED"
+        ? `the vote is recorded by ${client.url} and counts as evidence, but the id is aborted and gets no result (TX_ABORTED)`
+        : `the vote was refused (${cause.code}) by ${client.url}`;
+    throw new CliError(`${what}: ${cause.message}`, { cause });
+  });
+  const state = `, status ${receipt.status ?? "unknown"}`;
+  const line = `${receipt.nodeId} voted ${formatValue(value)} on ${txId}: ${receipt.outcome}${state}`;
+  return { client, receipt, line };
+}
+
+/** Prints how many more trustees must vote, and what happens if they do not. Never rejects. */
+export async function sayMissing(client: NodeClient, txId: string, out: Output): Promise<void> {
+  try {
+    const [tx, status] = await Promise.all([client.transaction(txId), client.status()]);
+    if (tx?.status === "COLLECTING") out.note(missingVotes(tx, status));
+  } catch (error) {
+    out.warn(`${txId} needs more votes, and how many is unknown: ${describeError(error)}`);
+  }
+}
+
+const loneNote = (tx: TransactionView): string =>
+  isLone(tx) ? "; it waits for more votes and has no deadline yet" : "";
+
+/** Parses the id and the value before any node is contacted, and reports all problems together. */
+function checkVote(tx: string, valueText: string) {
+  const txId = parseTxId(tx);
+  const value = parseValueInput(valueText, 256);
+  if (txId.ok && value.ok) return { txId: txId.value, value: value.value };
+  throw usageErrors([txId, value].flatMap((result) => (result.ok ? [] : [result.error.message])));
+}
+
+/** Reports each change of an id's status, and returns its view once the status is final. */
+export async function follow(
+  client: NodeClient,
+  txId: string,
+  options: {
+    readonly timeoutMs: number;
+    readonly onStatus: (tx: TransactionView) => void;
+    /** Called once if the id is still SUBMITTED after a long poll. */
+    readonly onSlow?: (why: string) => void;
+    readonly signal?: AbortSignal | undefined;
+  },
+): Promise<TransactionView> {
+  const deadlineMs = performance.now() + options.timeoutMs;
+  let seen: TxStatus | null = null;
+  let note = "";
+  let isSlow = false;
+  for (;;) {
+    const leftMs = deadlineMs - performance.now();
+    if (leftMs <= 0)
+      throw new CliError(
+        `${txId} has not ended after ${options.timeoutMs / 1_000} s: it is ${seen ?? "unknown"} at ${client.url}${note}`,
+      );
+    const other = TX_STATUSES.filter((status) => status !== seen);
+    const tx = await client.transaction(txId, {
+      until: other,
+      timeoutMs: Math.min(leftMs, LONG_POLL_MS),
+      signal: options.signal,
+    });
+    note = tx === null ? "" : loneNote(tx);
+    if (!isSlow && seen === "SUBMITTED" && tx?.status === seen) {
+      isSlow = true;
+      options.onSlow?.(WAITS_FOR_CHAIN);
+    }
+    if (tx === null || tx.status === seen) continue;
+    seen = tx.status;
+    options.onStatus(tx);
+    if (FINAL_STATUSES.includes(tx.status)) return tx;
+  }
+}

@@ -1,0 +1,87 @@
+import { createHash } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
+import { expect, test } from "vitest";
+import { run } from "../../program.ts";
+import {
+  done,
+  failure,
+  quorate,
+  quorateProgram,
+  runProcess,
+  startWorld,
+} from "../../testing/fixtures.ts";
+import { recordingTerminal } from "../../testing/test-terminal.ts";
+
+const { scratch, node } = await startWorld(() => ({
+  trustees: 3,
+  threshold: 2,
+  valueBits: 256,
+  rules: { deadlineMs: 600_000 },
+}));
+const at = (number) => ["--node", node(number).url];
+const lookUp = (txId) => createNodeClient(node(3)).transaction(txId);
+const pendingAt = async (number) =>
+  JSON.parse(await done("pending", "--json", ...at(number))).pending;
+
+function save(content) {
+  const file = join(scratch, "input");
+  writeFileSync(file, content);
+  return file;
+}
+
+test("a bad last row keeps the first from being cast", async () => {
+  const file = save("id,value\nfirst,1\nlast,2.5E+19\n");
+  expect(await quorate("vote", "--file", file, "--all")).toEqual(failure(2, "line 3"));
+  expect(await lookUp("first")).toBeNull();
+});
+
+test("one trustee's file is pending for the others, and confirms when all repeat it", async () => {
+  const rows = Array.from({ length: 260 }, (_, i) => `pay-${i};${25n * 10n ** 18n + BigInt(i)}`);
+  const file = save(["ID;Value", ...rows].join("\r\n"));
+  const piped = ["sh", "-c", 'cat "$0" | "$@"', file, ...quorateProgram()];
+  expect(await runProcess([...piped, "vote", "--file", "-", ...at(1)])).toMatchObject({
+    code: 0,
+    stdout: "trustee-1: 260 recorded, 0 failed, 0 remaining\n",
+  });
+  await expect.poll(() => pendingAt(2), { timeout: 20_000 }).toHaveLength(260);
+  expect(await done("pending", ...at(2))).toMatch(/pay-7 +COLLECTING +none yet +trustee-1/);
+
+  const { nodes } = JSON.parse(await done("vote", "--file", file, "--all", "--wait", "--json"));
+  expect(nodes.map(({ confirmed }) => confirmed)).toEqual([260, 260, 260]);
+  expect(await lookUp("pay-7")).toMatchObject({ value: "25000000000000000007" });
+  expect(await pendingAt(2)).toEqual([]);
+
+  const edited = await quorate("vote", "--file", save("id,value\npay-7,1"), ...at(1));
+  expect(edited).toMatchObject({ code: 1, stdout: expect.stringMatching(/line 2: .*double vote/) });
+});
+
+test("a terminal asks before a vote against the others' hash, and a yes does get it banned", async () => {
+  const hash = `0x${createHash("sha256").update("a report").digest("hex")}`;
+  expect(await done("vote", "report", "--hash", save("a report"), ...at(1))).toContain(hash);
+  await done("vote", "report", hash, "--wait", ...at(2));
+  await expect
+    .poll(() => pendingAt(3), { timeout: 20_000 })
+    .toMatchObject([{ voters: ["trustee-1", "trustee-2"] }]);
+
+  const answering = async (answer, ...words) => {
+    const terminal = { ...recordingTerminal(), isInteractive: true, confirm: async () => answer };
+    const code = await run(["vote", ...words, ...at(3)], terminal);
+    return `${code} ${terminal.stderr()} ${terminal.stdout()}`;
+  };
+  const file = save("id,value\nreport,0");
+  const declined = /^1 .*Voting 0 gets trustee-3 banned\n.*no vote was cast/s;
+  expect(await answering(false, "report", "0")).toMatch(declined);
+  expect(await answering(false, "--file", file)).toMatch(declined);
+  const dryRun = await answering(true, "--file", file, "--dry-run");
+  expect(dryRun).toMatch(declined);
+  expect(dryRun).toContain("line 2: report = 0\n");
+  expect((await lookUp("report")).votes).toHaveLength(2);
+  expect(await answering(false, "undisputed", "0")).toMatch(/^0 .*RECORDED/s);
+
+  await answering(true, "report", "0");
+  await expect
+    .poll(() => answering(true, "--file", file), { timeout: 20_000 })
+    .toMatch(/^1 .*is banned/s);
+});

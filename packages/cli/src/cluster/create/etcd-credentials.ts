@@ -1,0 +1,107 @@
+import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { chmod, mkdir, writeFile } from "node:fs/promises";
+import { dirname, join, relative, resolve } from "node:path";
+import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { openAuthority } from "@quorate/pki";
+import { isDue } from "../../doctor/certificates.ts";
+import { CliError } from "../../shell/failure.ts";
+import { readSavedText } from "../../shell/signed-files.ts";
+import { type ClusterDirectory, updateConfig } from "./cluster-directory.ts";
+
+export const AUTHORITIES = "etcd-authorities";
+export const MEMBERS = "etcd-members";
+export const ROOT_PASSWORD_FILE = "etcd-root.password";
+export const PASSWORD_FILE = "etcd.password";
+/** The certificate files beside a process's configuration, keyed by the setting that names each. */
+export const CERTIFICATE_FILES = {
+  caFile: "etcd-ca.pem",
+  certFile: "etcd.pem",
+  keyFile: "etcd.key",
+} as const;
+
+/**
+ * Issues certificates for each process and each etcd member, and names them in the configurations.
+ * An existing certificate is kept unless it is damaged, expires soon or is from another CA. The
+ * peer port has its own CA, because etcd authenticates no user there.
+ * @param also trustees that joined after the first charter
+ * @returns the certificates that it has issued, relative to the directory
+ */
+export async function writeCertificates(
+  directory: string,
+  { settings: { etcd }, configs }: ClusterDirectory,
+  also: readonly string[] = [],
+): Promise<readonly string[]> {
+  const authorities = join(directory, AUTHORITIES);
+  if ((etcd.caFile ?? etcd.certFile) !== undefined && !existsSync(authorities))
+    throw new CliError(
+      `the configurations name certificates already, and ${authorities} is missing: restore it, or leave --certificates out if you have your own certificate authority`,
+    );
+  const hosts = etcd.hosts.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ""));
+  const wanted = [
+    ...[...configs.keys(), ...also].map((name) => ["client", `${name}/etcd`, []] as const),
+    ...hosts.map((host) => ["client", `${MEMBERS}/${host}/server`, [host]] as const),
+    ...hosts.map((host) => ["peer", `${MEMBERS}/${host}/peer`, [host]] as const),
+  ];
+  const issued: string[] = [];
+  for (const [port, name, ownHosts] of wanted) {
+    const authority = await openAuthority(join(authorities, port), readPem);
+    const ca = readPem(authority.caFile);
+    const path = resolve(directory, name);
+    if (isUsable(path, new X509Certificate(ca))) continue;
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(`${path}-ca.pem`, ca);
+    const { certFile } = await authority.issue(path, { hosts: ownHosts });
+    issued.push(relative(directory, certFile));
+  }
+  for (const file of configs.values()) await updateConfig(file, "etcd", CERTIFICATE_FILES);
+  return issued;
+}
+
+const readPem = (file: string): string => readSavedText("the file", file);
+
+function isUsable(path: string, authority: X509Certificate): boolean {
+  if (![".pem", ".key", "-ca.pem"].every((end) => existsSync(`${path}${end}`))) return false;
+  const pem = readPem(`${path}.pem`);
+  // Tolerate an unreadable key, which may now belong to the user that its process runs as.
+  const key = readText(`${path}.key`, { bytesMax: FILE_BYTES_MAX.secret });
+  if (!key.ok && key.error.kind !== "unreadable") return false;
+  // Only check that the CA file has a certificate, because the operator may have added further CAs.
+  if (!readPem(`${path}-ca.pem`).includes("-----END CERTIFICATE-----")) return false;
+  try {
+    const certificate = new X509Certificate(pem);
+    if (key.ok && !certificate.checkPrivateKey(createPrivateKey(key.value))) return false;
+    return certificate.verify(authority.publicKey) && !isDue(certificate, Date.now());
+  } catch {
+    // The certificate or its key is damaged.
+    return false;
+  }
+}
+
+/** Sets each process's etcd user in its configuration, if that file is on this machine. */
+export async function nameUsers({ configs }: ClusterDirectory): Promise<void> {
+  for (const [userName, file] of configs)
+    if (existsSync(file))
+      await updateConfig(file, "etcd", { userName, passwordFile: PASSWORD_FILE });
+}
+
+export const newPassword = (): string => randomBytes(24).toString("hex");
+
+/**
+ * Creates a file unless it already exists.
+ * @returns the file's content, old or new
+ */
+export async function keepFile(file: string, content: string, mode = 0o600): Promise<string> {
+  if (existsSync(file)) {
+    const kept = readSavedText("the file", file).trim();
+    // etcd accepts an empty password, and then never lets that user log in.
+    if (kept === "")
+      throw new CliError(`${file} is empty: put the original back, or remove it to get a new one`);
+    return kept;
+  }
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, `${content}\n`, { flag: "wx", mode });
+  // Set the mode again, because the umask may have narrowed it.
+  await chmod(file, mode);
+  return content;
+}

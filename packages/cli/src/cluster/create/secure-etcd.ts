@@ -1,0 +1,122 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { parseNodeId } from "@quorate/core";
+import { toolDependencies } from "@quorate/provision";
+import { securityOf } from "@quorate/settings";
+import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
+import { command, flagOr, toggle, type ValuesOf } from "../../shell/command.ts";
+import { CliError, usageError } from "../../shell/failure.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
+import {
+  AUTHORITIES,
+  keepFile,
+  MEMBERS,
+  nameUsers,
+  newPassword,
+  PASSWORD_FILE,
+  ROOT_PASSWORD_FILE,
+  writeCertificates,
+} from "./etcd-credentials.ts";
+
+const INPUTS = {
+  directory: DIRECTORY,
+  certificates: toggle(
+    "--certificates",
+    "only create or renew the certificates, which etcd needs to start",
+  ),
+  also: flagOr<readonly string[]>(
+    [],
+    "--also <names...>",
+    "trustees that joined after the first charter",
+  ),
+  revoke: flagOr<readonly string[]>(
+    [],
+    "--revoke <names...>",
+    "delete these etcd users; later runs do not recreate them",
+  ),
+};
+
+export const secure = command({
+  about: "give each process a certificate and a user, and close etcd to all others",
+  inputs: INPUTS,
+  examples: [
+    "quorate cluster secure-etcd my-cluster --certificates",
+    "quorate cluster secure-etcd my-cluster",
+    "quorate cluster secure-etcd my-cluster --also frida",
+    "quorate cluster secure-etcd my-cluster --revoke ben",
+  ],
+  notes:
+    "Certificates and passwords go into files beside each configuration. The command is idempotent.",
+  run,
+});
+
+async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
+  const { directory, also, revoke, certificates } = inputs;
+  const cluster = await openClusterDirectory(directory);
+  const { charter, settings, configs } = cluster;
+  for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke])
+    if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
+      throw usageError(`${name} can't be a trustee's user name in etcd: choose another name`);
+  if (certificates === true && revoke.length > 0)
+    throw usageError("--revoke needs to connect to etcd: leave --certificates out");
+  const authorities = join(directory, AUTHORITIES);
+  const isIssuer = certificates === true || existsSync(authorities);
+  const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
+  if (certificates === true) {
+    out.answer({ issued }, `issued: ${issued.join(", ") || "none"}`);
+    return out.note(
+      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operate/etcd.md#etcd). Then run this command without --certificates.`,
+    );
+  }
+  const names = [...configs.keys(), ...also];
+  const users = await Promise.all(
+    names.map(async (name) => ({
+      name,
+      role: name === "submitter" ? ("submitter" as const) : ("node" as const),
+      password: await keepFile(join(directory, name, PASSWORD_FILE), newPassword()),
+    })),
+  );
+  const { etcd } = settings;
+  const rootFile = join(directory, ROOT_PASSWORD_FILE);
+  const rootPassword = existsSync(rootFile) ? await keepFile(rootFile, "") : newPassword();
+  const { rolesHold, revoked, others } = await secureEtcd(
+    {
+      hosts: etcd.hosts,
+      clusterId: charter.clusterId,
+      rootPassword,
+      keepRootPassword: () => keepFile(rootFile, rootPassword),
+      users,
+      revoke,
+      security: securityOf(etcd),
+    },
+    toolDependencies(),
+  ).catch((error: unknown) => {
+    if (!isWrongPassword(error)) throw error;
+    throw new CliError(`etcd has a root password, and it is not in ${rootFile}: put the file back`);
+  });
+  await nameUsers(cluster);
+  const given = names.filter((name) => !revoked.includes(name));
+  out.answer(
+    { users: given, revoked, others, issued, rolesHold },
+    `etcd now requires authentication, with these users: ${given.join(", ")}`,
+  );
+  if (revoked.length > 0) out.note(`revoked: ${revoked.join(", ")}`);
+  if (others.length > 0)
+    out.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
+  const unknown = revoke.filter((name) => !revoked.includes(name));
+  if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
+  if (!rolesHold)
+    out.warn(
+      "this release of etcd does not enforce the trustees' roles (CVE-2026-33343): upgrade to 3.5.36, 3.6.14, 3.7.5 or later",
+    );
+  if (etcd.certFile === undefined)
+    out.warn("etcd does not require client certificates: see --certificates");
+  else if (!isIssuer && also.length > 0)
+    out.warn(`no certificate was issued, because ${authorities} is missing`);
+  if (issued.length > 0) out.note(`issued: ${issued.join(", ")}`);
+  const offline = [rootFile, ...(isIssuer ? [authorities] : [])];
+  out.note(
+    `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
+  );
+}

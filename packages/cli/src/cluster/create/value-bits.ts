@@ -1,0 +1,14 @@
+import type { ValueBits } from "@quorate/core";
+import { InvalidArgumentError } from "commander";
+import { flagOr } from "../../shell/command.ts";
+
+export const VALUE_BITS = flagOr<ValueBits>(
+  64,
+  "--value-bits <bits>",
+  "width of values, fixed for the cluster's lifetime: 64, or 256 for hashes and amounts in wei",
+  (text) => {
+    if (text === "64") return 64;
+    if (text === "256") return 256;
+    throw new InvalidArgumentError("It must be 64 or 256.");
+  },
+);

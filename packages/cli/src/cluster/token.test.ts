@@ -1,0 +1,84 @@
+import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { parseTokenList } from "@quorate/http";
+import { expect, it } from "vitest";
+import { accessTo } from "../shell/clients.ts";
+import { quorate, serve, useScratch } from "../testing/fixtures.ts";
+
+const at = useScratch("test");
+
+it("a token is told once, and its file keeps what a server needs and nothing that opens it", async () => {
+  const file = at("tokens.json");
+  const tokens: string[] = [];
+  for (const [name, role] of [
+    ["ada", "operate"],
+    ["app", "vote"],
+  ] as const) {
+    const made = await quorate("token", "create", "--name", name, "--role", role, "--file", file);
+    expect(made.code).toBe(0);
+    tokens.push(made.stdout.trim());
+  }
+  const text = readFileSync(file, "utf8");
+  const list = parseTokenList(text);
+  expect(list.ok && list.value.map(({ name, role }) => [name, role])).toEqual([
+    ["ada", "operate"],
+    ["app", "vote"],
+  ]);
+  for (const token of tokens) expect(text).not.toContain(token);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+
+  const again = await quorate("token", "create", "--name", "ada", "--role", "read", "--file", file);
+  expect(again.code).toBe(1);
+  expect(again.stderr).toContain("the name ada is there twice; nothing was changed");
+  expect(readFileSync(file, "utf8")).toBe(text);
+});
+
+it("what --token-file names is sent with each request, and refused when others can read it", async () => {
+  const seen: (string | undefined)[] = [];
+  const url = await serve((request, response) => {
+    seen.push(request.headers.authorization);
+    const ban = { peerId: "", nodeId: null, bannedAt: "", evidenceId: null };
+    response.end(JSON.stringify({ bans: [{ ...ban, reason: "MINORITY_VOTE", grade: "OPINION" }] }));
+  });
+
+  const file = at("token");
+  writeFileSync(file, "qrt_read_secret\n", { mode: 0o600 });
+  const bans = () => quorate("bans", "--node", url, "--token-file", file);
+  expect(await bans()).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("quorate ban lift"),
+  });
+  expect(seen).toEqual(["Bearer qrt_read_secret"]);
+  chmodSync(file, 0o644);
+  expect(await bans()).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`chmod 600 ${file}`),
+  });
+  expect(seen).toHaveLength(1);
+});
+
+it("a token that is found goes only to the API that it was made for", async () => {
+  for (const name of ["anna", "ben"]) await quorate("trustee", "create", name, "--out", at(name));
+  const cards = [at("anna/card.json"), at("ben/card.json")];
+  await quorate("cluster", "create", ...cards, "--threshold", "2", "--out", at("ours"));
+  cpSync(at("ours/ben"), at("ben"), { recursive: true });
+  const [anna, ben, other] = ["http://127.0.0.1:7701", "http://127.0.0.1:7702", "http://x:7702"];
+  const config = { QUORATE_CONFIG: at("ben/node.json") };
+  const cluster = { QUORATE_CLUSTER_DIR: at("ours") };
+  const variable = { QUORATE_TOKEN_FILE: at("ben/vote.token"), QUORATE_NODE: ben };
+  const files = ["ben/vote.token", "ben/submitter.token", "ours/submitter/operate.token"];
+  const sent = (...asked: Parameters<typeof accessTo>) =>
+    files.find((file) => readFileSync(at(file), "utf8").trim() === accessTo(...asked).token);
+  for (const env of [config, variable]) {
+    expect(accessTo("node", undefined, env).url).toBe(ben);
+    expect(sent("node", `${ben}/`, env)).toBe("ben/vote.token");
+    for (const url of [anna, other, `${ben}/proxy`]) expect(sent("node", url, env)).toBeUndefined();
+  }
+  expect(sent("submitter", undefined, config)).toBe("ben/submitter.token");
+  expect(sent("submitter", undefined, cluster)).toBe("ours/submitter/operate.token");
+  expect(sent("submitter", undefined, variable)).toBeUndefined();
+  expect(sent("submitter", other, { ...config, ...cluster })).toBeUndefined();
+  expect(sent("node", ben, cluster)).toBeUndefined();
+  const submitter = { url: other, tokenFile: "ours/submitter/operate.token" };
+  writeFileSync(at("node.json"), JSON.stringify({ nodeId: "x", submitter }));
+  expect(sent("submitter", other, { QUORATE_CONFIG: at("node.json") })).toBeUndefined();
+});

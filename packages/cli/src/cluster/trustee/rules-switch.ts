@@ -1,0 +1,53 @@
+import type { Charter } from "@quorate/core";
+import { quorumSizeOf } from "@quorate/ordering";
+import type { ClusterAccess } from "../access/cluster-access.ts";
+import { CliError } from "../../shell/failure.ts";
+import type { Output } from "../../shell/terminal.ts";
+import {
+  isBlocking,
+  leaveOut,
+  processTable,
+  readProcesses,
+  refuseUnknownNames,
+} from "../create/processes.ts";
+
+/**
+ * Checks that all processes are ready before a trustee signs a charter that raises the rules
+ * version. A process stops at a charter whose rules it does not understand, and no later charter
+ * can lower the version.
+ * @param without the processes not to wait for
+ * @throws CliError if a process is not ready
+ */
+export async function checkRulesSwitch(
+  next: Charter,
+  without: readonly string[],
+  out: Output,
+  cluster: ClusterAccess,
+): Promise<void> {
+  const { rules, trustees } = cluster.config.set;
+  const { version } = next.rules;
+  // A restart charter needs no check here: only nodes that understand restarts can be halted for
+  // one.
+  if (version <= rules.version || next.restart !== undefined) return;
+  const found = await readProcesses(cluster, "rules", version);
+  refuseUnknownNames(found, without);
+  const processes = leaveOut(found, without);
+  out.note(processTable(processes));
+  const refusal = `nothing is signed, and the rules stay at version ${rules.version}`;
+  const blocking = processes.filter(isBlocking).map(({ name }) => name);
+  if (blocking.length > 0)
+    throw new CliError(
+      `${refusal}: start this release on ${blocking.join(", ")}, or leave a process out with --without NAME`,
+    );
+  const unready = processes.filter(({ understands }) => (understands ?? 0) < version);
+  const needed = quorumSizeOf(trustees.length);
+  const names = unready.map(({ name }) => name);
+  if (cluster.etcd === undefined && trustees.length - unready.length < needed)
+    throw new CliError(
+      `${refusal}: the log needs ${needed} trustees, and would stop without ${names.join(", ")}`,
+    );
+  for (const name of names) out.warn(`${name} must stay stopped until it has this release`);
+  out.warn(
+    "tell your auditors to upgrade first: after this charter, `quorate audit` of release 0.1.0 prints FAIL for an honest ledger, and its other commands call charters.json damaged",
+  );
+}

@@ -1,0 +1,292 @@
+import { existsSync } from "node:fs";
+import { copyFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import { join } from "node:path";
+import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
+import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/files";
+import { listenAddressFor } from "@quorate/ports";
+import { LIST_FILE } from "@quorate/precharter/old-ids";
+import { type ClusterPlace, type Member, makeMember, writeCluster } from "@quorate/provision";
+import { makeRemoteMember, withConfiguration } from "@quorate/provision/internal";
+import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
+import { argument, command, flag, flagOr, required, type ValuesOf } from "../../shell/command.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { CliError, usageError } from "../../shell/failure.ts";
+import { observerDirectoryOf } from "../../shell/keys/directories.ts";
+import {
+  checkSignsTransactions,
+  type RemoteSource,
+  SIGNER,
+  SIGNER_FILES,
+  signCard,
+  signerFlags,
+  signerFrom,
+  signerSettings,
+} from "../../shell/keys/remote-signer.ts";
+import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
+import { shellWord } from "../../shell/shell-word.ts";
+import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
+import { readCharterFile } from "../../shell/signed-files.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { directoryOf } from "../create/cluster-directory.ts";
+import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
+
+const INPUTS = {
+  nodeId: argument("<name>", "its name in the cluster", parsedBy(parseNodeId)),
+  out: required("--out <dir>", "directory to create; it must be absent or empty"),
+  address: flag(
+    "--address <addr>",
+    "the address at which others reach its node, such as /dns4/node.example/tcp/4001",
+  ),
+  like: flag("--like <file>", "another node's configuration, to join its cluster"),
+  rpc: flag(
+    "--rpc <urls>",
+    "its own EVM endpoints, separated by commas (default: those of --like)",
+    httpUrls,
+  ),
+  cluster: flag(
+    "-c, --cluster <dir>",
+    "in place of --like: the directory that `cluster create` made",
+    directoryOf,
+  ),
+  etcd: flag("--etcd <urls>", "with --like: other etcd endpoints, separated by commas", httpUrls),
+  listen: flag(
+    "--listen <addr>",
+    "with --like: the multiaddr to listen on (default: all interfaces)",
+  ),
+  apiPort: flagOr(
+    7_701,
+    "--api-port <port>",
+    "with --like: the port of its API",
+    wholeNumber(1, 65_535),
+  ),
+  ...SIGNER,
+};
+
+export const createTrustee = command({
+  about: "create a trustee's keys and its card: a signed file with name, public keys and address",
+  inputs: INPUTS,
+  examples: [
+    "quorate trustee create anna --address /dns4/anna.example/tcp/4001 --out anna     for a new cluster",
+    "quorate trustee create frida --address /dns4/frida.example/tcp/4001 --like node.json \\",
+    "  --rpc https://x.example,https://y.example,https://z.example --out frida",
+    "quorate trustee create gus --address /dns4/gus.example/tcp/4001 --like node.json --out gus \\",
+    "  --signer https://signer.gus.example --signer-address 0x…",
+  ],
+  notes: `With --signer the EVM key stays in the signer, which signs the card, and no evm.key is written. The
+signer's authorization and TLS files are copied into the directory.`,
+  run,
+});
+
+/**
+ * Creates a trustee's keys and card (the file with its public keys), and its configuration if it
+ * joins a cluster. The only server that it contacts is the remote signer, if there is one.
+ */
+async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
+  const { nodeId, out, listen, address = listen, rpc, apiPort } = given;
+  const like = given.like ?? (await configInCluster(given));
+  if (listen !== undefined && !/^\/(?:ip4|ip6|dns[46]?)\/[^/]+\/tcp\/\d+$/.test(listen))
+    throw usageError("--listen must be like /ip4/0.0.0.0/tcp/4001");
+  if (address !== undefined) checkAddress(address);
+  if (like !== undefined && address === undefined)
+    throw usageError("--address is missing: the others could not reach this node");
+  if (rpc !== undefined && like === undefined)
+    throw usageError(
+      "--rpc goes with --like: a new cluster's endpoints are set by `cluster create`",
+    );
+  const joined = like === undefined ? null : settingsLike(like);
+  if (joined?.order === "trustees" && given.etcd !== undefined)
+    throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
+  const headers = joined === null ? {} : headersSetting(out);
+  const signer = signerFrom(given);
+  if (signer !== null && joined?.order === "trustees")
+    await checkSignsTransactions(signer, joined.chain.chainId);
+  const member =
+    signer === null ? makeMember(nodeId, address) : await memberOfSigner(nodeId, address, signer);
+  const evmSigner = signer === null ? undefined : signerSettings(signer, (_, { copy }) => copy);
+  const { trustee, files } =
+    joined === null || address === undefined
+      ? member
+      : withConfiguration(
+          member,
+          {
+            place: {
+              ...placeOf(joined, rpc),
+              ...headers,
+              ...(joined.order === "etcd"
+                ? { etcd: { ...etcdLike(joined, nodeId), hosts: given.etcd ?? joined.etcd.hosts } }
+                : { order: joined.order, consensus: { peers: joined.consensus.peers } }),
+            },
+            addresses: {
+              listen: listen ?? listenAddressFor(address),
+              reachable: address,
+              api: { host: "127.0.0.1", port: apiPort },
+            },
+          },
+          evmSigner,
+        );
+  await writeCluster({ files }, out);
+  if (joined !== null) await copyHeaders(out, terminal.note);
+  // A node of a migrated cluster needs the list of old ids, and verifies it against the charter.
+  if (joined !== null && existsSync(joined.oldIdsFile))
+    await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
+  const hasCharter = joined?.order === "trustees" && (await copyFirstCharter(joined, out));
+  const { peerId, evmAddress } = trustee;
+  const card = join(out, "card.json");
+  terminal.answer(
+    { nodeId, peerId, evmAddress, card, files: files.map((file) => file.path) },
+    `${out}: keys of ${nodeId}\npeer id ${peerId}\nEVM account ${evmAddress}`,
+  );
+  if (joined !== null && rpc === undefined) {
+    const hosts = joined.chain.rpcUrls.map(hostOf).join(", ");
+    terminal.warn(
+      `${like} chooses the endpoints too (${hosts}), so its author controls what this node sees of the chain: give your own with --rpc, or in chain.rpcUrls`,
+    );
+  }
+  if (signer === null && joined?.nodeId === nodeId && joined.evmSigner.kind === "remote")
+    terminal.warn(
+      `the old EVM key is in a remote signer, but the new one is the file ${join(out, "evm.key")}. To avoid that, delete ${out} and repeat this with --signer`,
+    );
+  const proposal =
+    joined?.nodeId === nodeId
+      ? `${COMMAND} trustee replace ${nodeId} card.json`
+      : `${COMMAND} trustee add card.json`;
+  const steps =
+    joined === null
+      ? [
+          `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
+          `copy all files and folders that you get back into ${out}, without overwriting any of yours`,
+          ...(signer === null ? [] : [setSignerStep(signer, out)]),
+          `for a bridge, make a guardian's key outside the node's directory, and also send its address: ${COMMAND} bridge key ${shellWord(join(observerDirectoryOf(out), "guardian.key"))}`,
+        ]
+      : [
+          `compare the cluster's charter with another trustee: ${joined.charter}`,
+          `compare chain.finality too: ${JSON.stringify(placeOf(joined).chain.finality)}`,
+          `hand ${card} to a trustee, who proposes it: ${proposal}`,
+          `${COMMAND} node --config ${join(out, "node.json")}`,
+        ];
+  if (joined?.etcd.userName !== undefined)
+    steps.unshift(
+      `put your etcd* files into ${out}; etcd's operator makes them: ${COMMAND} cluster secure-etcd DIR --also ${nodeId}`,
+    );
+  if (joined?.order === "trustees")
+    steps.unshift(
+      hasCharter
+        ? `fund ${evmAddress}`
+        : `put the cluster's first charter.json into ${out}, and fund ${evmAddress}`,
+      `check that consensus.peers in ${join(out, "node.json")} has the present address of at least one trustee`,
+    );
+  steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
+  terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
+}
+
+/**
+ * Creates a trustee whose EVM key is in a remote signer. The signer's credential files are copied,
+ * so that the node's directory is self-contained.
+ */
+async function memberOfSigner(
+  nodeId: NodeId,
+  address: string | undefined,
+  signer: RemoteSource,
+): Promise<Member> {
+  const { trustee, files } = await makeRemoteMember(nodeId, address ?? null, {
+    address: signer.address,
+    signMessage: (message) => signCard(signer, message),
+  });
+  const copies = SIGNER_FILES.flatMap(({ setting, copy }) => {
+    const from = signer[setting];
+    if (from === undefined) return [];
+    const text = readText(from, { bytesMax: FILE_BYTES_MAX.document });
+    if (!text.ok) throw new CliError(`${from} ${text.error.why}`);
+    return { path: copy, content: text.value, secret: true };
+  });
+  return { trustee, files: [...files, ...copies] };
+}
+
+/**
+ * The step that adds the signer to node.json. A new cluster's creator writes that file, and does
+ * not know about a trustee's signer.
+ */
+function setSignerStep(signer: RemoteSource, out: string): string {
+  const flags = signerFlags(signer, (_, { copy }) => join(out, copy));
+  return `then name your signer in it: ${COMMAND} trustee set-signer --config ${shellWord(join(out, "node.json"))} ${flags}`;
+}
+
+/**
+ * @returns false if the first charter that the `--like` configuration names is missing or different
+ */
+async function copyFirstCharter(
+  { consensus, charter }: NodeSettings,
+  out: string,
+): Promise<boolean> {
+  const read = loadCharter(consensus.charterFile);
+  if (!read.ok || read.value.charter.fingerprint !== charter) return false;
+  await copyFile(consensus.charterFile, join(out, "charter.json"));
+  return true;
+}
+
+/**
+ * The path of a node's configuration in the `--cluster` directory. Undefined if no flag asks to
+ * join a cluster.
+ */
+async function configInCluster({
+  cluster,
+  etcd,
+  listen,
+}: ValuesOf<typeof INPUTS>): Promise<string | undefined> {
+  if ((cluster ?? etcd ?? listen) === undefined) return undefined;
+  if (cluster !== undefined && existsSync(join(cluster, "charter.json"))) {
+    const { trustees } = await readCharterFile(join(cluster, "charter.json"));
+    const file = trustees.map(({ nodeId }) => join(cluster, nodeId, "node.json")).find(existsSync);
+    if (file !== undefined) return file;
+  }
+  throw usageError(
+    "a new node must be told its cluster's charter and chain: give another trustee's node.json with --like",
+  );
+}
+
+export function checkAddress(address: string): void {
+  if (/^\/\w+\/[0.:]+\//.test(address))
+    throw usageError("--address is what the others dial: give this machine's name or IP address");
+  if (!/^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/.test(address))
+    throw usageError("--address must be like /dns4/node.example/tcp/4001, without a peer id");
+  const [, kind, host = ""] = address.split("/");
+  if ((kind === "ip4" || kind === "ip6") && kind !== `ip${isIP(host)}`)
+    throw usageError(
+      "--address must be like /ip4/192.0.2.1/tcp/4001, /ip6/2001:db8::1/tcp/4001 without brackets, or /dns4/node.example/tcp/4001",
+    );
+}
+
+function settingsLike(file: string): NodeSettings {
+  const loaded = loadSettings({ schema: nodeSchema, file, env: {} });
+  if (loaded.ok) return loaded.value;
+  throw new CliError(`${file} is not a node's configuration: ${describeProblems(loaded.error)}`);
+}
+
+/**
+ * The new node's etcd settings: the hosts and kinds of credentials of an existing node, with the
+ * file names that `secure-etcd` creates.
+ */
+function etcdLike({ etcd }: NodeSettings, userName: NodeId): NonNullable<ClusterPlace["etcd"]> {
+  const { caFile, ...own } = CERTIFICATE_FILES;
+  return {
+    hosts: etcd.hosts,
+    ...(etcd.caFile === undefined ? {} : { caFile }),
+    ...(etcd.certFile === undefined ? {} : own),
+    ...(etcd.userName === undefined ? {} : { userName, passwordFile: PASSWORD_FILE }),
+  };
+}
+
+/** The settings that all processes of a cluster share, in the format of a configuration file. */
+function placeOf({ clusterId, charter, chain }: NodeSettings, rpc?: readonly string[]) {
+  const { finality, timeoutMs: _own, ...place } = chain;
+  return {
+    clusterId,
+    charter,
+    chain: {
+      ...place,
+      rpcUrls: rpc ?? chain.rpcUrls,
+      finality: finality.kind === "confirmations" ? finality.blocks : finality.kind,
+    },
+  };
+}

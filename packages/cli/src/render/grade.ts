@@ -1,4 +1,0 @@
-import type { Style } from "../terminal.ts";
-
-export const paintGrade = (grade: string, style: Style): string =>
-  grade === "PROOF" ? style.bad(grade) : style.warn(grade);
