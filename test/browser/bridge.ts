@@ -3,7 +3,7 @@ import { strict as assert } from "node:assert";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { createNodeClient } from "@quorate/api";
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { startAnvil } from "@quorate/devkit";
 import { startCluster, startLocalServers } from "@quorate/localcluster";

@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DEPOSIT_EVENT } from "@quorate/chain-evm";
-import { openWallet } from "@quorate/chain-evm/internal";
+import { openWallet } from "@quorate/chain-evm/internal/bridge";
 import { type AnvilServer, askRpc } from "@quorate/devkit";
 import { appCommand, type LocalCluster, startApp } from "@quorate/localcluster";
 import { encodeDeployData, encodeFunctionData, toHex } from "viem";

@@ -1,5 +1,5 @@
 import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal";
+import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
 import { encodeDeployData, encodeFunctionData, type Hex, pad, toEventSelector, toHex } from "viem";
 import { compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
 import { accountOf, OWNER } from "../matrix/chain/bridge.ts";

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { createLocalSigner } from "@quorate/chain-evm";
-import { CallSender, costOfCall, GUARDIAN_GAS, paymentPolicy } from "@quorate/chain-evm/internal";
+import { CallSender, GUARDIAN_GAS, paymentPolicy } from "@quorate/chain-evm/internal";
+import { costOfCall } from "@quorate/chain-evm/internal/bridge";
 import { relaySchema } from "@quorate/settings/internal";
 import { scratchFile, SimClock } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";

@@ -1,6 +1,6 @@
 // QUORATE_PROPERTY_RUNS=10 makes ten times the runs, and QUORATE_PROPERTY_SEED chooses other ones.
 
-import { approvalPayoutBytecode } from "@quorate/chain-evm/internal";
+import { approvalPayoutBytecode } from "@quorate/chain-evm/internal/bridge";
 import { expect, test } from "vitest";
 import { compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
 import { CALLS_PER_RUN, runInvariants } from "./forge.ts";

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { mockRecorderBytecode } from "@quorate/chain-evm/internal";
+import { mockRecorderBytecode } from "@quorate/chain-evm/internal/bridge";
 import { ensureFromNpm } from "../../packages/devkit/src/fetch/npm.ts";
 
 const ROOT = join(import.meta.dirname, "../..");

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { createNodeClient, NODE_API } from "@quorate/api";
 import { logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { createApiToken, createOpsServer } from "../../packages/http/src/index.ts";
 import { SILENT } from "@quorate/ports";
 import { observerSchema } from "@quorate/settings";

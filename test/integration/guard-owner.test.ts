@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DEPOSIT_EVENT, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { guardAbi, guardCalls } from "@quorate/chain-evm/internal";
+import { guardAbi, guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { scratchFile } from "@quorate/testkit";
 import { encodeFunctionData } from "viem";
 import { vi } from "vitest";

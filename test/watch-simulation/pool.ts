@@ -1,6 +1,6 @@
 // The guardians' transactions: the pool of the guard's chain, and the laws on what may be signed.
 
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { SimClock } from "@quorate/testkit";
 import { type Hex, keccak256, parseTransaction } from "viem";
 import type { ScriptedGuard } from "../../packages/observer/src/testing/scripted-guard.ts";

@@ -1,12 +1,12 @@
+import type { AgreedChain } from "@quorate/chain-evm/internal";
 import {
-  type AgreedChain,
   contractAt,
   type MinedTransaction,
   NATIVE_UNIT,
   readAssetUnit,
   readEffects,
   type TokenEvent,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { ChainError, type Hex } from "@quorate/ports";
 import { formatAmount } from "./rules/amount.ts";
 

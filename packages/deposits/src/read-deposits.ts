@@ -1,7 +1,7 @@
 // Reads a route's deposits in block order, for commands that have no state file.
 
 import type { Route } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal";
+import { isKept } from "@quorate/chain-evm/internal/bridge";
 import type { Clock } from "@quorate/ports";
 import { isDoubt } from "./errors.ts";
 import { withIds } from "./rules/route.ts";

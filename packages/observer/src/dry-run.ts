@@ -1,6 +1,6 @@
 import { ApiError } from "@quorate/api";
 import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal";
+import { isKept } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
 import { Doubt, SCAN_LIMITS, withIds } from "@quorate/deposits/internal";
 import type { Connections } from "./compose.ts";

@@ -1,4 +1,5 @@
-import { type AgreedChain, type LayerZeroChannel, openChannel } from "@quorate/chain-evm/internal";
+import type { AgreedChain } from "@quorate/chain-evm/internal";
+import { type LayerZeroChannel, openChannel } from "@quorate/chain-evm/internal/bridge";
 import type { Route } from "@quorate/chain-evm";
 import type { Cursor, Health } from "@quorate/deposits/internal";
 import { ChainError, type Clock } from "@quorate/ports";

@@ -1,12 +1,6 @@
 import { openKey, type Route } from "@quorate/chain-evm";
-import {
-  AgreedChain,
-  CallSender,
-  type ConsumerFacts,
-  outlastingLag,
-  paymentPolicy,
-  readConsumerFacts,
-} from "@quorate/chain-evm/internal";
+import { AgreedChain, CallSender, outlastingLag, paymentPolicy } from "@quorate/chain-evm/internal";
+import { type ConsumerFacts, readConsumerFacts } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
 import {
   composeSource,

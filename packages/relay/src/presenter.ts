@@ -1,13 +1,12 @@
+import type { Call, Ending } from "@quorate/chain-evm/internal";
 import {
   type Adapter,
   type AssetUnit,
   attemptsToSearch,
-  type Call,
   type ConsumerFacts,
-  type Ending,
   openAdapter,
   readPaidToken,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { hasTokenAmount, withWholeAmounts } from "@quorate/deposits/internal";
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";

@@ -1,5 +1,5 @@
 import { logKeyOf, type ObservedLog } from "@quorate/chain-evm";
-import { firstAttempts, isKept } from "@quorate/chain-evm/internal";
+import { firstAttempts, isKept } from "@quorate/chain-evm/internal/bridge";
 import { explainNonDeposit, findTransaction, isAfterEnd } from "@quorate/deposits/internal";
 import { type Hex, isRetryable } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";

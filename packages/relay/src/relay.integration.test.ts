@@ -1,5 +1,5 @@
 import { logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { SILENT } from "@quorate/ports";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { scratchFile } from "@quorate/testkit";

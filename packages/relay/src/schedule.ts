@@ -1,7 +1,7 @@
 // Computes when a pending deposit is examined next, and the latest valid values of its stored
 // timestamps.
 
-import { lookPauseMs } from "@quorate/chain-evm/internal";
+import { lookPauseMs } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
 import type { RelaySettings } from "@quorate/settings/internal";
 import type { Entry, Finding, Stage } from "./entry.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
-import { bareName } from "@quorate/chain-evm/internal";
+import { bareName } from "@quorate/chain-evm/internal/bridge";
 import { askRpc } from "@quorate/devkit";
 import { beforeAll, describe, expect, test } from "vitest";
 import { readJson, serve } from "../../../packages/cli/src/testing/fixtures.ts";

@@ -10,7 +10,8 @@ import {
   recoverSigner,
   vaultAbi,
 } from "@quorate/chain-evm";
-import { encodeDelivery, NATIVE_ASSET } from "@quorate/chain-evm/internal";
+import { encodeDelivery } from "@quorate/chain-evm/internal";
+import { NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
 import { bytesToHex } from "@quorate/core";
 import { deliveryOf, testCluster } from "@quorate/testkit";
 import { encodeDeployData, encodeFunctionData } from "viem";

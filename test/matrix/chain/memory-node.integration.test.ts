@@ -1,5 +1,5 @@
 import { logHashOf } from "@quorate/chain-evm";
-import { guardAbi, guardCalls } from "@quorate/chain-evm/internal";
+import { guardAbi, guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { encodeFunctionData, numberToHex as quantity, toEventSelector } from "viem";
 import { privateKeyToAccount } from "viem/accounts";

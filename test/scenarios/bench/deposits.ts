@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
 import { DEPOSIT_EVENT } from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { waitUntil } from "@quorate/devkit";
 import { chromium } from "playwright-core";
 import { toEventSelector } from "viem";

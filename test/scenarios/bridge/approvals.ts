@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import {
   SOURCE_CONFIRMATIONS,
   startObserver,

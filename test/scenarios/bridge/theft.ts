@@ -9,7 +9,8 @@ import {
   logKeyOf,
   type ObservedLog,
 } from "@quorate/chain-evm";
-import { encodeAdvance, guardCalls } from "@quorate/chain-evm/internal";
+import { encodeAdvance } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { makeCharter, unwrap } from "@quorate/core";
 import {
   ETHER,

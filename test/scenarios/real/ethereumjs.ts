@@ -1,5 +1,5 @@
 import { deployRecorder } from "@quorate/chain-evm";
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { waitUntil } from "@quorate/devkit";
 import {
   type LocalServers,

@@ -1,4 +1,4 @@
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { type AnvilServer, waitUntil } from "@quorate/devkit";
 import type { AppPlace } from "@quorate/localcluster";
 import { startObserver } from "../lib/bridge/observer-process.ts";

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { DEPOSIT_EVENT, deployBridge } from "@quorate/chain-evm";
-import { mockRecorderBytecode } from "@quorate/chain-evm/internal";
+import { mockRecorderBytecode } from "@quorate/chain-evm/internal/bridge";
 import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
 import { scratchFile } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";

@@ -12,7 +12,7 @@ import {
   recoverSigner,
   sendCall,
 } from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { bytesToHex } from "@quorate/core";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { toolDependencies } from "@quorate/localcluster";

@@ -1,11 +1,7 @@
 // Checks a search of a guard's events against the guard's state, in case all endpoints omit an event.
 
-import {
-  type ConsumerHistory,
-  type GuardEvent,
-  type GuardOrigin,
-  RpcFailure,
-} from "@quorate/chain-evm/internal";
+import { RpcFailure } from "@quorate/chain-evm/internal";
+import type { ConsumerHistory, GuardEvent, GuardOrigin } from "@quorate/chain-evm/internal/bridge";
 import { ChainError } from "@quorate/ports";
 import { LANDMARK_KINDS, omissionIn } from "../rules/omission.ts";
 

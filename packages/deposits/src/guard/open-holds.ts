@@ -1,4 +1,4 @@
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
 
 /** `until` is the end of the delay, in seconds since the Unix epoch. */

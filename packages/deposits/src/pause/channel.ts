@@ -1,10 +1,6 @@
 import { lookAtChain } from "@quorate/chain-evm";
-import {
-  AgreedChain,
-  type CallSender,
-  ConsumerHistory,
-  outlastingLag,
-} from "@quorate/chain-evm/internal";
+import { AgreedChain, type CallSender, outlastingLag } from "@quorate/chain-evm/internal";
+import { ConsumerHistory } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
 import { type Clock, type FinalityMode, isRetryable, type Logger } from "@quorate/ports";
 import { messageOf } from "../errors.ts";

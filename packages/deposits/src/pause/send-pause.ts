@@ -2,13 +2,8 @@
 // deposit, so any single endpoint may be used to send it. But one endpoint's report that the guard
 // is paused is not enough to stop trying.
 
-import {
-  CallSender,
-  guardCalls,
-  type Inclusion,
-  pausePolicy,
-  withDeadline,
-} from "@quorate/chain-evm/internal";
+import { CallSender, pausePolicy, withDeadline } from "@quorate/chain-evm/internal";
+import { guardCalls, type Inclusion } from "@quorate/chain-evm/internal/bridge";
 import type { ChainSigner, Clock } from "@quorate/ports";
 import { distinctEndpoints } from "@quorate/ports/internal";
 import { weiOfGwei } from "@quorate/settings";

@@ -1,6 +1,6 @@
 // Pure functions that format and parse token amounts. They never round.
 
-import { type AssetUnit, NATIVE_UNIT } from "@quorate/chain-evm/internal";
+import { type AssetUnit, NATIVE_UNIT } from "@quorate/chain-evm/internal/bridge";
 import { err, ok, type Result } from "@quorate/core";
 
 /** The suffix that is accepted in place of any asset's symbol. */

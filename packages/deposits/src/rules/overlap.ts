@@ -2,7 +2,7 @@
 // tracks an event under its own key, so both would pay it, and neither contract could notice.
 
 import type { Route } from "@quorate/chain-evm";
-import { type ArgumentFilter, argumentFilterOf } from "@quorate/chain-evm/internal";
+import { type ArgumentFilter, argumentFilterOf } from "@quorate/chain-evm/internal/bridge";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import type { Hex } from "@quorate/ports";
 import { SourceSettingError } from "../errors.ts";

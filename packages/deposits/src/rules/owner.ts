@@ -1,7 +1,7 @@
 // Pure rules for the calls of a guard's owner: their arguments, which of them are timelocked, and
 // which look like mistakes.
 
-import type { Allowance, ForgedPayment, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { Allowance, ForgedPayment, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import type { CheckVerdict } from "./theft.ts";
 
 /**

@@ -2,7 +2,7 @@
 // route.
 
 import { logHashOf, logKeyOf, numberLogs, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { type ConsumerSource, differencesFromRoute } from "@quorate/chain-evm/internal";
+import { type ConsumerSource, differencesFromRoute } from "@quorate/chain-evm/internal/bridge";
 import type { SourceLog } from "@quorate/chain-evm/source";
 import type { Hex } from "@quorate/ports";
 

@@ -2,7 +2,7 @@
 // deposit`.
 
 import type { ObservedLog } from "@quorate/chain-evm";
-import type { ConsumerAt, Spending } from "@quorate/chain-evm/internal";
+import type { ConsumerAt, Spending } from "@quorate/chain-evm/internal/bridge";
 
 /**
  * - `open`: it is unpaid, and can be submitted once it is recorded.

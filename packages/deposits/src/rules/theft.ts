@@ -1,7 +1,7 @@
 // Pure rules that tell whether an unverified payment or hold belongs to a past theft, or can still
 // do harm.
 
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
 import type { ClaimVerdict } from "./verdict.ts";
 

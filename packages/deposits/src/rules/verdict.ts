@@ -1,7 +1,7 @@
 // Pure rules that check whether a deposit that a guard has paid or holds exists on the source
 // chain.
 
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
 import { isAfterEnd, isExcluded } from "./stage.ts";
 

@@ -1,8 +1,5 @@
-import {
-  type ArgumentFilter,
-  ENDPOINT_GRACE_MS,
-  type SourceHeader,
-} from "@quorate/chain-evm/internal";
+import { ENDPOINT_GRACE_MS } from "@quorate/chain-evm/internal";
+import type { ArgumentFilter, SourceHeader } from "@quorate/chain-evm/internal/bridge";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";

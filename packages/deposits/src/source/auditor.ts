@@ -1,4 +1,4 @@
-import { isKept, type SourceReceipt } from "@quorate/chain-evm/internal";
+import { isKept, type SourceReceipt } from "@quorate/chain-evm/internal/bridge";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { messageOf } from "../errors.ts";

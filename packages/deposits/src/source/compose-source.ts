@@ -1,4 +1,5 @@
-import { type ArgumentFilter, argumentFilterOf, majorityOf } from "@quorate/chain-evm/internal";
+import { majorityOf } from "@quorate/chain-evm/internal";
+import { type ArgumentFilter, argumentFilterOf } from "@quorate/chain-evm/internal/bridge";
 import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
 import { ok } from "@quorate/core";
 import type { Clock, Hex, Logger, MetricsFactory } from "@quorate/ports";

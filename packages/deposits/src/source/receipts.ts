@@ -7,7 +7,7 @@ import {
   isKept,
   type SourceHeader,
   type SourceReceipt,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Hex } from "@quorate/ports";
 import { Doubt, messageOf } from "../errors.ts";

@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import type { ArgumentFilter } from "@quorate/chain-evm/internal";
+import type { ArgumentFilter } from "@quorate/chain-evm/internal/bridge";
 import { atomically } from "@quorate/sqlite";
 import { SourceSettingError } from "../errors.ts";
 import type { ScanState } from "./scan-state.ts";

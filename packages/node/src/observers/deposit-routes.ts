@@ -1,11 +1,10 @@
 import { NODE_API, refuse } from "@quorate/api";
+import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
 import {
-  AgreedChain,
   type ConsumerChain,
   type DepositCheck,
   DepositChecker,
-  outlastingLag,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { RecentCache } from "@quorate/core/internal";
 import { type OpsServer, serve } from "@quorate/http";
 import type { Clock, Hex, Logger } from "@quorate/ports";

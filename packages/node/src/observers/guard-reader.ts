@@ -1,4 +1,5 @@
-import { AgreedChain, type ConsumerChain, GuardReader } from "@quorate/chain-evm/internal";
+import { AgreedChain } from "@quorate/chain-evm/internal";
+import { type ConsumerChain, GuardReader } from "@quorate/chain-evm/internal/bridge";
 import { type Clock, SILENT } from "@quorate/ports";
 
 const TIMEOUT_MS = 4_000;

@@ -1,9 +1,5 @@
-import {
-  AgreedChain,
-  type ConsumerChain,
-  type Finding,
-  Installation,
-} from "@quorate/chain-evm/internal";
+import { AgreedChain } from "@quorate/chain-evm/internal";
+import { type ConsumerChain, type Finding, Installation } from "@quorate/chain-evm/internal/bridge";
 import { ChainError, type Clock, SILENT } from "@quorate/ports";
 
 export interface InstallationLook {

@@ -1,6 +1,10 @@
 import { NODE_API } from "@quorate/api";
 import { guardOfBridge, type TrackedBridge } from "@quorate/api/internal";
-import { type ConsumerChain, type ConsumerLook, readConsumer } from "@quorate/chain-evm/internal";
+import {
+  type ConsumerChain,
+  type ConsumerLook,
+  readConsumer,
+} from "@quorate/chain-evm/internal/bridge";
 import { type Charter, isRecord, ok, parseJson, type PeerId } from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/http";
 import { type Clock, type Logger, SILENT } from "@quorate/ports";

@@ -1,4 +1,4 @@
-import type { ConsumerChain } from "@quorate/chain-evm/internal";
+import type { ConsumerChain } from "@quorate/chain-evm/internal/bridge";
 import type { Clock } from "@quorate/ports";
 import { guardReaderAt } from "./guard-reader.ts";
 

@@ -1,4 +1,4 @@
-import { amountInCall, type AssetUnit } from "@quorate/chain-evm/internal";
+import { amountInCall, type AssetUnit } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount } from "@quorate/deposits/internal";
 import type { Hex, Logger } from "@quorate/ports";
 

@@ -1,12 +1,11 @@
 import type { createNodeClient } from "@quorate/api";
+import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
 import {
-  AgreedChain,
   type AssetBalance,
   type AssetUnit,
   ConsumerHistory,
-  outlastingLag,
   readAssetBalance,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import {
   type Claim,
   decimalOf,

@@ -1,4 +1,4 @@
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import { type OpenHold, OpenHolds } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import type { BridgeReport, DepositQuery, TrackedDeposit } from "@quorate/api/internal";
-import type { AssetUnit } from "@quorate/chain-evm/internal";
+import type { AssetUnit } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount, routeOf, withWholeAmounts } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { RouteSettings } from "@quorate/settings/internal";

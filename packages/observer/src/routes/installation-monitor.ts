@@ -1,12 +1,12 @@
 import { ApiError, type NodeClient } from "@quorate/api";
 import type { Route } from "@quorate/chain-evm";
+import { AgreedChain } from "@quorate/chain-evm/internal";
 import {
-  AgreedChain,
   type Finding,
   Installation,
   isAdapterTopic,
   JOB_TOPIC,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
   type Environment,

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
 import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { DISPATCH_TOPIC } from "@quorate/chain-evm/internal";
+import { DISPATCH_TOPIC } from "@quorate/chain-evm/internal/bridge";
 import { Doubt, FinalitySpread, Scanner } from "@quorate/deposits/internal";
 import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "@quorate/deposits/internal/testing";
 import { observerSchema } from "@quorate/settings";

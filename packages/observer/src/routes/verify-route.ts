@@ -1,5 +1,5 @@
 import { ApiError, type createNodeClient, type NodeClient, type NodeStatus } from "@quorate/api";
-import { passesChecksum } from "@quorate/chain-evm/internal";
+import { passesChecksum } from "@quorate/chain-evm/internal/bridge";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { mismatchesOf, routeOf } from "@quorate/deposits/internal";
 import type { FinalityMode } from "@quorate/ports";

@@ -1,4 +1,4 @@
-import { callHashOf, NOTICE_TOPICS, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import { callHashOf, NOTICE_TOPICS, PAYMENT_TOPICS } from "@quorate/chain-evm/internal/bridge";
 import { keccak256 } from "@quorate/core";
 import type { Claim } from "@quorate/deposits/internal";
 import {

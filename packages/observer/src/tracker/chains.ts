@@ -1,11 +1,10 @@
 import { createNodeClient } from "@quorate/api";
+import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
 import {
-  AgreedChain,
   type CheckedDeposits,
   ConsumerHistory,
   DepositChecker,
-  outlastingLag,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
   composeSource,

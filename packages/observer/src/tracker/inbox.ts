@@ -1,5 +1,5 @@
 import type { ObservedLog } from "@quorate/chain-evm";
-import { readNotice, readPayment } from "@quorate/chain-evm/internal";
+import { readNotice, readPayment } from "@quorate/chain-evm/internal/bridge";
 import { RecentCache } from "@quorate/core/internal";
 import type { VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";

@@ -1,5 +1,5 @@
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal";
+import { isKept } from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
   type FinalLog,

@@ -1,10 +1,10 @@
 import type { Route } from "@quorate/chain-evm";
+import { majorityOf } from "@quorate/chain-evm/internal";
 import {
   type GuardOrigin,
-  majorityOf,
   NOTICE_TOPICS,
   PAYMENT_TOPICS,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { LogEndpoint } from "@quorate/chain-evm/source";
 import {
   AgreedSource,

@@ -4,11 +4,11 @@ import {
   approvalPolicy,
   type Call,
   CallSender,
-  guardCalls,
   GUARDIAN_GAS,
   pausePolicy,
   type Reserve,
 } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import {

@@ -1,4 +1,4 @@
-import { isDangerousCall } from "@quorate/chain-evm/internal";
+import { isDangerousCall } from "@quorate/chain-evm/internal/bridge";
 import { type Counter, type Hex, type MetricsFactory, oneLabel } from "@quorate/ports";
 import { WATCH_LAPSES, type WatchState } from "./watch-state.ts";
 

@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import { describeGuardCall, readNotice } from "@quorate/chain-evm/internal";
+import { describeGuardCall, readNotice } from "@quorate/chain-evm/internal/bridge";
 import { SCAN_LIMITS, type VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Clock, Hex } from "@quorate/ports";
 import { WATCH_LIMITS } from "../limits.ts";

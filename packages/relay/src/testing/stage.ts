@@ -7,7 +7,7 @@ import {
   deployGuardedBridge,
   mockRecorderAbi,
   mockRecorderBytecode,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
 import { SILENT } from "@quorate/ports";
 import { relaySchema } from "@quorate/settings/internal";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { createNodeClient, type NodeClient } from "@quorate/api";
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { assert } from "@quorate/core";
 import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
 import { type Cluster, withChain } from "../cluster/cluster.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { GuardedBridge } from "@quorate/chain-evm/internal";
+import type { GuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { assert } from "@quorate/core";
 import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
 import { CURRENT, type Release } from "../../../release/lib/releases.ts";

@@ -7,7 +7,7 @@ import {
   deployGuardedBridge,
   mockRecorderAbi,
   mockRecorderBytecode,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { type AnvilServer, waitUntil } from "@quorate/devkit";
 import type { LocalApp } from "@quorate/localcluster";
 import { encodeFunctionData, getContractAddress } from "viem";

@@ -1,4 +1,4 @@
-import type { GuardedBridge } from "@quorate/chain-evm/internal";
+import type { GuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { readLogs, RECORDED } from "../check/find.ts";
 import { DEPOSIT_WEI, recipientOf } from "../bridge/source-chain.ts";
 import type { Cluster } from "../cluster/cluster.ts";

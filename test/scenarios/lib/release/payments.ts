@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
-import type { GuardedBridge } from "@quorate/chain-evm/internal";
+import type { GuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { pad } from "viem";
 import { CURRENT, type Release } from "../../../release/lib/releases.ts";
 import { type RelayProcess, startRelay } from "../bridge/relay-process.ts";

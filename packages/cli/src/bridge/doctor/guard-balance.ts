@@ -1,4 +1,5 @@
-import { type AgreedChain, ConsumerHistory, readAssetBalance } from "@quorate/chain-evm/internal";
+import type { AgreedChain } from "@quorate/chain-evm/internal";
+import { ConsumerHistory, readAssetBalance } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
 import { type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
 

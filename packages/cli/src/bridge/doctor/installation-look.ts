@@ -1,4 +1,4 @@
-import type { Finding } from "@quorate/chain-evm/internal";
+import type { Finding } from "@quorate/chain-evm/internal/bridge";
 import type { Connections } from "@quorate/observer";
 import { InstallationMonitor } from "@quorate/observer/internal";
 import type { ObserverSettings } from "@quorate/settings";

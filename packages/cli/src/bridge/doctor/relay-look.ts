@@ -1,10 +1,6 @@
 import type { Check } from "@quorate/api";
-import {
-  AgreedChain,
-  ConsumerAt,
-  type ConsumerFacts,
-  outlastingLag,
-} from "@quorate/chain-evm/internal";
+import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
+import { ConsumerAt, type ConsumerFacts } from "@quorate/chain-evm/internal/bridge";
 import { hostOf } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import { type Clock, SILENT } from "@quorate/ports";

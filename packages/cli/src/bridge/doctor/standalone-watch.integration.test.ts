@@ -1,6 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { logHashOf } from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { runObserver } from "@quorate/observer";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger } from "@quorate/testkit";

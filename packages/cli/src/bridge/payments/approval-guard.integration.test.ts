@@ -1,6 +1,6 @@
 import { text } from "node:stream/consumers";
 import { logHashOf } from "@quorate/chain-evm";
-import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { askRpc } from "@quorate/devkit";
 import { describe, expect, test } from "vitest";
 import { RECIPIENT, startBridgeChains } from "../../testing/bridge-stage.ts";

@@ -1,6 +1,6 @@
 // Reads which guardians have approved a held (timelocked) payment, and which have not.
 
-import type { GuardReader } from "@quorate/chain-evm/internal";
+import type { GuardReader } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
 import { CliError } from "../../shell/failure.ts";
 import type { GuardAccess } from "./route-access.ts";

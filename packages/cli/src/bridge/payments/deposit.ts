@@ -1,4 +1,4 @@
-import { UNKNOWN_UNIT } from "@quorate/chain-evm/internal";
+import { UNKNOWN_UNIT } from "@quorate/chain-evm/internal/bridge";
 import { Doubt, formatAmount } from "@quorate/deposits/internal";
 import { type Hex, isRetryable } from "@quorate/ports";
 import { argument, command, flagOr, toggle } from "../../shell/command.ts";

@@ -1,5 +1,5 @@
 import { logHashOf } from "@quorate/chain-evm";
-import type { AssetUnit, GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { AssetUnit, GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import {
   type CheckVerdict,
   paymentsAmong,

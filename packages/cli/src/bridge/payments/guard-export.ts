@@ -1,4 +1,5 @@
-import { type AgreedChain, isKept } from "@quorate/chain-evm/internal";
+import type { AgreedChain } from "@quorate/chain-evm/internal";
+import { isKept } from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
   type FinalLog,

@@ -1,4 +1,4 @@
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { parseClusterId } from "@quorate/core";
 import {
   paymentsToUnspend,

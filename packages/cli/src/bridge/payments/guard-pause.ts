@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { openKey } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { parseEvmAddress } from "@quorate/core";
 import { type Paused, sendPause } from "@quorate/deposits/internal";
 import type { ChainSigner } from "@quorate/ports";

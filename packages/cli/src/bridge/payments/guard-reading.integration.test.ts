@@ -1,5 +1,9 @@
 import { text } from "node:stream/consumers";
-import { deployGuardedBridge, guardCalls, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import {
+  deployGuardedBridge,
+  guardCalls,
+  PAYMENT_TOPICS,
+} from "@quorate/chain-evm/internal/bridge";
 import { charterToJson } from "@quorate/core";
 import { askRpc } from "@quorate/devkit";
 import { describe, expect, test } from "vitest";

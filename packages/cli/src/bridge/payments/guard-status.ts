@@ -1,4 +1,4 @@
-import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal";
+import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { command, type ValuesOf } from "../../shell/command.ts";

@@ -1,4 +1,4 @@
-import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal";
+import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount, isRaise, slipOfAllowance, slipOfDelay } from "@quorate/deposits/internal";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";

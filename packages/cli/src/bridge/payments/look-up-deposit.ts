@@ -1,7 +1,7 @@
 import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
+import { type AgreedChain, RpcFailure, simulate } from "@quorate/chain-evm/internal";
 import {
   type Adapter,
-  type AgreedChain,
   type ArgumentFilter,
   type AssetUnit,
   ConsumerAt,
@@ -17,9 +17,7 @@ import {
   type PaymentEvent,
   readConsumerFacts,
   readPaidToken,
-  RpcFailure,
-  simulate,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import {
   explainNonDeposit,
   filterOf,

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attemptIdOf, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { charterToJson } from "@quorate/core";
 import { askRpc } from "@quorate/devkit";
 import { TEST_KEYSTORE } from "@quorate/testkit";

@@ -2,17 +2,14 @@
 // token.
 
 import { DEPOSIT_EVENT, type ObservedLog } from "@quorate/chain-evm";
+import { AgreedChain, HeadReader, majorityOf, outlastingLag } from "@quorate/chain-evm/internal";
 import {
-  AgreedChain,
   ConsumerHistory,
   type GuardOrigin,
   type GuardStatus,
-  HeadReader,
   type LoggedTransfer,
   loggedTransferOf,
-  majorityOf,
-  outlastingLag,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
 import {
   composeSource,

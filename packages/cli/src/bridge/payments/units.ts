@@ -1,11 +1,11 @@
+import type { AgreedChain } from "@quorate/chain-evm/internal";
 import {
-  type AgreedChain,
   amountInCall,
   type AssetUnit,
   type ConsumerHistory,
   readDepositedAsset,
   UNKNOWN_UNIT,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { formatAmount } from "@quorate/deposits/internal";
 import { ChainError, type Hex } from "@quorate/ports";
 

@@ -1,4 +1,4 @@
-import { type AssetUnit, NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal";
+import { type AssetUnit, NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal/bridge";
 import { parseEvmAddress } from "@quorate/core";
 import { isAmount, parseAmount } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";

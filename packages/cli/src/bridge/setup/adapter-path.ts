@@ -8,7 +8,7 @@ import {
   type ContractAt,
   integerOf,
   readMessagePath,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { isRecord } from "@quorate/core";
 import { check, type DoctorCheck } from "../../doctor/check.ts";

@@ -1,7 +1,7 @@
 // Chooses and checks k, the number of approvals that a bridge's guard requires. The bridge file
 // stores k among the constructor's arguments, so that release 0.4.0 can read and compare it too.
 
-import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal";
+import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal/bridge";
 import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../shell/command-name.ts";
 import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";

@@ -1,14 +1,12 @@
 // Connects the `bridge` commands to the source and destination chains.
 
+import { AgreedChain, newestBlockNumber, outlastingLag } from "@quorate/chain-evm/internal";
 import {
-  AgreedChain,
   type Allowance,
   type AssetUnit,
   type ContractAt,
-  newestBlockNumber,
-  outlastingLag,
   readAssetUnit,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { hostOf } from "@quorate/core";
 import { parseAmount } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";

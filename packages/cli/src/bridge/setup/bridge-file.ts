@@ -1,7 +1,7 @@
 // Reads and writes the public file that describes a bridge. Each validation error names a key and
 // its line.
 
-import { argumentFilterOf, passesChecksum } from "@quorate/chain-evm/internal";
+import { argumentFilterOf, passesChecksum } from "@quorate/chain-evm/internal/bridge";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { isRecord, newerFormatMessage } from "@quorate/core";
 import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";

@@ -18,7 +18,7 @@ import {
   guardedPayoutAbi,
   guardedPayoutBytecode,
   payoutBytecode,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { startAnvil } from "@quorate/devkit";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";

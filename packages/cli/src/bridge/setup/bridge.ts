@@ -1,4 +1,4 @@
-import { loadArtifact } from "@quorate/chain-evm/internal";
+import { loadArtifact } from "@quorate/chain-evm/internal/bridge";
 import { command, flag, group } from "../../shell/command.ts";
 import { reportChecks } from "../../doctor/report.ts";
 import { must } from "../../shell/failure.ts";

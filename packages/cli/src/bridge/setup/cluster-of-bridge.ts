@@ -1,4 +1,4 @@
-import { readWords } from "@quorate/chain-evm/internal";
+import { readWords } from "@quorate/chain-evm/internal/bridge";
 import { type Charter, valueBitsOf } from "@quorate/core";
 import type { BridgeProblem } from "@quorate/settings/internal";
 import { flag } from "../../shell/command.ts";

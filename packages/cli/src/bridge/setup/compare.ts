@@ -1,5 +1,6 @@
 // Compares the chains with a bridge file. Each check is named after the key that it verifies.
 
+import { newestBlockNumber } from "@quorate/chain-evm/internal";
 import {
   bareName,
   GuardReader,
@@ -8,10 +9,9 @@ import {
   integerOf,
   isDelegatedKey,
   NATIVE_ASSET,
-  newestBlockNumber,
   readViews,
   readWord,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { isRecord } from "@quorate/core";
 import { formatAmount } from "@quorate/deposits/internal";
 import { finalityProblem } from "@quorate/observer/internal";

@@ -3,7 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal";
+import { withChecksum } from "@quorate/chain-evm/internal/bridge";
 import { hostOf } from "@quorate/core";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
 import { relaySchema } from "@quorate/settings/internal";

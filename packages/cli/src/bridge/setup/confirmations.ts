@@ -7,7 +7,7 @@ import {
   integerOf,
   JOB_TOPIC,
   withChecksum,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { formatAmount } from "@quorate/deposits/internal";
 import type { Bridge } from "@quorate/settings/internal";
 import { fields } from "../../shell/table.ts";

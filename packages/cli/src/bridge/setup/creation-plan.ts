@@ -6,7 +6,7 @@ import {
   creationDataOf,
   hasConstant,
   withChecksum,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { err, type Result } from "@quorate/core";
 import { formatAmount } from "@quorate/deposits/internal";
 import { ChainError, type Hex } from "@quorate/ports";

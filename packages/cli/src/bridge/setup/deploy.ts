@@ -7,7 +7,7 @@ import {
   JOB_TOPIC,
   loadArtifact,
   withChecksum,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { parseEvmAddress } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";

@@ -1,12 +1,12 @@
 // Checks which of a bridge's accounts need funding.
 
+import { GUARDIAN_GAS } from "@quorate/chain-evm/internal";
 import {
   costOfCall,
-  GUARDIAN_GAS,
   NATIVE_ASSET,
   readTokenBalance,
   withChecksum,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { formatAmount, inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";
 import type { Bridge } from "@quorate/settings/internal";

@@ -1,4 +1,4 @@
-import type { ContractCreator, Creation } from "@quorate/chain-evm/internal";
+import type { ContractCreator, Creation } from "@quorate/chain-evm/internal/bridge";
 import { ChainError } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { CliError } from "../../shell/failure.ts";

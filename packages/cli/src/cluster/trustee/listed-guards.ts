@@ -1,5 +1,6 @@
 import { createNodeClient, type NodeStatus } from "@quorate/api";
-import { AgreedChain, GuardReader } from "@quorate/chain-evm/internal";
+import { AgreedChain } from "@quorate/chain-evm/internal";
+import { GuardReader } from "@quorate/chain-evm/internal/bridge";
 import { toolDependencies } from "@quorate/provision";
 import type { NodeSettings } from "@quorate/settings";
 import { accessTo } from "../../shell/clients.ts";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal";
+import { withChecksum } from "@quorate/chain-evm/internal/bridge";
 import { type EvmAddress, hostOf, isRecord } from "@quorate/core";
 import { loadSettings, nodeSchema, payerKeySourceOf } from "@quorate/settings";
 import { configFileOf, settingsIn } from "../access/cluster-access.ts";

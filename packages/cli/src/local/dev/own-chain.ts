@@ -1,5 +1,6 @@
 import { deployRecorder, loadKeyFile } from "@quorate/chain-evm";
-import { DevNode, openWallet } from "@quorate/chain-evm/internal";
+import { DevNode } from "@quorate/chain-evm/internal";
+import { openWallet } from "@quorate/chain-evm/internal/bridge";
 import { type EvmAddress, hostOf, type ValueBits } from "@quorate/core";
 import type { StartClusterParameters } from "@quorate/localcluster";
 import { makeEvmKey, toolDependencies } from "@quorate/provision";

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DEPOSIT_EVENT } from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { freePort, waitUntil } from "@quorate/devkit";
 import { startApp } from "@quorate/localcluster";
 import { appCommand } from "@quorate/localcluster/apps";

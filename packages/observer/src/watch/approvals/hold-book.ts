@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import type { PaymentEvent } from "@quorate/chain-evm/internal";
+import type { PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
 import type { Clock, Hex } from "@quorate/ports";
 import { APPROVAL_LIMITS } from "./limits.ts";

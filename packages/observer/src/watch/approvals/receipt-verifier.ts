@@ -1,5 +1,5 @@
 import { logHashOf, numberLogs, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal";
+import { isKept } from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
   type AgreedSourceDependencies,

@@ -1,4 +1,4 @@
-import { guardFilter } from "@quorate/chain-evm/internal";
+import { guardFilter } from "@quorate/chain-evm/internal/bridge";
 import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";

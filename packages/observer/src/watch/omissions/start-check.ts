@@ -1,4 +1,5 @@
-import { entriesOf, guardFilter, readData, requestLogs } from "@quorate/chain-evm/internal";
+import { entriesOf, readData, requestLogs } from "@quorate/chain-evm/internal";
+import { guardFilter } from "@quorate/chain-evm/internal/bridge";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
 import { backoffMs } from "@quorate/core";
 import { isDoubt } from "@quorate/deposits/internal";

@@ -1,10 +1,5 @@
-import {
-  type Call,
-  type CallSender,
-  type Ending,
-  guardCalls,
-  type Reserve,
-} from "@quorate/chain-evm/internal";
+import type { Call, CallSender, Ending, Reserve } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import type { AbortOptions, ChainReceipt, Clock, Hex } from "@quorate/ports";

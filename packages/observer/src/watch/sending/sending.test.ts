@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { memoryLogger, scratchFile, SimClock } from "@quorate/testkit";
 import { keccak256, parseTransaction, toHex } from "viem";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,5 @@
-import { type AgreedChain, readBlockTime } from "@quorate/chain-evm/internal";
+import type { AgreedChain } from "@quorate/chain-evm/internal";
+import { readBlockTime } from "@quorate/chain-evm/internal/bridge";
 import { InvalidArgumentError } from "commander";
 
 export const DAY_SECONDS = 86_400;

@@ -1,4 +1,4 @@
-import { deployGuardedBridge } from "@quorate/chain-evm/internal";
+import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { askRpc } from "@quorate/devkit";
 import { expect, test } from "vitest";
 import { startBridgeChains } from "../../../testing/bridge-stage.ts";

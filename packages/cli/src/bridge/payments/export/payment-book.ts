@@ -1,6 +1,6 @@
 // Whether the guard has paid, held or settled each deposit, as of one block.
 
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import { type FinalLog, paymentsAmong } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { Output } from "../../../shell/terminal.ts";

@@ -1,10 +1,10 @@
+import type { AgreedChain } from "@quorate/chain-evm/internal";
 import {
-  type AgreedChain,
   type AssetUnit,
   readBlockTime,
   readSender,
   UNKNOWN_UNIT,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { decimalOf, type FinalLog } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { type GuardAccess, type RoutePlace, transferIn } from "../route-access.ts";

@@ -1,4 +1,4 @@
-import type { AssetUnit } from "@quorate/chain-evm/internal";
+import type { AssetUnit } from "@quorate/chain-evm/internal/bridge";
 import { decimalOf, formatAmount } from "@quorate/deposits/internal";
 
 export interface Counted extends AssetUnit {

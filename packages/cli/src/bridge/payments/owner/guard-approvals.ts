@@ -1,6 +1,6 @@
 // The owner's commands that change who approves holds, and how many approvals a hold needs.
 
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
 import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";

@@ -1,5 +1,5 @@
 import { logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
-import { guardCalls, isKept } from "@quorate/chain-evm/internal";
+import { guardCalls, isKept } from "@quorate/chain-evm/internal/bridge";
 import {
   filterOf,
   findTransaction,

@@ -1,4 +1,4 @@
-import { guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount } from "@quorate/deposits/internal";
 import { required } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";

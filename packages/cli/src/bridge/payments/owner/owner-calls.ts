@@ -1,6 +1,6 @@
 // The guard's owner is a multisig of cold keys, so its calls are only printed, never sent.
 
-import { callHashOf, describeGuardCall, guardCalls } from "@quorate/chain-evm/internal";
+import { callHashOf, describeGuardCall, guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
 import type { GuardAccess } from "../route-access.ts";
 import { durationOf, timeOf } from "../words.ts";

@@ -1,6 +1,6 @@
 // Reads a consumer's settings: from the contract once it is deployed, and from the file before that.
 
-import { type ContractAt, integerOf, readWord } from "@quorate/chain-evm/internal";
+import { type ContractAt, integerOf, readWord } from "@quorate/chain-evm/internal/bridge";
 import { isRecord } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import { addressOfWord, argumentNamed } from "../adapter-path.ts";

@@ -1,7 +1,7 @@
 // A consumer can match its bridge file and still not fit the contracts that it works with. This
 // module compares it with those contracts. Each check is named after a key of the file.
 
-import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/chain-evm/internal";
+import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/chain-evm/internal/bridge";
 import { ChainError, type Hex } from "@quorate/ports";
 import { flag } from "../../../shell/command.ts";
 import { check, type DoctorCheck, notChecked } from "../../../doctor/check.ts";

@@ -7,7 +7,7 @@ import {
   judgeBacklog,
   judgeChannel,
   judgeMatch,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import type { DoctorCheck } from "../../../doctor/check.ts";
 import { checkOfFinding } from "../../doctor/installation-look.ts";
 import type { BridgeAccess } from "../compare.ts";

@@ -8,7 +8,7 @@ import {
   NATIVE_ASSET,
   readAssetUnit,
   readDepositedAsset,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { formatAmount } from "@quorate/deposits/internal";
 import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";

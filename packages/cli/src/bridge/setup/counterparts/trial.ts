@@ -10,7 +10,7 @@ import {
   type TrialAsset,
   type TrialOutcome,
   type TrialPayment,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { ChainError } from "@quorate/ports";
 import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";

@@ -3,6 +3,7 @@
 // differ.
 
 import { loadKeyFile } from "@quorate/chain-evm";
+import { newestBlockNumber } from "@quorate/chain-evm/internal";
 import {
   addressOfCreation,
   bareName,
@@ -17,9 +18,8 @@ import {
   JOB_EVENT,
   JOB_TOPIC,
   loadDvnSourceArtifact,
-  newestBlockNumber,
   withChecksum,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { type EvmAddress, isRecord } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";

@@ -1,4 +1,4 @@
-import { finalizedDepth, integerOf } from "@quorate/chain-evm/internal";
+import { finalizedDepth, integerOf } from "@quorate/chain-evm/internal/bridge";
 import { toggle } from "../../../shell/command.ts";
 import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";

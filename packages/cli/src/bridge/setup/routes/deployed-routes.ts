@@ -9,7 +9,7 @@ import {
   type Creation,
   hasCode,
   readConsumerFacts,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
 import {
   type Coverage,

@@ -7,7 +7,7 @@ import {
   type ForgedPayment,
   guardCalls,
   type GuardedBridge,
-} from "@quorate/chain-evm/internal";
+} from "@quorate/chain-evm/internal/bridge";
 import { assert, isRecord } from "@quorate/core";
 import {
   type AnvilServer,

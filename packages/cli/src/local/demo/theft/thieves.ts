@@ -8,7 +8,8 @@ import {
   readKeyFile,
   sendCall,
 } from "@quorate/chain-evm";
-import { encodeDelivery, guardCalls } from "@quorate/chain-evm/internal";
+import { encodeDelivery } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import {
   batchIdOf,
   type Bytes32,
