@@ -6,10 +6,10 @@ import { read } from "./lint.ts";
 
 const TABLE = "test/integration/bridge-mistakes/mistakes.ts";
 const TABLE_TEST = "test/integration/bridge-mistakes/bridge-mistakes.test.ts";
-const COMMANDS = "packages/cli/src/commands";
-const COMMAND_TEST = `${COMMANDS}/bridge/bridge.integration.test.ts`;
+const COMMANDS = "packages/cli/src/bridge";
+const COMMAND_TEST = `${COMMANDS}/setup/bridge.integration.test.ts`;
 const OWNER_TEST = `${COMMANDS}/payments/approval-guard.integration.test.ts`;
-const CONFIRMATIONS = `${COMMANDS}/bridge/confirmations.ts`;
+const CONFIRMATIONS = `${COMMANDS}/setup/confirmations.ts`;
 const INSTALLATION = "packages/chain-evm/src/bridge/adapters/installation";
 const FINDINGS = `${INSTALLATION}/findings.ts`;
 
@@ -39,7 +39,7 @@ const BRIDGE: Row[] = [
   [
     "is a warning that says `not checked`",
     "trusting the exit code",
-    `${COMMANDS}/bridge/bridge.ts`,
+    `${COMMANDS}/setup/bridge.ts`,
     "confirm each warning above",
   ],
   ["a payment is rounded down", "expecting a refund", CONFIRMATIONS, "smallest unit is never paid"],
@@ -84,7 +84,7 @@ const ADAPTERS: Row[] = [
   [
     "Do not install the adapter with",
     "changing both sides at once",
-    `${COMMANDS}/bridge/layerzero/deploy-source.ts`,
+    `${COMMANDS}/setup/layerzero/deploy-source.ts`,
     "Do not use lz:oapp:wire",
   ],
   [

@@ -36,7 +36,7 @@ import { findConfigFile, isBridgeFile, peekConfig } from "../../shell/find-token
 import { httpUrls, parsedBy } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { readBridgeFile } from "../setup/bridge-file.ts";
+import { readBridgeFile } from "../bridge-file.ts";
 import { chainIdAt } from "../../cluster/create/chain-id.ts";
 import { Units } from "./units.ts";
 

@@ -12,7 +12,7 @@ import {
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { isRecord } from "@quorate/core";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
-import type { BridgeFile, Tree } from "./bridge-file.ts";
+import type { BridgeFile, Tree } from "../bridge-file.ts";
 
 /** The members of the Solidity struct `MessagePath.Path`, in order. */
 const MEMBERS = ["origin", "sender", "destination", "recipient"];

@@ -6,7 +6,7 @@ import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../shell/command-name.ts";
 import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
 import { OVERRIDE_ADVICE, spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
-import { type BridgeFile, withGroups } from "./bridge-file.ts";
+import { type BridgeFile, withGroups } from "../bridge-file.ts";
 
 /** The name of both the constructor's parameter and the guard's view. */
 export const APPROVALS_ARGUMENT = "approvalsRequired";

@@ -15,7 +15,7 @@ import type { BridgeProblem } from "@quorate/settings/internal";
 import { required, type ValuesOf } from "../../shell/command.ts";
 import { httpUrls } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { type BridgeFile, refusal } from "./bridge-file.ts";
+import { type BridgeFile, refusal } from "../bridge-file.ts";
 
 export const ENDPOINTS = {
   sourceRpc: required(

@@ -5,7 +5,7 @@ import { must } from "../../shell/failure.ts";
 import { THRESHOLD } from "../payments/approval-count.ts";
 import { adviseOnApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
-import { FILE, placeOf, readBridgeFile } from "./bridge-file.ts";
+import { FILE, placeOf, readBridgeFile } from "../bridge-file.ts";
 import { CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { checkDeployment, checkPlan } from "./compare.ts";
 import { configure } from "./configure.ts";

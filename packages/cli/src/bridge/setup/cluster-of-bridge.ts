@@ -6,7 +6,7 @@ import { COMMAND } from "../../shell/command-name.ts";
 import { usageError } from "../../shell/failure.ts";
 import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
 import type { BridgeChains } from "./bridge-chains.ts";
-import { type BridgeFile, refusal } from "./bridge-file.ts";
+import { type BridgeFile, refusal } from "../bridge-file.ts";
 import type { Account } from "./funds.ts";
 
 export const CLUSTER = flag(

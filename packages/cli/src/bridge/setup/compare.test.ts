@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { expect, test } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
-import { readBridgeFile } from "./bridge-file.ts";
+import { readBridgeFile } from "../bridge-file.ts";
 import { checkDeployment } from "./compare.ts";
 
 const [RECORDER, MAILBOX, ISM, SENDER, RECIPIENT] = [1, 2, 3, 4, 5].map(

@@ -23,7 +23,7 @@ import { durationOf } from "../payments/words.ts";
 import { addressOfWord, checkMailboxFilter, readPath } from "./adapter-path.ts";
 import { APPROVALS_ARGUMENT, compareApprovals } from "./approvals.ts";
 import type { BridgeChains, PlannedAllowance } from "./bridge-chains.ts";
-import { type BridgeFile, placeOf, refusal, type Tree } from "./bridge-file.ts";
+import { type BridgeFile, placeOf, refusal, type Tree } from "../bridge-file.ts";
 
 export interface BridgeAccess {
   readonly file: BridgeFile;

@@ -10,7 +10,7 @@ import { describeProblems, type NodeSettings, replaceFile } from "@quorate/setti
 import { usageError } from "../../shell/failure.ts";
 import type { KeySettings } from "../../shell/keys/sending-key.ts";
 import { readConfig } from "../../cluster/create/cluster-directory.ts";
-import { type BridgeFile, refusal, type Tree } from "./bridge-file.ts";
+import { type BridgeFile, refusal, type Tree } from "../bridge-file.ts";
 
 interface Own {
   readonly sourceRpc: readonly string[];

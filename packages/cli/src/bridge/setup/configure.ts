@@ -21,7 +21,7 @@ import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../../cluster/access/card-file.ts";
 import { updateConfig } from "../../cluster/create/cluster-directory.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
-import { type BridgeFile, FILE, readBridgeFile, refusal, type Tree } from "./bridge-file.ts";
+import { type BridgeFile, FILE, readBridgeFile, refusal, type Tree } from "../bridge-file.ts";
 import { insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import {

@@ -14,7 +14,7 @@ import { fields } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { durationOf } from "../payments/words.ts";
 import { argumentNamed } from "./adapter-path.ts";
-import type { BridgeFile } from "./bridge-file.ts";
+import type { BridgeFile } from "../bridge-file.ts";
 import type { BridgeAccess } from "./compare.ts";
 
 type Confirmation = [key: string, statement: string];

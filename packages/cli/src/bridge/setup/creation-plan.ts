@@ -14,7 +14,7 @@ import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
 import { CliError } from "../../shell/failure.ts";
 import { fields } from "../../shell/table.ts";
 import { assetOf, durationOf } from "../payments/words.ts";
-import { type BridgeFile, refusal } from "./bridge-file.ts";
+import { type BridgeFile, refusal } from "../bridge-file.ts";
 import type { BridgeAccess } from "./compare.ts";
 
 /** The maximum size of a contract's code on most chains (EIP-170). */

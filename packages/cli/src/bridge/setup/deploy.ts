@@ -28,7 +28,7 @@ import {
   refusal,
   saveBridgeFile,
   withGroups,
-} from "./bridge-file.ts";
+} from "../bridge-file.ts";
 import { type BridgeCluster, CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { tellConfirmations } from "./confirmations.ts";

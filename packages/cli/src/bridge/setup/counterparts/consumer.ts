@@ -4,7 +4,7 @@ import { type ContractAt, integerOf, readWord } from "@quorate/chain-evm/interna
 import { isRecord } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import { addressOfWord, argumentNamed } from "../adapter-path.ts";
-import type { BridgeFile } from "../bridge-file.ts";
+import type { BridgeFile } from "../../bridge-file.ts";
 import { type BridgeAccess, isAddress } from "../compare.ts";
 
 /** A deployed or planned consumer, to be compared with the contracts that it works with. */

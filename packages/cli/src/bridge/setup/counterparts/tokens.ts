@@ -13,7 +13,7 @@ import { formatAmount } from "@quorate/deposits/internal";
 import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
-import { type BridgeFile, withGroups } from "../bridge-file.ts";
+import { type BridgeFile, withGroups } from "../../bridge-file.ts";
 import { isAddress } from "../compare.ts";
 import { compareBridgeTokens } from "./bridge-tokens.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";

@@ -43,7 +43,7 @@ import {
   saveBridgeFile,
   type Tree,
   withGroups,
-} from "../bridge-file.ts";
+} from "../../bridge-file.ts";
 import { insistOn } from "../compare.ts";
 import { tellNext } from "../funds.ts";
 import { NONCES_SEARCHED, sendCreation } from "../send-creation.ts";

@@ -3,7 +3,7 @@ import { toggle } from "../../../shell/command.ts";
 import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
-import type { BridgeFile } from "../bridge-file.ts";
+import type { BridgeFile } from "../../bridge-file.ts";
 import { finalityProblem } from "@quorate/observer/internal";
 
 export const ALLOW_SHALLOW_FINALITY = toggle(

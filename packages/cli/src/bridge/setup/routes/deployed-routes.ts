@@ -19,7 +19,7 @@ import {
 } from "@quorate/deposits/internal";
 import { check, type DoctorCheck } from "../../../doctor/check.ts";
 import { CliError } from "../../../shell/failure.ts";
-import { type BridgeFile, readBridgeFile } from "../bridge-file.ts";
+import { type BridgeFile, readBridgeFile } from "../../bridge-file.ts";
 import type { BridgeAccess } from "../compare.ts";
 import { NONCES_SEARCHED } from "../send-creation.ts";
 

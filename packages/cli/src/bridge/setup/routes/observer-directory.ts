@@ -7,7 +7,7 @@ import { usageError } from "../../../shell/failure.ts";
 import { observerDirectoryOf, SEPARATE_KEYS_PAGE } from "../../../shell/keys/directories.ts";
 import { shellWord } from "../../../shell/shell-word.ts";
 import type { Output } from "../../../shell/terminal.ts";
-import type { Tree } from "../bridge-file.ts";
+import type { Tree } from "../../bridge-file.ts";
 
 const TOKEN = "vote.token";
 

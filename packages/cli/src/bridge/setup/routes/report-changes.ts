@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { hostOf, isRecord } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import type { Output } from "../../../shell/terminal.ts";
-import type { Tree } from "../bridge-file.ts";
+import type { Tree } from "../../bridge-file.ts";
 
 /** Values by their paths, such as `routes.dollars.source.rpcUrls`. */
 type Settings = ReadonlyMap<string, unknown>;

@@ -1,7 +1,13 @@
 import { isRecord } from "@quorate/core";
 import type { BridgeProblem } from "@quorate/settings/internal";
 import type { Output } from "../../../shell/terminal.ts";
-import { type BridgeFile, readBridgeFile, refusal, type Tree, withGroups } from "../bridge-file.ts";
+import {
+  type BridgeFile,
+  readBridgeFile,
+  refusal,
+  type Tree,
+  withGroups,
+} from "../../bridge-file.ts";
 
 const sourceIn = ({ source }: Tree): Tree => (isRecord(source) ? source : {});
 

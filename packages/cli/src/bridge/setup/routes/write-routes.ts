@@ -11,7 +11,7 @@ import { findServedRoutes, RouteHistory } from "@quorate/observer/internal";
 import { loadRoutes, type RouteSettings } from "@quorate/settings/internal";
 import { check, type DoctorCheck } from "../../../doctor/check.ts";
 import type { Output } from "../../../shell/terminal.ts";
-import type { BridgeFile, Tree } from "../bridge-file.ts";
+import type { BridgeFile, Tree } from "../../bridge-file.ts";
 import { insistOn } from "../compare.ts";
 import { writeConfig } from "../configurations.ts";
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { useScratch } from "../../testing/fixtures.ts";
+import { useScratch } from "../testing/fixtures.ts";
 import { readBridgeFile } from "./bridge-file.ts";
 
 const OWNER = "0x5FbDB2315678afecb367f032d93F642f64180aa3";

@@ -14,8 +14,8 @@ import {
   type BridgeProblem,
   parseBridge,
 } from "@quorate/settings/internal";
-import { argument } from "../../shell/command.ts";
-import { CliError, usageError } from "../../shell/failure.ts";
+import { argument } from "../shell/command.ts";
+import { CliError, usageError } from "../shell/failure.ts";
 
 export const FILE = argument<string | undefined>(
   "[file]",
