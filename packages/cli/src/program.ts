@@ -30,7 +30,7 @@ const GROUPS = {
     words(() => import("./client/query.ts"), {
       status: "show a node and its cluster: trustees, bans, and what is wrong",
     }),
-    words(() => import("./doctor/doctor.ts"), {
+    words(() => import("./doctor-command.ts"), {
       doctor:
         "check everything that a node, submitter, observer or relay needs, by its configuration",
     }),
@@ -209,7 +209,7 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
       .helpGroup(RUN_PROCESS)
       .description(`run ${what} (quorate ${name} --config FILE; --help shows its flags)`);
     if (name === "submitter" && isWanted("doctor"))
-      (await import("./doctor/doctor.ts")).submitterDoctor(app.command("doctor"), context);
+      (await import("./doctor-command.ts")).submitterDoctor(app.command("doctor"), context);
   }
   addConfigFlags(program);
   addHeadersFlags(program);

@@ -15,7 +15,7 @@ import { memoryLogger, signaturesOver, txIdOf } from "@quorate/testkit";
 import { toEventSelector } from "viem";
 import { expect, onTestFinished } from "vitest";
 import { lookAtChain } from "../../../packages/cli/src/doctor/chain-look.ts";
-import { checkChainLogs } from "../../../packages/cli/src/bridge/doctor/chain-logs.ts";
+import { checkChainLogs } from "../../../packages/cli/src/doctor/rpc/chain-logs.ts";
 import { DeliveryWorld } from "../../delivery/world.ts";
 import { MemorySubmitter } from "../../lib/memory-submitter.ts";
 import { CLUSTER, PAUPER, PAYER, record, resultOf } from "../chain/bridge.ts";

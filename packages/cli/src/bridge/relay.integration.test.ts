@@ -8,7 +8,7 @@ import { scratchFile } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";
 import { failure, lineOf, quorate } from "../testing/fixtures.ts";
 // Loaded here, so that the first test does not spend its time on them.
-import "../doctor/doctor.ts";
+import "../doctor-command.ts";
 import "./relay.ts";
 
 const anvil = await startAnvil({ chainId: 31_337 });

@@ -26,7 +26,7 @@ import { depositHint } from "./render/deposit-hint.ts";
 import { fields } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
 import { type Finality, finalityFrom } from "../cluster/create/chain-choice.ts";
-import { chainIdAt } from "../cluster/create/chain-id.ts";
+import { chainIdAt } from "../shell/chains.ts";
 import { waitFor } from "./voting/wait-for.ts";
 
 const TIMEOUT_MS = 10_000;

@@ -30,7 +30,7 @@ import type { ApiKind, Env } from "../shell/options.ts";
 import { checkCertificates } from "./certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { checkEtcdMembers, findMemberFaults } from "./etcd-look.ts";
-import { checkHeads } from "../bridge/doctor/heads.ts";
+import { checkHeads } from "./rpc/heads.ts";
 import { lookAtNode } from "./node-look.ts";
 import { isObserverConfig, lookAtObserver } from "../bridge/doctor/observer-look.ts";
 import { isRelayConfig, lookAtRelay } from "../bridge/doctor/relay-look.ts";

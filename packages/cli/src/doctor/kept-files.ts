@@ -20,7 +20,7 @@ import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate
 import { readEtcdSize } from "@quorate/settings/internal";
 import { messageOf } from "../shell/failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
-import { checkJournal, checkVoteJournal } from "./key-file.ts";
+import { checkJournal, checkVoteJournal } from "./keys/key-file.ts";
 import { checkOldIds } from "./old-ids.ts";
 
 /**

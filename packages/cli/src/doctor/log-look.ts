@@ -25,8 +25,8 @@ import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
 import { checkContract } from "./contract.ts";
 import { checkVersions, readClocks } from "./etcd-look.ts";
-import { checkChainLogs } from "../bridge/doctor/chain-logs.ts";
-import { checkSecretFile } from "./key-file.ts";
+import { checkChainLogs } from "./rpc/chain-logs.ts";
+import { checkSecretFile } from "./keys/key-file.ts";
 import { reach } from "./network.ts";
 import { RPC_TIMEOUT_MS } from "./submitter-look.ts";
 

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { lineOf, useScratch } from "../testing/fixtures.ts";
 import { probe } from "./check.ts";
 import { checkClock } from "./clock.ts";
-import { checkVoteJournal } from "./key-file.ts";
+import { checkVoteJournal } from "./keys/key-file.ts";
 import { apiFrom, checkAnnounced, checkPeers } from "./network.ts";
 
 it("an announced IPv6 address without a listener gets a warning", () => {

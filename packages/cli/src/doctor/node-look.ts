@@ -12,17 +12,17 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import { type NodeSettings, readSeed } from "@quorate/settings";
-import { checkChainLogs } from "../bridge/doctor/chain-logs.ts";
+import { checkChainLogs } from "./rpc/chain-logs.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
-import { checkForeignKeys } from "../bridge/doctor/foreign-keys.ts";
+import { checkForeignKeys } from "./keys/foreign-keys.ts";
 import { checkKeptFiles } from "./kept-files.ts";
-import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
+import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./keys/key-file.ts";
 import { lookAtLog, readStoredLog } from "./log-look.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
-import { checkPayerKey, checkTrusteeKey } from "./trustee-key.ts";
+import { checkPayerKey, checkTrusteeKey } from "./keys/trustee-key.ts";
 import { checkSqliteVersion } from "./versions/known-faults.ts";
 
 /**

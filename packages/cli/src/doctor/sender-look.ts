@@ -1,7 +1,7 @@
 import { type EvmAddress, isoTime, PENDING_STATES } from "@quorate/core";
 import type { Election, EndpointReport, SubmissionStore } from "@quorate/ports";
 import type { SchemaState } from "@quorate/store-postgres";
-import { unknownTransactions } from "../cluster/submissions/differences.ts";
+import { unknownTransactions } from "./postgres/differences.ts";
 import { type ChainWorld, highestOf, lookAtChain, NO_KEY } from "./chain-look.ts";
 import {
   check,

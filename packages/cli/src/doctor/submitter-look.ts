@@ -19,7 +19,7 @@ import { type DoctorCheck, notChecked, probe } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkCharters } from "./kept-files.ts";
-import { checkSecretFile, checkTokens } from "./key-file.ts";
+import { checkSecretFile, checkTokens } from "./keys/key-file.ts";
 import { askProcess, lookAtPorts } from "./network.ts";
 import { checkPostgresServer } from "./postgres/server-checks.ts";
 import { checkProjector } from "./projector.ts";

@@ -5,7 +5,7 @@ import { Panel } from "../../rpc/panel.ts";
 import { createRpcEndpoint, isRefusal, type RpcCall, withOptions } from "../../rpc/json-rpc.ts";
 import { isRevert } from "../../rpc/rpc-errors.ts";
 import { readData, readQuantity } from "../../rpc/rpc-shapes.ts";
-import { isAbsentView } from "./absent-view.ts";
+import { isAbsentView } from "../../client/absent-view.ts";
 import { type ReadContract, readViews } from "./consumer-views.ts";
 
 /** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */

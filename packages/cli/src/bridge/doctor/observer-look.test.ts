@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 // Loaded here, so that the first test does not spend its time on it.
-import "../../doctor/doctor.ts";
+import "../../doctor-command.ts";
 import { failure, lineOf, quorate, readJson, serve, serveRpc } from "../../testing/fixtures.ts";
 
 const TOKEN = `qrt_vote_${"a".repeat(43)}`;

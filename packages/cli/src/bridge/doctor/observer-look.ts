@@ -17,7 +17,7 @@ import { createMetrics } from "@quorate/telemetry";
 import { askHealth } from "../../doctor/healthcheck.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
-import { checkHeads } from "./heads.ts";
+import { checkHeads } from "../../doctor/rpc/heads.ts";
 import { lookAtInstallation } from "./installation-look.ts";
 import { checkRunningWatches, lookAtWatch } from "./watch-look.ts";
 

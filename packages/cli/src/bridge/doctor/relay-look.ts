@@ -17,7 +17,7 @@ import { peekConfig } from "../../shell/find-tokens.ts";
 import type { Env } from "../../shell/options.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
 import { checkGuardBalance } from "./guard-balance.ts";
-import { checkHeads } from "./heads.ts";
+import { checkHeads } from "../../doctor/rpc/heads.ts";
 import { checkEndpoint, checkProcess } from "./observer-look.ts";
 
 /** Warn if the relay's balance covers fewer than this many payments at the maximum gas. */

@@ -16,7 +16,7 @@ import type { WatchSettings } from "@quorate/settings/internal";
 import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
 import { checkApprovals, type Threshold } from "./approval-checks.ts";
 import { checkGuardBalance } from "./guard-balance.ts";
-import { checkHeads } from "./heads.ts";
+import { checkHeads } from "../../doctor/rpc/heads.ts";
 
 /**
  * Checks that a route's watch would detect a theft and could pause the guard. Sends no transaction.

@@ -37,7 +37,7 @@ import { httpUrls, parsedBy } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readBridgeFile } from "../bridge-file.ts";
-import { chainIdAt } from "../../cluster/create/chain-id.ts";
+import { chainIdAt } from "../../shell/chains.ts";
 import { Units } from "./units.ts";
 
 const ROUTE = {

@@ -37,7 +37,7 @@ import {
 import { peekEtcdSize } from "@quorate/settings/internal";
 import type { EtcdTallyStore } from "@quorate/store-etcd";
 import { flag } from "../../shell/command.ts";
-import { type ListedGuard, readListedGuards } from "../trustee/listed-guards.ts";
+import { type ListedGuard, readListedGuards } from "../../bridge/listed-guards.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import type { ApiKind } from "../../shell/options.ts";

@@ -12,7 +12,7 @@ import { createLogger } from "@quorate/telemetry";
 import { argument, command, flag, group, required } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";
-import { charterSummary } from "../trustee/render-charter.ts";
+import { charterSummary } from "../../client/render/charter.ts";
 import { DIRECTORY, directoryOf, openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 import { createCluster } from "./create-cluster.ts";
 import { secure } from "./secure-etcd.ts";

@@ -33,7 +33,7 @@ import { usageError, usageErrors } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
-import { boundsText, charterSummary, warningsOf } from "../trustee/render-charter.ts";
+import { boundsText, charterSummary, warningsOf } from "../../client/render/charter.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../access/card-file.ts";
 import { noteForBridges } from "./bridge-needs.ts";

@@ -8,7 +8,7 @@ import { CliError, usageError } from "../../shell/failure.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { type ProposeOptions, proposeAction } from "../trustee/charter-actions.ts";
-import { LOSS, logOf, nameOf, ownPlan, statusOf } from "./log-checks.ts";
+import { LOSS, logOf, nameOf, ownPlan, statusOf } from "../trustee/log-checks.ts";
 
 interface RestartOptions extends ProposeOptions {
   readonly without: readonly string[];

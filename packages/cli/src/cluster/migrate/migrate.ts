@@ -21,7 +21,7 @@ import {
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, exitCodeIf, usageError } from "../../shell/failure.ts";
 import { httpUrls, ORDER, parsedBy, TX, wholeNumber } from "../../shell/options.ts";
-import { charterSummary, warningsOf } from "../trustee/render-charter.ts";
+import { charterSummary, warningsOf } from "../../client/render/charter.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { exitCodeAfter, handlingSignals } from "../../shell/signals.ts";
 import type { Output } from "../../shell/terminal.ts";

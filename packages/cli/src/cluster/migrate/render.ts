@@ -1,7 +1,7 @@
 import type { Charter } from "@quorate/core";
 import type { ClusterReport, JoinReport, LookUp } from "@quorate/precharter";
 import { describeOldId, type ListHeader, type OldId } from "@quorate/precharter/old-ids";
-import { sizeOf } from "../trustee/render-charter.ts";
+import { sizeOf } from "../../client/render/charter.ts";
 import { fields } from "../../shell/table.ts";
 
 type Field = readonly [string, string];

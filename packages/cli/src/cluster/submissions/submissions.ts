@@ -8,7 +8,7 @@ import { CliError, exitCodeIf, messageOf, usageError } from "../../shell/failure
 import { SUBMITTER, TX, wholeNumber } from "../../shell/options.ts";
 import { renderSender, renderSubmission, renderSubmissions } from "./render-submission.ts";
 import { healthLine, healthOf, unknownHealth } from "../../shell/submitter-health.ts";
-import { differencesOf } from "./differences.ts";
+import { differencesOf } from "../../doctor/postgres/differences.ts";
 
 const STATES = Object.keys(SUBMISSION_MOVES).join(", ");
 /** The API's maximum page size. */

@@ -27,7 +27,7 @@ import { ChainError, type CharterProposal, StoreError, signDocument } from "@quo
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, must, usageError } from "../../shell/failure.ts";
-import { charterSummary, warningsOf } from "./render-charter.ts";
+import { charterSummary, warningsOf } from "../../client/render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { jsonDocument, type Output } from "../../shell/terminal.ts";
 import {
@@ -35,7 +35,7 @@ import {
   checkPendingCharters,
   checkRestart,
   whyHeldBack,
-} from "../log/log-checks.ts";
+} from "./log-checks.ts";
 import { warnOfLeavers } from "./leaving-guardians.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 

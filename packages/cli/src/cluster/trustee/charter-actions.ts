@@ -16,7 +16,7 @@ import { systemClock } from "@quorate/telemetry";
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
-import { boundsText, changesOf, charterSummary, sizeOf } from "./render-charter.ts";
+import { boundsText, changesOf, charterSummary, sizeOf } from "../../client/render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { paintTrustee } from "../../client/render/status.ts";
 import { fields, table } from "../../shell/table.ts";

@@ -2,8 +2,8 @@ import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { composeNode } from "@quorate/node";
 import { loadSettings, nodeSchema } from "@quorate/settings";
 import { describe, expect, it } from "vitest";
-import { checkForeignKeys } from "../../bridge/doctor/foreign-keys.ts";
-import { checkSubmitterToken } from "../../doctor/key-file.ts";
+import { checkForeignKeys } from "../../doctor/keys/foreign-keys.ts";
+import { checkSubmitterToken } from "../../doctor/keys/key-file.ts";
 import { done, failure, quorate, readJson, useScratch } from "../../testing/fixtures.ts";
 
 const ADDRESS = ["--address", "/dns4/frida.example/tcp/4007"];

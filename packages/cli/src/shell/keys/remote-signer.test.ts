@@ -2,7 +2,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync 
 import { loadSettings, nodeSchema } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { expect, test } from "vitest";
-import { checkTrusteeKey } from "../../doctor/trustee-key.ts";
+import { checkTrusteeKey } from "../../doctor/keys/trustee-key.ts";
 import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
 import { startSigner } from "../../testing/web3signer.ts";
 

@@ -2,7 +2,7 @@ import { LogProbe } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
-import { type DoctorCheck, PART_TIMEOUT_MS, probe, verdicts } from "../../doctor/check.ts";
+import { type DoctorCheck, PART_TIMEOUT_MS, probe, verdicts } from "../check.ts";
 
 /**
  * Timeout, in ms, for one endpoint. The search for an old block takes about thirty sequential

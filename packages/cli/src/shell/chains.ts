@@ -1,6 +1,6 @@
 import { lookAtChain } from "@quorate/chain-evm";
 import { toolDependencies } from "@quorate/provision";
-import { CliError, messageOf } from "../../shell/failure.ts";
+import { CliError, messageOf } from "./failure.ts";
 
 const TIMEOUT_MS = 10_000;
 

@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { systemClock } from "@quorate/telemetry";
-import { command, flag, repeated, type ValuesOf } from "../shell/command.ts";
-import { diagnose } from "./diagnose.ts";
-import { withFormerNames } from "./versions/former-names.ts";
-import { reportChecks } from "./report.ts";
-import { CliError, usageError } from "../shell/failure.ts";
-import { findConfigFile, isBridgeFile } from "../shell/find-tokens.ts";
-import type { ApiKind } from "../shell/options.ts";
-import type { Output } from "../shell/terminal.ts";
+import { command, flag, repeated, type ValuesOf } from "./shell/command.ts";
+import { diagnose } from "./doctor/diagnose.ts";
+import { withFormerNames } from "./doctor/versions/former-names.ts";
+import { reportChecks } from "./doctor/report.ts";
+import { CliError, usageError } from "./shell/failure.ts";
+import { findConfigFile, isBridgeFile } from "./shell/find-tokens.ts";
+import type { ApiKind } from "./shell/options.ts";
+import type { Output } from "./shell/terminal.ts";
 
 const USUAL_FILES = ["node.json", "submitter.json", "observer.json", "relay.json"];
 

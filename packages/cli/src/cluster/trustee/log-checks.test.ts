@@ -6,7 +6,7 @@ import { LogFiles } from "@quorate/ordering/internal";
 import { scratchFile, testCluster } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
-import { restartAction } from "./log-actions.ts";
+import { restartAction } from "../log/log-actions.ts";
 import { checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
 
 const TERMS = { validUntilSeconds: 1 };

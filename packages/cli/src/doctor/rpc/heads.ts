@@ -1,6 +1,6 @@
 import { type HeadOptions, HeadReader, type Section } from "@quorate/chain-evm/internal";
 import type { Clock } from "@quorate/ports";
-import { check, type DoctorCheck, probe } from "../../doctor/check.ts";
+import { check, type DoctorCheck, probe } from "../check.ts";
 
 /** Maximum timeout of one request, in ms, so that a silent endpoint leaves time for the others. */
 const REQUEST_MS_MAX = 4_000;

@@ -5,7 +5,7 @@ import { loadSettings, type NodeSettings, payerKeySourceOf } from "@quorate/sett
 import { guardianKeySourceOf, loadRoutes, relaySchema } from "@quorate/settings/internal";
 import { isInside, SEPARATE_KEYS_PAGE } from "../../shell/keys/directories.ts";
 import { secretFilesOf } from "../../shell/keys/secret-files.ts";
-import { check, type DoctorCheck } from "../../doctor/check.ts";
+import { check, type DoctorCheck } from "../check.ts";
 
 /**
  * Warns if a guardian's or a relay's secrets are in the node's directory or a direct subdirectory.

@@ -3,9 +3,9 @@ import { AgreedChain } from "@quorate/chain-evm/internal";
 import { GuardReader } from "@quorate/chain-evm/internal/bridge";
 import { toolDependencies } from "@quorate/provision";
 import type { NodeSettings } from "@quorate/settings";
-import { accessTo } from "../../shell/clients.ts";
-import { CliError } from "../../shell/failure.ts";
-import { peekConfig, urlIn } from "../../shell/find-tokens.ts";
+import { accessTo } from "../shell/clients.ts";
+import { CliError } from "../shell/failure.ts";
+import { peekConfig, urlIn } from "../shell/find-tokens.ts";
 
 /** A guard that the cluster's trustees observe or watch. Addresses are in lower case. */
 export interface ListedGuard {

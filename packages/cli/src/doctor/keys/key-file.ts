@@ -6,8 +6,8 @@ import { isExposed, whyUnreadable } from "@quorate/core";
 import { readTokensFile, roleOfToken } from "@quorate/http/api-tokens";
 import { type NodeSettings, readSecret } from "@quorate/settings";
 import { parseSeed, readSettingFile } from "@quorate/settings/setting-file";
-import { codeOf, messageOf } from "../shell/failure.ts";
-import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
+import { codeOf, messageOf } from "../../shell/failure.ts";
+import { check, type DoctorCheck, type Probe, probe, verdicts } from "../check.ts";
 
 /**
  * Checks that a secret file is readable, and that its permissions do not expose it (`isExposed`).

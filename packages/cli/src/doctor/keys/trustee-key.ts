@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { openKey, openTrusteeKey, readKeyFile } from "@quorate/chain-evm";
 import { type Clock, SILENT } from "@quorate/ports";
 import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/settings";
-import { type DoctorCheck, probe, verdicts } from "./check.ts";
+import { type DoctorCheck, probe, verdicts } from "../check.ts";
 import { checkSecretFile } from "./key-file.ts";
 
 /** Opens the EVM key as the node does. A remote signer must also produce a test signature. */
