@@ -62,6 +62,7 @@ test("SIGUSR1 opens no debugger, and one that it has opened during the start is 
     const isHandled = process.listenerCount("SIGUSR1") > 0;
     process.kill(process.pid, "SIGUSR1");
     await once(process, "SIGUSR1");
+    await new Promise((resolve) => setTimeout(resolve, 1_000));
     clearInterval(alive);
     console.log(isHandled, inspector.url());`);
   expect(printed).toBe("true undefined");

@@ -12,6 +12,9 @@ import { isMainThread } from "node:worker_threads";
  */
 const ATTEMPT_TIMEOUT_MS = 1_000;
 
+/** A helper thread of Node.js passes SIGUSR1 on, and a busy machine may delay it this long. */
+const LATE_SIGNAL_MS = 1_000;
+
 /**
  * Replaces the defaults of Node.js that are unsafe for Quorate. Each program calls it before it
  * reads a key or opens a connection, and so must each worker thread. A library must never call it,
@@ -30,9 +33,16 @@ export function configureNode(): void {
  */
 function disableDebugSignal(): void {
   process.on("SIGUSR1", () => {});
-  // The signal may have arrived while the program was loading.
-  const isWanted = hasNodeFlag(/^--inspect(?:.brk|.wait)?(?:=|$)/);
-  if (inspector.url() !== undefined && !isWanted) inspector.close();
+  if (hasNodeFlag(/^--inspect(?:.brk|.wait)?(?:=|$)/)) return;
+  // The signal may have arrived while the program was loading. Node.js then opens the debugger
+  // twice: from an interrupt, and again from the event loop, which may be after the first check.
+  closeDebugger();
+  setImmediate(closeDebugger).unref();
+  setTimeout(closeDebugger, LATE_SIGNAL_MS).unref();
+}
+
+function closeDebugger(): void {
+  if (inspector.url() !== undefined) inspector.close();
 }
 
 function hasNodeFlag(pattern: RegExp): boolean {
