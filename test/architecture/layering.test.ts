@@ -2,7 +2,16 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { APPS, FIXED_VENDORS, FOLDERS, LAUNCHERS, LAYERS, LOCAL_CLUSTERS } from "./layers.ts";
+import {
+  APPS,
+  BRIDGE_FOLDERS,
+  BRIDGE_MODULES,
+  FIXED_VENDORS,
+  FOLDERS,
+  LAUNCHERS,
+  LAYERS,
+  LOCAL_CLUSTERS,
+} from "./layers.ts";
 import { declared, find, lint, read, REPOSITORY } from "./lint.ts";
 
 const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
@@ -41,6 +50,35 @@ test.each(Object.entries(FOLDERS))("no two folders of %s may import each other",
   const folders = Object.keys(rules);
   for (const [i, folder] of folders.entries())
     expect(folders.slice(0, i), folder).toEqual(expect.arrayContaining(rules[folder]));
+});
+
+const PRODUCT = FILES.filter((file) => /^packages\/(?!.*(\/testing\/|\.test\.ts$))/.test(file));
+
+const importsOf = (file: string): readonly string[] =>
+  Array.from(read(file).matchAll(/(?:from |import |import\()"([.@][^"]+)"/g), (match) => match[1]!);
+
+test("no two folders of cli import each other, at any level", () => {
+  const edges = new Map<string, string>();
+  for (const file of PRODUCT.filter((one) => one.startsWith("packages/cli/")))
+    for (const path of importsOf(file).filter((one) => one.startsWith("."))) {
+      const from = dirname(file).split("/");
+      const to = dirname(join(dirname(file), path)).split("/");
+      const level = from.findIndex((name, i) => name !== to[i]);
+      if (level === -1 || level >= to.length) continue;
+      const pair = [from, to].map((names) => names.slice(0, level + 1).join("/"));
+      edges.set(pair.join(" "), `${file} imports ${path}`);
+    }
+  expect(edges.has("packages/cli/src/cluster/trustee packages/cli/src/cluster/access")).toBe(true);
+  const mutual = [...edges].filter(([pair]) => edges.has(pair.split(" ").reverse().join(" ")));
+  expect(mutual.map(([, example]) => example)).toEqual([]);
+});
+
+test("only the bridge's folders import its packages and its contract access", () => {
+  const isBridge = (path: string) => BRIDGE_MODULES.some((one) => `${path}/`.startsWith(`${one}/`));
+  const folders = PRODUCT.filter((file) => importsOf(file).some(isBridge)).map(
+    (file) => BRIDGE_FOLDERS.find((one) => file.startsWith(`packages/${one}/`)) ?? file,
+  );
+  expect(new Set(folders)).toEqual(new Set(BRIDGE_FOLDERS));
 });
 
 test("only the entries of ordering import its adapters for earlier releases", () => {
@@ -126,7 +164,14 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["ordering/src/new", 'import "../replicated/a.ts";', "layer"],
   ["chain-evm/src/records", 'import "../client/a.ts"; import "../recorder/a.ts";', null],
   ["chain-evm/src/recorder", 'import "../client/a.ts";', "layer"],
-  ["chain-evm/src/calls", 'import "../payer.ts";', "layer"],
+  ["chain-evm/src/calls", 'import "../deploy.ts";', "layer"],
+  ["chain-evm/src/calls", 'import "../bridge/guard/a.ts";', "layer"],
+  [
+    "chain-evm/src/bridge/adapters/a",
+    'import "../../guard/a.ts"; import "../../../rpc/a.ts";',
+    null,
+  ],
+  ["chain-evm/src/bridge/adapters/a", 'import "../../../records/a.ts";', "layer"],
   ["relay/src", 'import "@quorate/deposits/internal";', null],
   ["relay/src", 'import "@quorate/observer/internal";', "layer"],
   ["relay/src", 'import "@quorate/deposits/internal/testing";', "only tests may"],
@@ -136,7 +181,12 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["observer/src/watch", 'import "../voting/standing.ts";', "layer"],
   ["observer/src/voting", 'import "../compose.ts";', "layer"],
   ["observer/src/state.ts", 'import "./errors.ts"; import "./voting/agenda.ts";', "layer"],
-  ["cli/src/commands", 'import "@quorate/localcluster/apps"; import "@quorate/observer";', null],
+  ["cli/src/bridge", 'import "@quorate/localcluster/apps"; import "@quorate/observer";', null],
+  ["cli/src/shell/keys", 'import "../../client/a.ts";', "layer"],
+  ["cli/src/client", 'import "../bridge/a.ts";', "layer"],
+  ["cli/src/cluster/trustee", 'import "../../bridge/setup/a.ts";', "layer"],
+  ["cli/src/cluster/trustee", 'import "../../program.ts";', "layer"],
+  ["cli/src/bridge/payments/owner", 'import "../../../local/a.ts";', "layer"],
   ["cli/src/cluster/create", 'import "@quorate/localcluster";', "layer"],
   ["cli/src/bridge/payments", 'import "@quorate/observer/internal";', "layer"],
   ["store-etcd/src", 'import "etcd3"; import "node:fs/promises";', null],

@@ -161,18 +161,26 @@ const CHAIN_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   logs: ["rpc"],
   heads: ["rpc"],
   stalls: ["rpc", "heads"],
-  source: ["rpc", "logs", "heads"],
-  consumer: ["rpc", "source"],
   // The recorder's code and encodings. It sends no request.
   recorder: ["rpc"],
   client: ["rpc", "logs", "heads", "recorder"],
   // A cluster's chain: it reads the recorder through the client.
   records: ["rpc", "logs", "heads", "recorder", "client"],
-  calls: ["rpc", "signer", "stalls", "consumer", "client"],
-  adapters: ["rpc", "logs", "consumer", "client", "calls"],
-  bridge: ["rpc", "signer", "consumer"],
-  guard: ["rpc", "logs", "consumer", "client", "calls", "bridge"],
-  trial: ["rpc", "consumer", "client", "calls", "adapters", "guard"],
+  calls: ["rpc", "signer", "stalls", "client"],
+  // Only the package's entries import it.
+  bridge: ["rpc", "signer", "logs", "heads", "client", "calls"],
+  // The released entry of the consumer kit.
+  consumer: ["bridge"],
+};
+
+/** The command line's groups. The files at the top put them together. */
+const CLI_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  shell: [],
+  client: ["shell"],
+  doctor: ["shell"],
+  cluster: ["shell", "client", "doctor"],
+  bridge: ["shell", "client", "doctor", "cluster"],
+  local: ["shell", "client", "doctor", "cluster"],
 };
 
 /** The packages with rules for their folders. A folder may import only earlier folders, and `BASE_FILES`. */
@@ -180,6 +188,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   engine: ENGINE_FOLDERS,
   ordering: ORDERING_FOLDERS,
   "chain-evm": CHAIN_FOLDERS,
+  cli: CLI_FOLDERS,
   deposits: { rules: [], source: [], guard: ["rules"], pause: ["rules"] },
   // The watch distrusts the cluster, so it shares no code with the voter.
   observer: {
@@ -198,13 +207,35 @@ export const BASE_FILES: Readonly<Record<string, readonly string[]>> = {
   observer: ["errors.ts", "limits.ts", "metrics.ts", "runner.ts", "state.ts"],
 };
 
-/** Of the packages that `cli` may import, those that some of its files may not. */
+/** Of the packages that `cli` may import, those that the files of a folder may not. */
 export const CLI_EXCLUDES: Readonly<Record<string, readonly string[]>> = {
   // These run in production. `localcluster/apps` only finds the installed programs.
-  "*.ts": ["localcluster"],
-  "{commands,doctor}/**": ["localcluster"],
-  "commands/payments/**": [...LOCAL_CLUSTERS, "observer", "relay"],
+  ".": ["localcluster"],
+  shell: ["localcluster"],
+  client: ["localcluster"],
+  doctor: ["localcluster"],
+  cluster: ["localcluster"],
+  bridge: ["localcluster"],
+  "bridge/payments": [...LOCAL_CLUSTERS, "observer", "relay"],
 };
+
+/** The bridge's packages and entries. */
+export const BRIDGE_MODULES: readonly string[] = [
+  "@quorate/chain-evm/internal/bridge",
+  "@quorate/deposits",
+  "@quorate/observer",
+  "@quorate/relay",
+];
+
+/** The only folders that may import them. A reader who wants only the threshold vote skips these. */
+export const BRIDGE_FOLDERS: readonly string[] = [
+  "deposits/src",
+  "observer/src",
+  "relay/src",
+  "node/src/observers",
+  "cli/src/bridge",
+  "cli/src/local",
+];
 
 /** All that `replicated` may import from outside its package: any name of a module, or those listed. */
 export const REPLICATED_IMPORTS: Readonly<Record<string, readonly string[] | "any">> = {

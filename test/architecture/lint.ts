@@ -75,16 +75,33 @@ function restricted(
   return { files: [`**/${own}/src/${files}`], rules };
 }
 
-/** Restricts a package's folders, and the folders directly in them. Deeper files may import none. */
+/** How many levels of folders a package with rules may have. Deeper files may import none. */
+const FOLDER_LEVELS = 4;
+
+/** Restricts the files in a folder, at any level, to the same top folder and to `others`. */
+function filesIn(name: string, folder: string, others: readonly string[]) {
+  const without = name === "cli" ? (CLI_EXCLUDES[folder] ?? []) : [];
+  const depth = folder.split("/").length - 1;
+  return Array.from({ length: FOLDER_LEVELS - depth }, (_, i) => {
+    const up = (levels: number): string => "../".repeat(levels);
+    const own = Array.from({ length: depth + i }, (_, level) => [
+      `${up(level)}*`,
+      `${up(level)}[a-z]*/**`,
+    ]);
+    const allowed = [...own.flat(), ...others.map((one) => up(depth + i) + one)];
+    return restricted(name, folder + "/*".repeat(i + 1), allowed, { without });
+  });
+}
+
+/** Restricts a package's folders. */
 function foldersOf(name: string, rules: Readonly<Record<string, readonly string[]>>) {
   const base = BASE_FILES[name] ?? [];
-  const ofFolders = Object.entries(rules).flatMap(([folder, allowed]) => {
-    const others = [...allowed.map((one) => `${one}/**`), ...base];
-    const ownSteps = ["*", "[a-z]*/*"];
-    return [
-      restricted(name, `${folder}/*`, others),
-      restricted(name, `${folder}/*/*`, [...ownSteps, ...others.map((one) => `../${one}`)]),
-    ];
+  const subfolders = Object.keys(name === "cli" ? CLI_EXCLUDES : {}).filter((one) =>
+    one.includes("/"),
+  );
+  const ofFolders = [...Object.keys(rules), ...subfolders].flatMap((folder) => {
+    const allowed = rules[folder.split("/")[0]!]!;
+    return filesIn(name, folder, [...allowed.map((one) => `${one}/**`), ...base]);
   });
   // The other files at the top wire the folders together. A folder without a rule may use none.
   return [
@@ -142,9 +159,7 @@ const config = () => ({
     { files: ["**/packages/*/src/**"], rules: PLAIN_IMPORTS },
     ...Object.keys(LAYERS).map((name) => restricted(name, "**")),
     ...Object.entries(FOLDERS).flatMap(([name, rules]) => foldersOf(name, rules)),
-    ...Object.entries(CLI_EXCLUDES).map(([files, without]) =>
-      restricted("cli", files, ["**"], { without }),
-    ),
+    restricted("cli", "*.ts", ["**"], { without: CLI_EXCLUDES["."] }),
     deterministic(),
     // The adapters for earlier releases wrap the whole package.
     restricted("ordering", "released/*"),

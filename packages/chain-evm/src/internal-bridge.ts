@@ -32,9 +32,9 @@ export {
   type ConsumerSource,
   type ContractAt,
   differencesFromRoute,
-  type ReadContract,
   readViews,
 } from "./bridge/consumer/consumer-views.ts";
+export { type ReadContract } from "./rpc/read-contract.ts";
 export {
   type ConsumerChain,
   type ConsumerLook,
@@ -100,7 +100,6 @@ export {
   hasCode,
   readWord,
   readWords,
-  withChecksum,
 } from "./bridge/setup/chain-facts.ts";
 export { bareName, creationDataOf, integerOf } from "./bridge/setup/constructor-arguments.ts";
 export {

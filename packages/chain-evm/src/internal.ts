@@ -9,6 +9,7 @@ export type { Reserve } from "./calls/fee-rules.ts";
 export { approvalPolicy, GUARDIAN_GAS, pausePolicy, paymentPolicy } from "./calls/policies.ts";
 export { type Call, simulate } from "./calls/simulate.ts";
 export { readAgreed } from "./client/agreement.ts";
+export { withChecksum } from "./client/checksum.ts";
 export { DevNode } from "./client/dev-node.ts";
 export { LogProbe } from "./client/log-probe.ts";
 export { type Answer, ENDPOINT_GRACE_MS, Panel, type Question } from "./rpc/panel.ts";

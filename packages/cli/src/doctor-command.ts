@@ -8,6 +8,7 @@ import { CliError, usageError } from "./shell/failure.ts";
 import { findConfigFile, isBridgeFile } from "./shell/find-tokens.ts";
 import type { ApiKind } from "./shell/options.ts";
 import type { Output } from "./shell/terminal.ts";
+import { diagnoseBridge } from "./bridge/doctor/diagnose-bridge.ts";
 
 const USUAL_FILES = ["node.json", "submitter.json", "observer.json", "relay.json"];
 
@@ -30,7 +31,7 @@ const doctor = command({
   notes: `Run it on the process's machine, and as the same user as the process. It changes nothing and
 sends nothing. Exit code 1 when a check failed; a warning alone is 0. It ends with the problems
 that the running process reports. A node reports those of its submitter too.`,
-  run,
+  run: (given, out) => run(given, out),
 });
 
 export const submitterDoctor = command({
@@ -57,7 +58,9 @@ async function run(
   if (file !== null && findConfigFile(config, []) === null)
     for (const other of usual.filter((name) => name !== file && existsSync(name)))
       out.note(`This checks only ${file}. Repeat it with --config ${other}`);
-  const checks = await diagnose({ file, set, env: process.env, kind }, systemClock());
+  const given = { file, set, env: process.env, kind };
+  const clock = systemClock();
+  const checks = (await diagnoseBridge(given, clock)) ?? (await diagnose(given, clock));
   return reportChecks(checks, out, withFormerNames(checks));
 }
 

@@ -1,7 +1,8 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { VERSION } from "@quorate/settings/version";
 import { Command, CommanderError } from "commander";
-import type { CommandContext, Commands } from "./shell/command.ts";
+import type { Commands } from "./shell/command.ts";
+import type { CommandContext, Host } from "./shell/context.ts";
 import { appInvocation } from "./shell/app.ts";
 import { CliError, describeError, EXIT } from "./shell/failure.ts";
 import { nameConfig, nameTokenFile } from "./shell/find-tokens.ts";
@@ -140,11 +141,14 @@ const GROUPS = {
  * Builds the `quorate` command.
  * @param argv if given, only the commands named in it are loaded. `completion` loads all of them
  */
-export async function buildProgram(
-  context: CommandContext,
-  argv?: readonly string[],
-): Promise<Command> {
-  const { terminal } = context;
+export async function buildProgram(host: Host, argv?: readonly string[]): Promise<Command> {
+  const { terminal } = host;
+  const context: CommandContext = {
+    ...host,
+    readGuards: async (file, cluster) =>
+      await (await import("./bridge/listed-guards.ts")).readListedGuards(file, cluster),
+    findDevCluster: async () => await (await import("./local/dev/state.ts")).findDevCluster(),
+  };
   const program = new Command("quorate")
     .description("Threshold votes of trustees, written to an EVM chain exactly once.")
     .version(VERSION)

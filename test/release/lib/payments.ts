@@ -55,7 +55,10 @@ export async function playPayments(release: Release, folder: string) {
  * paid as a costly one, one fails the filter, and one follows the end. The owner announces a call.
  */
 export async function playEndedRoute(release: Release, folder: string): Promise<void> {
-  const { guardCalls } = await release.load("chain-evm/src/internal.ts");
+  const { guardCalls } = await release.load(
+    "chain-evm/src/internal-bridge.ts",
+    "chain-evm/src/internal.ts",
+  );
   const { ObserverState } = await release.load("observer/src/state.ts");
   await using started = new AsyncDisposableStack();
   const { anvil, bridge, record, files, until } = await prepareRoute(release, folder, started);
@@ -156,7 +159,7 @@ async function startProcesses(
 }
 
 async function deploy({ load }: Release, { rpcUrl, accounts }, approvals?: Approvals) {
-  const kit = await load("chain-evm/src/internal.ts");
+  const kit = await load("chain-evm/src/internal-bridge.ts", "chain-evm/src/internal.ts");
   const [owner, depositor, presenter, guardian] = accounts;
   const send = async (call) => {
     const hash = await jsonRpc(rpcUrl, "eth_sendTransaction", [{ from: owner.address, ...call }]);

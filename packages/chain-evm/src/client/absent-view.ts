@@ -3,7 +3,7 @@
 
 import { toFunctionSelector } from "viem";
 import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import type { ReadContract } from "../bridge/consumer/consumer-views.ts";
+import type { ReadContract } from "../rpc/read-contract.ts";
 
 const PROBED_VIEWS: readonly string[] = [
   toFunctionSelector("approvalsRequired()"),

@@ -6,17 +6,7 @@ import type { NodeSettings } from "@quorate/settings";
 import { accessTo } from "../shell/clients.ts";
 import { CliError } from "../shell/failure.ts";
 import { peekConfig, urlIn } from "../shell/find-tokens.ts";
-
-/** A guard that the cluster's trustees observe or watch. Addresses are in lower case. */
-export interface ListedGuard {
-  readonly address: string;
-  /** The guard's guardians according to the chain. Null if they can't be read. */
-  readonly guardians: readonly string[] | null;
-  /** The guardian that each trustee's watch has last reported as its own. */
-  readonly reports: readonly { readonly nodeId: string; readonly guardian: string }[];
-  /** The guardians last reported by departed trustees, as far as the node remembers them. */
-  readonly formerReports: ListedGuard["reports"];
-}
+import { type ListedGuard } from "../shell/context.ts";
 
 /**
  * Timeout in ms. It is short, because the list is only advisory, and must not delay an urgent

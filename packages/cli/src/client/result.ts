@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { createEvmChain } from "@quorate/chain-evm";
 import {
   type ClusterId,
@@ -14,20 +14,18 @@ import {
 import { ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
 import type { FullChain } from "@quorate/ports/internal";
 import { toolDependencies } from "@quorate/provision";
-import { CONFIG, settingsIn } from "../cluster/access/cluster-access.ts";
+import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.ts";
-import { runningState } from "../local/dev/state.ts";
-import { DEVELOPMENT_CHAINS } from "../doctor/chain-look.ts";
 import { timeoutSeconds } from "../shell/duration-flags.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
 import { findConfigFile } from "../shell/find-tokens.ts";
-import { DEV_DIRECTORY_DEFAULT, httpUrls, parsedBy, TX } from "../shell/options.ts";
+import { httpUrls, parsedBy, TX } from "../shell/options.ts";
 import { depositHint } from "./render/deposit-hint.ts";
 import { fields } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
-import { type Finality, finalityFrom } from "../cluster/create/chain-choice.ts";
-import { chainIdAt } from "../shell/chains.ts";
+import { chainIdAt, DEVELOPMENT_CHAINS, type Finality, finalityFrom } from "../shell/chains.ts";
 import { waitFor } from "./voting/wait-for.ts";
+import { type CommandContext } from "../shell/context.ts";
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1_000;
@@ -88,8 +86,8 @@ const result = command({
   notes: `It needs no node and no token. Without --contract it reads a configuration, or that of \`dev up\`.
 Aborts are not recorded on the chain: \`quorate tx\` says why an id has no result.
 Exit code 0: the result is final, 1: there is none, it is not final, or the chain can't be read.`,
-  run: async ({ txId, wait, timeout, ...given }, out) => {
-    const place = await findPlace(given);
+  run: async ({ txId, wait, timeout, ...given }, out, context) => {
+    const place = await findPlace(given, context);
     const { clusterId, chainId, contractAddress } = place;
     const chain = createEvmChain(place, toolDependencies());
     const read = (): Promise<Reading> => readResult(chain, place, txId);
@@ -193,10 +191,10 @@ async function readResult(chain: FullChain, place: Place, txId: TxId): Promise<R
   return { record, final: isThere ? record.blockNumber <= block.number : null };
 }
 
-async function findPlace(given: ValuesOf<typeof PLACE>): Promise<Place> {
+async function findPlace(given: ValuesOf<typeof PLACE>, context: CommandContext): Promise<Place> {
   const { rpc, contract, clusterId, finality } = given;
   if (contract === undefined && clusterId === undefined) {
-    const { chain, ...settings } = settingsIn(given.config ?? (await findConfig()));
+    const { chain, ...settings } = settingsIn(given.config ?? (await findConfig(context)));
     return {
       ...chain,
       clusterId: settings.clusterId,
@@ -220,19 +218,14 @@ async function findPlace(given: ValuesOf<typeof PLACE>): Promise<Place> {
   };
 }
 
-async function findConfig(): Promise<string> {
+async function findConfig({ findDevCluster }: CommandContext): Promise<string> {
   const own = findConfigFile(undefined, ["node.json", "submitter.json"]);
   if (own !== null) return own;
-  const directory = process.env["QUORATE_CLUSTER_DIR"] ?? (await devClusterDirectory()) ?? ".";
+  const directory = process.env["QUORATE_CLUSTER_DIR"] ?? (await findDevCluster()) ?? ".";
   const files = ["trustee-1/node.json", "submitter/submitter.json"];
   const found = files.map((file) => join(directory, file)).find(existsSync);
   if (found !== undefined) return found;
   throw usageError("name the cluster: give --rpc, --contract and --cluster-id, or --config");
-}
-
-async function devClusterDirectory(): Promise<string | undefined> {
-  const summary = (await runningState(resolve(DEV_DIRECTORY_DEFAULT)))?.summary;
-  return summary && join(summary.directory, "cluster");
 }
 
 function modeOf(depth: Finality): FinalityMode {

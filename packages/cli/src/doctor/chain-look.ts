@@ -10,6 +10,7 @@ import {
   unasked,
   verdicts,
 } from "./check.ts";
+import { DEVELOPMENT_CHAINS } from "../shell/chains.ts";
 
 /** A sender's chain settings, and the clients with which the checks query that chain. */
 export interface ChainWorld {
@@ -65,12 +66,6 @@ const COST_CAP_WEI = 10n ** 18n;
 /** Warn above this many polls for each block, because providers meter requests. */
 const LOOKS_PER_BLOCK_WARN = 10;
 const POLL_WARN_MS = 1_000;
-
-/**
- * The chain ids of Anvil and Hardhat, and of older development tools. These chains are disposable,
- * so shallow finality and frequent polling cause no warning.
- */
-export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
 
 export const NO_KEY = "the account is unknown";
 const NO_ENDPOINT = "no endpoint can be used";

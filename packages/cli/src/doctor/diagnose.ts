@@ -8,7 +8,6 @@ import {
   loadSettings,
   type NodeSettings,
   nodeSchema,
-  observerSchema,
   postgresSchema,
   SettingFileError,
   type SubmitterSettings,
@@ -16,15 +15,10 @@ import {
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
-import {
-  loadRoutes,
-  peekEtcdSize,
-  relaySchema,
-  rpcHeadersSchema,
-} from "@quorate/settings/internal";
+import { peekEtcdSize, rpcHeadersSchema } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
-import { kindOf } from "../cluster/access/cluster-access.ts";
+import { kindOf } from "../shell/config/process-config.ts";
 import { peekConfig } from "../shell/find-tokens.ts";
 import type { ApiKind, Env } from "../shell/options.ts";
 import { checkCertificates } from "./certificates.ts";
@@ -32,8 +26,6 @@ import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts
 import { checkEtcdMembers, findMemberFaults } from "./etcd-look.ts";
 import { checkHeads } from "./rpc/heads.ts";
 import { lookAtNode } from "./node-look.ts";
-import { isObserverConfig, lookAtObserver } from "../bridge/doctor/observer-look.ts";
-import { isRelayConfig, lookAtRelay } from "../bridge/doctor/relay-look.ts";
 import { askRpcCalls } from "./rpc/rpc-calls.ts";
 import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
@@ -53,12 +45,8 @@ type Schema = Parameters<typeof settingsOf>[0];
 const ANY_CLUSTER = unwrap(parseClusterId("quorate"));
 const UNREADABLE = "its settings are missing or wrong";
 
-/** Checks everything that a process needs, given only its configuration. Changes nothing. */
+/** Checks everything that a node or the submitter needs, given only its configuration. Changes nothing. */
 export async function diagnose(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
-  if (given.kind === undefined && isRelayConfig(given.file, given.env))
-    return await diagnoseRelay(given, clock);
-  if (given.kind === undefined && isObserverConfig(given.file))
-    return await diagnoseObserver(given, clock);
   const schema = (given.kind ?? kindOf(given.file)) === "node" ? nodeSchema : submitterSchema;
   const ignored: DoctorCheck[] = [];
   const loaded = loadSettings({
@@ -96,43 +84,8 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
   }
 }
 
-async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
-  const { ok, fail } = verdicts("config");
-  const loaded = loadRoutes(given);
-  if (!loaded.ok)
-    return loaded.error.map(({ path, message, source }) =>
-      fail(`${path}: ${message}`, `see ${source}`),
-    );
-  const routes = loaded.value;
-  const rpcUrls = routes.flatMap(({ settings: { source, watch } }) => [
-    ...source.rpcUrls,
-    ...(watch?.rpcUrls ?? []),
-  ]);
-  return [
-    ok(`observer (${originOf(observerSchema, given)})`),
-    ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, () =>
-      lookAtObserver(routes, clock),
-    )),
-  ];
-}
-
-async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
-  const { ok, fail } = verdicts("config");
-  const loaded = loadSettings({ schema: relaySchema, ...given });
-  if (!loaded.ok)
-    return loaded.error.map(({ path, message, source }) =>
-      fail(`${path}: ${message}`, `see ${source}`),
-    );
-  const settings = loaded.value;
-  const rpcUrls = [...settings.source.rpcUrls, ...settings.destination.rpcUrls];
-  return [
-    ok(`relay (${originOf(relaySchema, given)})`),
-    ...(await withRpcChecks(settings, rpcUrls, clock, () => lookAtRelay(settings, clock))),
-  ];
-}
-
 /** Runs a process's checks with its RPC headers, and adds the checks that all processes share. */
-async function withRpcChecks(
+export async function withRpcChecks(
   {
     rpcHeadersFile,
     api,
@@ -172,7 +125,7 @@ async function lookAtParts(settings: NodeSettings | SubmitterSettings, clock: Cl
 /**
  * Lists the sources of the settings, because a forgotten environment variable overrides the file.
  */
-function originOf(schema: Schema, { file, set, env }: Given): string {
+export function originOf(schema: Schema, { file, set, env }: Given): string {
   const variables = settingsOf(schema).map(({ path }) => envNameOf(path));
   return [
     ...(file === null ? [] : [file]),

@@ -19,7 +19,12 @@ import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkForeignKeys } from "./keys/foreign-keys.ts";
 import { checkKeptFiles } from "./kept-files.ts";
-import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./keys/key-file.ts";
+import {
+  checkSecretFile,
+  checkSubmitterToken,
+  checkTokens,
+  readSeedFile,
+} from "./keys/key-file.ts";
 import { lookAtLog, readStoredLog } from "./log-look.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
 import { checkPayerKey, checkTrusteeKey } from "./keys/trustee-key.ts";

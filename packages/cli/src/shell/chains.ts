@@ -1,8 +1,24 @@
 import { lookAtChain } from "@quorate/chain-evm";
-import { toolDependencies } from "@quorate/provision";
+import { type ClusterRequest, toolDependencies } from "@quorate/provision";
+import { InvalidArgumentError } from "commander";
 import { CliError, messageOf } from "./failure.ts";
 
 const TIMEOUT_MS = 10_000;
+
+/**
+ * The chain ids of Anvil and Hardhat, and of older development tools. These chains are disposable,
+ * so shallow finality and frequent polling cause no warning.
+ */
+export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
+
+export type Finality = ClusterRequest["chain"]["finality"];
+
+/** A flag parser for `--finality`. */
+export function finalityFrom(text: string): Finality {
+  if (text === "finalized" || text === "safe") return text;
+  if (/^[0-9]{1,4}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be finalized, safe or a number of confirmations.");
+}
 
 /**
  * The chain id from the first endpoint that answers. The chain client later refuses any endpoint of

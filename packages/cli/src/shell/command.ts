@@ -1,6 +1,7 @@
 import { Argument, type Command, Option } from "commander";
 import { EXIT } from "./failure.ts";
-import { type Output, outputOf, type Terminal } from "./terminal.ts";
+import { type Output, outputOf } from "./terminal.ts";
+import { type CommandContext } from "./context.ts";
 
 /**
  * A command's argument or flag. `declare` adds it to the command, and returns a getter for the
@@ -11,12 +12,6 @@ export type ValuesOf<Inputs> = {
   readonly [Name in keyof Inputs]: Inputs[Name] extends Input<infer T> ? T : never;
 };
 type Parse<T> = (text: string, before: T) => T;
-
-/** What every command is given. */
-export interface CommandContext {
-  readonly terminal: Terminal;
-  readonly setExitCode: (code: number) => void;
-}
 
 /** Adds inputs, help and an action to a commander `Command` that so far has only a name. */
 export type Definition = (self: Command, context: CommandContext) => void;
@@ -31,10 +26,15 @@ export function command<Inputs extends object>(parts: {
   readonly notes?: string;
   /** Replaces the default help text of `--json`. */
   readonly json?: string;
-  readonly run: (values: NoInfer<ValuesOf<Inputs>>, out: Output) => Promise<number | void>;
+  readonly run: (
+    values: NoInfer<ValuesOf<Inputs>>,
+    out: Output,
+    context: CommandContext,
+  ) => Promise<number | void>;
 }): Definition {
   const { about, inputs, examples, notes, json = "print one JSON document", run } = parts;
-  return (self, { terminal, setExitCode }) => {
+  return (self, context) => {
+    const { terminal, setExitCode } = context;
     if (about !== undefined) self.description(about);
     const readers = Object.entries(inputs).map(
       ([name, input]: [string, Input<unknown>]) => [name, input.declare(self)] as const,
@@ -47,7 +47,7 @@ export function command<Inputs extends object>(parts: {
       // Include the parent's options: `backup` has a `--json` too, which captures the flag when it
       // is given to `backup verify`.
       const out = outputOf(terminal, self.optsWithGlobals()["json"] === true);
-      setExitCode((await run(values as ValuesOf<Inputs>, out)) ?? EXIT.ok);
+      setExitCode((await run(values as ValuesOf<Inputs>, out, context)) ?? EXIT.ok);
     });
   };
 }

@@ -140,7 +140,10 @@ async function startBridge(
   const destination = cluster.servers.anvil;
   const [payer, guardian, owner] = destination.accounts.slice(-3);
   const walletOn = ({ rpcUrl }: AnvilServer) => ({ rpcUrl, privateKey: owner.privateKey });
-  const { deployGuardedBridge } = await release.load("chain-evm/src/internal.ts");
+  const { deployGuardedBridge } = await release.load(
+    "chain-evm/src/internal-bridge.ts",
+    "chain-evm/src/internal.ts",
+  );
   const { route } = await deployGuardedBridge({
     source: walletOn(source),
     destination: walletOn(destination),

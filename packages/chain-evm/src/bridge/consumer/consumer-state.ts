@@ -6,10 +6,10 @@ import {
   type ContractAt,
   differencesFromRoute,
   LOG_TUPLE,
-  type ReadContract,
   readLogState,
   readViews,
 } from "./consumer-views.ts";
+import { type ReadContract } from "../../rpc/read-contract.ts";
 import { attemptIdOf, type Hex, logHashOf, logKeyOf, type ObservedLog, type Route } from "./ids.ts";
 import { type Block, type Cluster, resultsOf } from "./results.ts";
 

@@ -9,12 +9,7 @@ import {
   parseAbiItem,
 } from "viem";
 import { checkedHex, type Hex, type ObservedLog, type Route } from "./ids.ts";
-
-/** An `eth_call` at a block's tag or hexadecimal number. It resolves to "0x" if the call reverts. */
-export type ReadContract = (
-  call: { readonly to: Hex; readonly data: Hex },
-  block: string,
-) => Promise<Hex>;
+import { type ReadContract } from "../../rpc/read-contract.ts";
 
 /** A contract at a block's number or tag. */
 export interface ContractAt {

@@ -9,7 +9,7 @@ import {
   type ConsumerFacts,
   readConsumerFacts,
 } from "./consumer-state.ts";
-import type { ReadContract } from "./consumer-views.ts";
+import type { ReadContract } from "../../rpc/read-contract.ts";
 import {
   checkedHex,
   checkedInteger,

@@ -2,11 +2,10 @@ import type { AbortOptions, Clock } from "@quorate/ports";
 import { distinctEndpoints } from "@quorate/ports/internal";
 import { isAddress } from "viem";
 import { Panel } from "../../rpc/panel.ts";
-import { createRpcEndpoint, isRefusal, type RpcCall, withOptions } from "../../rpc/json-rpc.ts";
-import { isRevert } from "../../rpc/rpc-errors.ts";
+import { createRpcEndpoint, type RpcCall, withOptions } from "../../rpc/json-rpc.ts";
 import { readData, readQuantity } from "../../rpc/rpc-shapes.ts";
-import { isAbsentView } from "../../client/absent-view.ts";
-import { type ReadContract, readViews } from "./consumer-views.ts";
+import { readViews } from "./consumer-views.ts";
+import { contractReaderOf } from "../../client/contract-reader.ts";
 
 /** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */
 export interface ConsumerViews {
@@ -94,19 +93,5 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
     views: { recorder, clusterId, sourceChainId, source },
     ...(firstSourceBlock && sourceEvent ? { guard: { firstSourceBlock, sourceEvent } } : {}),
     ...(blocks ? { confirmationsMax: blocks } : {}),
-  };
-}
-
-/** Creates a contract reader for one endpoint. A revert is returned as "0x". */
-export function contractReaderOf(request: RpcCall): ReadContract {
-  return async (call, block) => {
-    try {
-      return readData(await request("eth_call", [call, block]), "result");
-    } catch (error) {
-      if (!isRefusal(error)) throw error;
-      if (isRevert(error.rpcCode, error.words)) return "0x";
-      if (await isAbsentView(request, call, block)) return "0x";
-      throw error;
-    }
   };
 }

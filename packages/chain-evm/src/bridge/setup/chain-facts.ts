@@ -1,7 +1,7 @@
 // Chain reads that are needed to set up a bridge. Each function may reject with a ChainError.
 
 import type { AbortOptions, Hex } from "@quorate/ports";
-import { getAddress, toFunctionSelector } from "viem";
+import { toFunctionSelector } from "viem";
 import type { AgreedChain } from "../../calls/agreed-chain.ts";
 import { CallSender } from "../../calls/call-sender.ts";
 import { commandPolicy } from "../../calls/policies.ts";
@@ -14,9 +14,6 @@ import { NO_CAP_WEI, type PayerOptions, SENDING } from "../../calls/payer.ts";
 import { requireBlock } from "../../rpc/common-reads.ts";
 import { toEvmAddress } from "../../rpc/hex.ts";
 import { quantity } from "../../rpc/rpc-shapes.ts";
-
-/** The address with its EIP-55 checksum casing, which reveals typing errors. */
-export const withChecksum = (address: string): string => getAddress(address);
 
 export function hasCode({ pool }: AgreedChain, address: string, block?: number): Promise<boolean> {
   const tag = block === undefined ? "latest" : quantity(BigInt(block));

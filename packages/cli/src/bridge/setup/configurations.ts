@@ -2,11 +2,9 @@
 // endpoints, and the existing configuration's other settings.
 
 import { existsSync } from "node:fs";
-import { mkdir, rm } from "node:fs/promises";
 import { isIPv6 } from "node:net";
-import { dirname } from "node:path";
-import { isRecord, type Result } from "@quorate/core";
-import { describeProblems, type NodeSettings, replaceFile } from "@quorate/settings";
+import { isRecord } from "@quorate/core";
+import { type NodeSettings } from "@quorate/settings";
 import { usageError } from "../../shell/failure.ts";
 import type { KeySettings } from "../../shell/keys/sending-key.ts";
 import { readConfig } from "../../cluster/create/cluster-directory.ts";
@@ -172,29 +170,4 @@ const withApiPort = (config: Tree, { apiPort }: Own): Tree => ({
 function urlOf({ host, port }: NodeSettings["api"]): string {
   const local = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
   return `http://${isIPv6(local) ? `[${local}]` : local}:${port}`;
-}
-
-/**
- * Writes a configuration, but only if its process would load it without errors.
- * @param beforeWrite may refuse the loaded settings by throwing
- * @throws CliError
- */
-export async function writeConfig<Settings>(
-  path: string,
-  config: Tree,
-  load: (draft: string) => Result<Settings, Parameters<typeof describeProblems>[0]>,
-  beforeWrite?: (settings: Settings) => void,
-): Promise<void> {
-  const text = `${JSON.stringify(config, null, 2)}\n`;
-  const draft = `${path}.draft`;
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await replaceFile(draft, text);
-  const loaded = load(draft);
-  await rm(draft);
-  if (!loaded.ok)
-    throw usageError(
-      `${path} was not written: ${describeProblems(loaded.error).replaceAll(draft, path)}`,
-    );
-  beforeWrite?.(loaded.value);
-  await replaceFile(path, text);
 }

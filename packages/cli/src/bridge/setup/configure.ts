@@ -3,7 +3,7 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
 import { relaySchema } from "@quorate/settings/internal";
@@ -24,13 +24,8 @@ import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { type BridgeFile, FILE, readBridgeFile, refusal, type Tree } from "../bridge-file.ts";
 import { insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
-import {
-  observerConfig,
-  readExistingConfig,
-  relayConfig,
-  watchIn,
-  writeConfig,
-} from "./configurations.ts";
+import { observerConfig, readExistingConfig, relayConfig, watchIn } from "./configurations.ts";
+import { writeConfig } from "../../shell/config/write-config.ts";
 import { type Account, checkAccounts, guardiansOf, tellNext, unfunded } from "./funds.ts";
 import { chooseObserverDirectory, giveVoteToken } from "./routes/observer-directory.ts";
 import { reportChanges } from "./routes/report-changes.ts";

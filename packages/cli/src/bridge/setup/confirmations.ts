@@ -1,13 +1,8 @@
 // Lists the values of a bridge file that no tool can verify, each with its effect, for the user to
 // confirm.
 
-import {
-  bareName,
-  DISPATCH_TOPIC,
-  integerOf,
-  JOB_TOPIC,
-  withChecksum,
-} from "@quorate/chain-evm/internal/bridge";
+import { bareName, DISPATCH_TOPIC, integerOf, JOB_TOPIC } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import { formatAmount } from "@quorate/deposits/internal";
 import type { Bridge } from "@quorate/settings/internal";
 import { fields } from "../../shell/table.ts";

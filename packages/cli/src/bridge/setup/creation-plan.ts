@@ -5,8 +5,8 @@ import {
   type ContractCreator,
   creationDataOf,
   hasConstant,
-  withChecksum,
 } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import { err, type Result } from "@quorate/core";
 import { formatAmount } from "@quorate/deposits/internal";
 import { ChainError, type Hex } from "@quorate/ports";

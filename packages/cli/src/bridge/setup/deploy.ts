@@ -6,8 +6,8 @@ import {
   hasCode,
   JOB_TOPIC,
   loadArtifact,
-  withChecksum,
 } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";

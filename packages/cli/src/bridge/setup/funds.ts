@@ -1,12 +1,7 @@
 // Checks which of a bridge's accounts need funding.
 
-import { GUARDIAN_GAS } from "@quorate/chain-evm/internal";
-import {
-  costOfCall,
-  NATIVE_ASSET,
-  readTokenBalance,
-  withChecksum,
-} from "@quorate/chain-evm/internal/bridge";
+import { GUARDIAN_GAS, withChecksum } from "@quorate/chain-evm/internal";
+import { costOfCall, NATIVE_ASSET, readTokenBalance } from "@quorate/chain-evm/internal/bridge";
 import { formatAmount, inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";
 import type { Bridge } from "@quorate/settings/internal";

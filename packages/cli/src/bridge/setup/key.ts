@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { link, mkdir, open, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
-import { withChecksum } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
 import { makeEvmKey } from "@quorate/provision";
 import { argument, command } from "../../shell/command.ts";

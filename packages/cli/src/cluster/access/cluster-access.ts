@@ -23,26 +23,14 @@ import type {
   TransactionLists,
 } from "@quorate/ports";
 import { toolDependencies, withClusterStore } from "@quorate/provision";
-import {
-  createCharterFile,
-  describeProblems,
-  evmKeySourceOf,
-  loadSettings,
-  type NodeSettings,
-  nodeSchema,
-  type SubmitterSettings,
-  securityOf,
-  submitterSchema,
-} from "@quorate/settings";
+import { createCharterFile, evmKeySourceOf, securityOf } from "@quorate/settings";
 import { peekEtcdSize } from "@quorate/settings/internal";
 import type { EtcdTallyStore } from "@quorate/store-etcd";
 import { flag } from "../../shell/command.ts";
-import { type ListedGuard, readListedGuards } from "../../bridge/listed-guards.ts";
-import { CliError, usageError } from "../../shell/failure.ts";
-import { peekConfig } from "../../shell/find-tokens.ts";
-import type { ApiKind } from "../../shell/options.ts";
-import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
+import { type CommandContext, type ListedGuard } from "../../shell/context.ts";
+import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
 
 /** The store, chain and keys that the charter and certificate commands use. */
 export interface ClusterAccess {
@@ -77,10 +65,6 @@ export interface ClusterAccess {
   readonly send: (data: Hex, key: TrusteeKey | string) => Promise<ChainReceipt>;
 }
 
-export const CONFIG = flag(
-  "-c, --config <file>",
-  "a node's or the submitter's configuration (default: node.json in this directory)",
-);
 export const PAY_WITH = flag(
   "--pay-with <file>",
   "file with the private key that pays for gas (default: the trustee's own)",
@@ -90,25 +74,21 @@ export const PAY_WITH = flag(
 export function onCluster<Values extends { readonly config: string | undefined }>(
   task: (values: Values, out: Output, cluster: ClusterAccess) => Promise<void>,
 ) {
-  return (values: Values, out: Output) =>
-    withCluster(values.config, out, (cluster) => task(values, out, cluster));
+  return (values: Values, out: Output, { readGuards }: CommandContext) =>
+    withCluster(values.config, out, (cluster) => task(values, out, cluster), readGuards);
 }
-
-/** The default configuration file. A trustee usually runs commands in its node's directory. */
-const CONFIG_DEFAULT = "node.json";
-
-export const configFileOf = (given: string | undefined): string =>
-  given ?? process.env["QUORATE_CONFIG"] ?? CONFIG_DEFAULT;
 
 /**
  * Opens the cluster that a node's or submitter's configuration names, runs one task, and closes the
  * connections. The charters are verified first, as the node or submitter would.
+ * @param readGuards needed by a task that may remove a trustee
  * @throws CliError, StoreError, ChainError
  */
 export async function withCluster<T>(
   config: string | undefined,
   out: Output,
   task: (cluster: ClusterAccess) => Promise<T>,
+  readGuards?: CommandContext["readGuards"],
 ): Promise<T> {
   const file = configFileOf(config);
   const settings = settingsIn(file);
@@ -146,7 +126,9 @@ export async function withCluster<T>(
         openOwnKey: () =>
           "evmKeyFile" in settings ? openTrusteeKey(evmKeySourceOf(settings), tools) : null,
         readGuards:
-          valueBitsOf(verified.set) === 256 ? () => readListedGuards(file, settings) : undefined,
+          readGuards && valueBitsOf(verified.set) === 256
+            ? () => readGuards(file, settings)
+            : undefined,
         send: async (data, key) => {
           const payer =
             typeof key === "string"
@@ -168,33 +150,4 @@ export async function withCluster<T>(
   } finally {
     await chain.stop();
   }
-}
-
-/** Loads a node's or the submitter's configuration, and uses its RPC headers. @throws CliError */
-export function settingsIn(file: string): NodeSettings | SubmitterSettings {
-  const schema = kindOf(file) === "node" ? nodeSchema : submitterSchema;
-  const loaded = loadSettings({ schema, file, env: process.env });
-  if (loaded.ok) {
-    useRpcHeaders(loaded.value);
-    return loaded.value;
-  }
-  if (!existsSync(file))
-    throw usageError(
-      `there is no configuration in ${file}: name a node's or the submitter's with --config`,
-    );
-  const isUnread = loaded.error.some(({ path }) => path === "(file)");
-  const problems = describeProblems(loaded.error);
-  throw isUnread ? usageError(problems) : new CliError(problems);
-}
-
-/**
- * Infers from a configuration's keys whether it is a node's or the submitter's. An unreadable file
- * is treated as a node's, and the later load reports the error.
- */
-export function kindOf(file: string | null): ApiKind {
-  if (process.env["QUORATE_POSTGRES_URL"] !== undefined) return "submitter";
-  const tree = peekConfig(file ?? "") ?? {};
-  const has = (key: string): boolean => Object.hasOwn(tree, key);
-  if (has("nodeId") || has("network")) return "node";
-  return has("postgres") || has("sender") || has("signer") ? "submitter" : "node";
 }

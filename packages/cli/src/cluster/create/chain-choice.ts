@@ -2,22 +2,11 @@ import { type ChainLook, lookAtChain, WELL_KNOWN_FACTORY } from "@quorate/chain-
 import { DevNode } from "@quorate/chain-evm/internal";
 import { hostOf, type ValueBits } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
-import type { ClusterRequest } from "@quorate/provision";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
 import { IDLE_POLL_MS } from "@quorate/settings/internal";
 import { systemClock } from "@quorate/telemetry";
-import { InvalidArgumentError } from "commander";
-import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
+import { DEVELOPMENT_CHAINS, type Finality } from "../../shell/chains.ts";
 import { messageOf, usageError } from "../../shell/failure.ts";
-
-export type Finality = ClusterRequest["chain"]["finality"];
-
-/** A flag parser for `--finality`. */
-export function finalityFrom(text: string): Finality {
-  if (text === "finalized" || text === "safe") return text;
-  if (/^[0-9]{1,4}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("It must be finalized, safe or a number of confirmations.");
-}
 
 /** Settings that suit a chain. `why` has the reasons, for display. */
 export interface ChainChoice {

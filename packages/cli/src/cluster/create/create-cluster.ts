@@ -27,7 +27,7 @@ import {
   toggle,
   type ValuesOf,
 } from "../../shell/command.ts";
-import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
+import { DEVELOPMENT_CHAINS, finalityFrom } from "../../shell/chains.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
@@ -37,7 +37,7 @@ import { boundsText, charterSummary, warningsOf } from "../../client/render/char
 import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../access/card-file.ts";
 import { noteForBridges } from "./bridge-needs.ts";
-import { chooseChain, finalityFrom, hasUsualFactory } from "./chain-choice.ts";
+import { chooseChain, hasUsualFactory } from "./chain-choice.ts";
 import {
   COMPOSE_ADDRESSES,
   COMPOSE_TRUSTEES,

@@ -1,4 +1,5 @@
-import { CONFIG, onCluster } from "../access/cluster-access.ts";
+import { onCluster } from "../access/cluster-access.ts";
+import { CONFIG } from "../../shell/config/process-config.ts";
 import { command, group, repeated, toggle } from "../../shell/command.ts";
 import { PROPOSING } from "../trustee/trustee.ts";
 import { haltAction, restartAction, resumeAction, statusAction } from "./log-actions.ts";

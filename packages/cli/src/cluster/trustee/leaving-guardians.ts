@@ -5,7 +5,7 @@ import type { Charter, Trustee } from "@quorate/core";
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { messageOf } from "../../shell/failure.ts";
-import type { ListedGuard } from "../../bridge/listed-guards.ts";
+import type { ListedGuard } from "../../shell/context.ts";
 import type { Output } from "../../shell/terminal.ts";
 
 type Cluster = Pick<ClusterAccess, "config" | "readGuards">;

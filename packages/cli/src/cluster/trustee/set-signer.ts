@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import { type EvmAddress, hostOf, isRecord } from "@quorate/core";
 import { loadSettings, nodeSchema, payerKeySourceOf } from "@quorate/settings";
-import { configFileOf, settingsIn } from "../access/cluster-access.ts";
+import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
 import { command, flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError } from "../../shell/failure.ts";
@@ -16,7 +16,7 @@ import {
   signerSettings,
 } from "../../shell/keys/remote-signer.ts";
 import { shellWord } from "../../shell/shell-word.ts";
-import { writeConfig } from "../../bridge/setup/configurations.ts";
+import { writeConfig } from "../../shell/config/write-config.ts";
 import { readCard } from "../access/card-file.ts";
 import { readConfig } from "../create/cluster-directory.ts";
 

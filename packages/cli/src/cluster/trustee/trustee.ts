@@ -7,7 +7,8 @@ import {
   renewCharter,
   type Rules,
 } from "@quorate/core";
-import { CONFIG, onCluster, PAY_WITH, withCluster } from "../access/cluster-access.ts";
+import { onCluster, PAY_WITH, withCluster } from "../access/cluster-access.ts";
+import { CONFIG } from "../../shell/config/process-config.ts";
 import { argument, command, flag, flagOr, group, repeated, toggle } from "../../shell/command.ts";
 import { durationIn } from "../../shell/duration-flags.ts";
 import { usageError } from "../../shell/failure.ts";

@@ -29,7 +29,7 @@ import {
 } from "../../shell/options.ts";
 import { HEADERS_VARIABLE, headersFlag } from "../../shell/rpc-headers/flag.ts";
 import { exitCodeAfter, interruptible } from "../../shell/signals.ts";
-import { finalityFrom } from "../../cluster/create/chain-choice.ts";
+import { finalityFrom } from "../../shell/chains.ts";
 import { basePortFrom } from "../../cluster/create/create-cluster.ts";
 import { VALUE_BITS } from "../../cluster/create/value-bits.ts";
 

@@ -4,7 +4,8 @@ import { openWallet } from "@quorate/chain-evm/internal/bridge";
 import { type EvmAddress, hostOf, type ValueBits } from "@quorate/core";
 import type { StartClusterParameters } from "@quorate/localcluster";
 import { makeEvmKey, toolDependencies } from "@quorate/provision";
-import { chooseChain, type Finality, forDevelopment } from "../../cluster/create/chain-choice.ts";
+import { chooseChain, forDevelopment } from "../../cluster/create/chain-choice.ts";
+import { type Finality } from "../../shell/chains.ts";
 import { CliError, messageOf, usageError } from "../../shell/failure.ts";
 import type { Terminal } from "../../shell/terminal.ts";
 

@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { formatMark, whyNewer } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import { replaceFile } from "@quorate/settings";
 import { CliError } from "../../shell/failure.ts";
 import { isAlive, type ProcessRef } from "./process-ref.ts";
 import type { DevSummary } from "./summary.ts";
+import { DEV_DIRECTORY_DEFAULT } from "../../shell/options.ts";
 
 /** One process of the local cluster. */
 export interface DevComponent {
@@ -57,6 +58,12 @@ export async function writeState(directory: string, state: DevState): Promise<vo
 export async function runningState(directory: string): Promise<DevState | null> {
   const state = await readState(directory);
   return state !== null && (await isAlive(state.supervisor)) ? state : null;
+}
+
+/** The directory of the running cluster's configurations, if it was started in the default place. */
+export async function findDevCluster(): Promise<string | undefined> {
+  const summary = (await runningState(resolve(DEV_DIRECTORY_DEFAULT)))?.summary;
+  return summary && join(summary.directory, "cluster");
 }
 
 function isState(json: unknown): json is DevState {

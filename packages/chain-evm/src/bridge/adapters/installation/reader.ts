@@ -10,7 +10,8 @@ import type { AgreedChain } from "../../../calls/agreed-chain.ts";
 import { readAgreed } from "../../../client/agreement.ts";
 import { passing } from "../../../client/chain-errors.ts";
 import { codeAt } from "../../../client/chain-reads.ts";
-import { callAt, type ContractAt, type ReadContract } from "../../consumer/consumer-views.ts";
+import { callAt, type ContractAt } from "../../consumer/consumer-views.ts";
+import { type ReadContract } from "../../../rpc/read-contract.ts";
 import { addressIn, callView, type Word } from "../views.ts";
 
 /** A route's source and its consumer, each with its chain. */

@@ -3,7 +3,7 @@
 // differ.
 
 import { loadKeyFile } from "@quorate/chain-evm";
-import { newestBlockNumber } from "@quorate/chain-evm/internal";
+import { newestBlockNumber, withChecksum } from "@quorate/chain-evm/internal";
 import {
   addressOfCreation,
   bareName,
@@ -18,7 +18,6 @@ import {
   JOB_EVENT,
   JOB_TOPIC,
   loadDvnSourceArtifact,
-  withChecksum,
 } from "@quorate/chain-evm/internal/bridge";
 import { type EvmAddress, isRecord } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";

@@ -1,7 +1,7 @@
 // Looks for other consumers that pay the same deposits as a deployed one.
 
 import { dirname } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal/bridge";
+import { withChecksum } from "@quorate/chain-evm/internal";
 import {
   accumulate,
   type Coverage,

@@ -13,7 +13,7 @@ import { check, type DoctorCheck } from "../../../doctor/check.ts";
 import type { Output } from "../../../shell/terminal.ts";
 import type { BridgeFile, Tree } from "../../bridge-file.ts";
 import { insistOn } from "../compare.ts";
-import { writeConfig } from "../configurations.ts";
+import { writeConfig } from "../../../shell/config/write-config.ts";
 
 /**
  * Writes an observer's configuration, unless the bridge's guard would newly pay logs that a current

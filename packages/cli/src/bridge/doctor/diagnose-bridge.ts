@@ -1,0 +1,52 @@
+import type { Clock } from "@quorate/ports";
+import { loadSettings, observerSchema } from "@quorate/settings";
+import { loadRoutes, relaySchema } from "@quorate/settings/internal";
+import { type DoctorCheck, verdicts } from "../../doctor/check.ts";
+import { type Given, originOf, withRpcChecks } from "../../doctor/diagnose.ts";
+import { isObserverConfig, lookAtObserver } from "./observer-look.ts";
+import { isRelayConfig, lookAtRelay } from "./relay-look.ts";
+
+/** Checks everything that an observer or a relay needs. Null for another process's configuration. */
+export async function diagnoseBridge(
+  given: Given,
+  clock: Clock,
+): Promise<readonly DoctorCheck[] | null> {
+  if (given.kind !== undefined) return null;
+  if (isRelayConfig(given.file, given.env)) return await diagnoseRelay(given, clock);
+  return isObserverConfig(given.file) ? await diagnoseObserver(given, clock) : null;
+}
+
+async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  const { ok, fail } = verdicts("config");
+  const loaded = loadRoutes(given);
+  if (!loaded.ok)
+    return loaded.error.map(({ path, message, source }) =>
+      fail(`${path}: ${message}`, `see ${source}`),
+    );
+  const routes = loaded.value;
+  const rpcUrls = routes.flatMap(({ settings: { source, watch } }) => [
+    ...source.rpcUrls,
+    ...(watch?.rpcUrls ?? []),
+  ]);
+  return [
+    ok(`observer (${originOf(observerSchema, given)})`),
+    ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, () =>
+      lookAtObserver(routes, clock),
+    )),
+  ];
+}
+
+async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  const { ok, fail } = verdicts("config");
+  const loaded = loadSettings({ schema: relaySchema, ...given });
+  if (!loaded.ok)
+    return loaded.error.map(({ path, message, source }) =>
+      fail(`${path}: ${message}`, `see ${source}`),
+    );
+  const settings = loaded.value;
+  const rpcUrls = [...settings.source.rpcUrls, ...settings.destination.rpcUrls];
+  return [
+    ok(`relay (${originOf(relaySchema, given)})`),
+    ...(await withRpcChecks(settings, rpcUrls, clock, () => lookAtRelay(settings, clock))),
+  ];
+}
