@@ -127,3 +127,22 @@ test("trustees on machines of their own are never told that a server is on 127.0
   expect(code).toBe(2);
   expect(stderr).toMatch(/--etcd is missing.*\n.*--rpc is missing/);
 });
+
+test.each([
+  ["http://u:s3cret@HOST", true],
+  ["http://HOST/?apikey=s3cret", true],
+  ["http://HOST/v3/s3cret0123456789abcdef", true],
+  ["http://HOST/ext/bc/C/rpc", false],
+])("an access key that goes into the trustees' files is warned of: %s", async (url, isWarned) => {
+  const { host } = new URL((await rpcOf(MAINNET))[1]);
+  const { said } = await create("--rpc", url.replace("HOST", host));
+  expect(said.includes(`the URL of ${host} seems to hold an access key`)).toBe(isWarned);
+  expect(said).not.toContain("no URL of the submitter");
+});
+
+test("a node that gets no URL of the submitter is named", async () => {
+  await done("trustee", "create", "emil", "--address", "/ip4/192.0.2.5/tcp/4001", "--out", at("e"));
+  const words = ["cluster", "create", at("e/card.json"), "-t", "1", "--out", at("y")];
+  const { stderr } = await quorate(...words, "--etcd=http://192.0.2.1", ...(await rpcOf(MAINNET)));
+  expect(stderr).toContain("the node.json of emil has no URL of the submitter");
+});

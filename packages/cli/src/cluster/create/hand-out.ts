@@ -1,0 +1,38 @@
+// Warnings for an operator who hands out the trustees' directories that `cluster create` writes.
+
+import { hostOf } from "@quorate/core";
+import type { ClusterPlace, PlannedFile } from "@quorate/provision";
+
+/** Providers put keys of 21 or more characters into the path. Names of chains are shorter. */
+const KEY_IN_PATH = /[\w-]{20,}/;
+
+export function handOutWarnings(
+  place: ClusterPlace,
+  files: readonly PlannedFile[],
+): readonly string[] {
+  const warnings: string[] = [];
+  const withKeys = place.chain.rpcUrls.filter(mayHoldKey).map(hostOf);
+  if (withKeys.length > 0)
+    warnings.push(
+      `the URL of ${withKeys.join(", ")} seems to hold an access key, and each trustee's node.json has a copy. Remove it before you hand out those files: each trustee needs its own endpoints`,
+    );
+  const withoutUrl = place.order === "trustees" ? [] : nodesWithoutSubmitter(files);
+  if (withoutUrl.length > 0)
+    warnings.push(
+      `the node.json of ${withoutUrl.join(", ")} has no URL of the submitter, so these nodes can't report on deliveries. Set submitter.url before you hand out those files`,
+    );
+  return warnings;
+}
+
+function mayHoldKey(url: string): boolean {
+  const { username, password, search, pathname } = new URL(url);
+  return username + password + search !== "" || KEY_IN_PATH.test(pathname);
+}
+
+function nodesWithoutSubmitter(files: readonly PlannedFile[]): readonly string[] {
+  return files
+    .filter(({ path }) => path.endsWith("/node.json"))
+    .map(({ content }) => JSON.parse(content))
+    .filter(({ submitter }) => submitter.url === undefined)
+    .map(({ nodeId }) => nodeId);
+}
