@@ -184,10 +184,21 @@ export async function signProposal(
   if (out !== undefined) await writeFile(out, `${file}\n`);
   const payer = payWith ?? key;
   const heldBack = progress.complete && whyHeldBack(charter, terminal, cluster);
+  const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
+  const ready = heldBack === null ? progress.complete : null;
+  const cannotPay = ready === null ? null : await whyCannotPay(payer, cluster);
+  if (cannotPay !== null)
+    terminal.warn(`charter ${charter.epoch} is NOT in force: enough have signed, but ${cannotPay}`);
   const block =
-    progress.complete === null || payer === null || heldBack !== null
+    ready === null || payer === null || cannotPay !== null
       ? null
-      : await putInForce(progress.complete, payer, cluster);
+      : await putInForce(ready, payer, cluster).catch((error: unknown) => {
+          if (error instanceof ChainError)
+            terminal.warn(
+              `enough have signed, but the call that puts charter ${charter.epoch} in force has failed. Once the cause is fixed, repeat it, if necessary with another account: ${approve} --pay-with FILE`,
+            );
+          throw error;
+        });
   const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
   const text = describeProgress(charter, progress);
   terminal.answer(
@@ -195,7 +206,6 @@ export async function signProposal(
     text,
   );
   if (terminal.json) return block !== null;
-  const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
   if (block !== null)
     terminal.data(
       `in force since block ${block}: every node applies it once that block is final, within a minute`,
@@ -208,7 +218,7 @@ export async function signProposal(
     terminal.note(`\nNext, each of the others from its own directory:\n  ${approve}`);
   else
     terminal.note(
-      `\nEnough have signed. To put it in force, give a funded key:\n  ${approve} --pay-with FILE`,
+      `\nThe charter is not in force until a funded account pays for the call:\n  ${approve} --pay-with FILE`,
     );
   return block !== null;
 }
@@ -241,17 +251,24 @@ async function countApprovals(
 export const signerOf = async (keyFile: string) =>
   createCertificateSigner({ privateKey: await loadKeyFile(keyFile) });
 
-/**
- * @returns the block in which the contract accepted the charter, or null if the trustee's own
- * account has no ether
- */
+/** Null if there is an account to try. A key that `--pay-with` names is always tried. */
+async function whyCannotPay(
+  payer: TrusteeKey | string | null,
+  { chain }: ClusterAccess,
+): Promise<string | null> {
+  if (payer === null) return "this configuration holds no key to pay for the call";
+  if (typeof payer === "string") return null;
+  const { address } = payer.certifier;
+  if ((await chain.balanceWei(address)) > 0n) return null;
+  return `your account ${address} has no funds to pay for the call`;
+}
+
+/** @returns the block in which the contract accepted the charter */
 async function putInForce(
   next: SignedCharter,
   payer: TrusteeKey | string,
   { chain, config, send }: ClusterAccess,
-): Promise<bigint | null> {
-  if (typeof payer !== "string" && (await chain.balanceWei(payer.certifier.address)) === 0n)
-    return null;
+): Promise<bigint> {
   try {
     return (await send(chain.encodeAdvance(config.set, next), payer)).blockNumber;
   } catch (cause) {

@@ -215,7 +215,13 @@ describe("a change of the charter", () => {
     const chain = new MemoryChain({ cluster: { set: first, recover: recoverSigner } }, { clock });
     await approve("dora", hash, {}, { chain });
     expect(sent).toEqual([]);
+    expect(terminal.stderr()).toMatch(/charter 2 is NOT in force.*0x\w{40} has no funds/);
     expect(terminal.stderr()).toContain(`approve ${hash} --pay-with FILE`);
+    const poor = new ChainError("RPC_ERROR", "insufficient funds", { retryable: false });
+    await expect(approve("dora", hash, {}, { send: () => Promise.reject(poor) })).rejects.toBe(
+      poor,
+    );
+    expect(terminal.stderr()).toContain("the call that puts charter 2 in force has failed");
     await approve("dora", hash, { payWith: "rich.key" });
     expect(sent).toEqual(["rich.key"]);
   });
