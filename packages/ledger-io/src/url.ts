@@ -18,6 +18,18 @@ const BUSY_MS = 1_000;
  * a checkpoint to 96 kB.
  */
 const OTHER_BYTES_MAX = 131_072;
+const QUORATE_CHALLENGE = 'Bearer realm="quorate"';
+
+/** A node or submitter answers at the URL, but serves no ledger there. */
+class LedgerOffError extends Error {
+  readonly code = "LEDGER_OFF";
+  constructor(name: string) {
+    const orPath = new URL(name).pathname === "/ledger" ? "" : ", or the URL's path is wrong";
+    super(
+      `${name} can't be read: the ledger is off there${orPath}. To turn it on, see: quorate docs ledger#turn-it-on`,
+    );
+  }
+}
 
 /**
  * Reads a ledger from a web server, without following redirects. It avoids `fetch`, whose loading
@@ -50,6 +62,9 @@ export function ledgerAt(url: string): LedgerFiles {
       await sleep(BUSY_MS, undefined, { signal });
       if (tries > 1) return await read(path, signal, tries - 1);
     }
+    // The ledger's files need no token, so Quorate asks for one only if it lacks the route.
+    if (status === 401 && headers["www-authenticate"] === QUORATE_CHALLENGE)
+      throw new LedgerOffError(name);
     if (status !== 200) throw new Error(`HTTP ${status}`);
     if (headers["content-type"]?.includes("html"))
       throw new Error("the answer is a web page, not a ledger file");
@@ -67,6 +82,7 @@ export function ledgerAt(url: string): LedgerFiles {
         return await read(path, signal ? AbortSignal.any([signal, limit]) : limit);
       } catch (cause) {
         signal?.throwIfAborted();
+        if (cause instanceof LedgerOffError) throw cause;
         const why = limit.aborted ? "no answer in time" : cause instanceof Error && cause.message;
         throw new Error(`${name}/${path} can't be read: ${why}${proxyAdvice(name, process)}`, {
           cause,

@@ -15,6 +15,7 @@ import {
   namedConfig,
   namedTokenFile,
   ownTokens,
+  submitterOfNode,
   urlIn,
 } from "./find-tokens.ts";
 import { type ApiKind, apiUrlFrom, type Env } from "./options.ts";
@@ -53,6 +54,19 @@ export function submitterClientFrom(
     accessTo("submitter", flag ?? configuredUrl("submitter", isOptional), environment()),
     "to use another submitter, give --submitter URL or set QUORATE_SUBMITTER",
   );
+}
+
+/**
+ * A client for the submitter of the node at `nodeUrl`. Null unless that node's configuration is
+ * found and names the submitter, because the default address could belong to another cluster.
+ */
+export function submitterClientOfNode(nodeUrl: string): SubmitterClient | null {
+  const found = submitterOfNode(nodeUrl, environment());
+  if (found === undefined) return null;
+  const token = readToken(found.file);
+  return roleOfToken(token) === found.role
+    ? createSubmitterClient({ url: found.url, token })
+    : null;
 }
 
 /**

@@ -52,6 +52,21 @@ export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
   });
 }
 
+/**
+ * The submitter that the configuration of the node at `nodeUrl` names, with the node's token for it.
+ */
+export function submitterOfNode(nodeUrl: string, env: Env): FoundToken | undefined {
+  const inClusters = clusterTokens("node", env).map(({ file }) => join(dirname(file), "node.json"));
+  const named = env["QUORATE_CONFIG"];
+  for (const file of [named ?? [], "node.json", inClusters].flat()) {
+    const overrides = file === named ? env : {};
+    const config = peekConfig(file);
+    if (config !== null && urlIn("node", config, overrides) === nodeUrl)
+      return tokensOf("submitter", file, overrides)[0];
+  }
+  return undefined;
+}
+
 /** The few settings needed to find an API. Loading the whole schema would slow every command. */
 interface Config {
   readonly nodeId?: string;

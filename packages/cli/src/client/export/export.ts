@@ -1,11 +1,22 @@
+import { hostOf } from "@quorate/core";
 import { ledgerAt } from "@quorate/ledger-io";
-import { configuredKind, nodeClientFrom, submitterClientFrom } from "../../shell/clients.ts";
+import {
+  configuredKind,
+  nodeClientFrom,
+  submitterClientFrom,
+  submitterClientOfNode,
+} from "../../shell/clients.ts";
 import { choice, command, flag, type ValuesOf } from "../../shell/command.ts";
-import { OutputError, usageError } from "../../shell/failure.ts";
+import { CliError, codeOf, messageOf, OutputError, usageError } from "../../shell/failure.ts";
 import { NODE, SUBMITTER, wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { FORMATS, type ResultRow, rowOf } from "./formats.ts";
-import { type FinalResult, resultsAtSubmitter, resultsInLedger } from "./sources.ts";
+import {
+  type FinalResult,
+  isSubmitterCursor,
+  resultsAtSubmitter,
+  resultsInLedger,
+} from "./sources.ts";
 
 /** The default `--limit` with `--json`, because the whole document is built in memory. */
 const JSON_LIMIT_DEFAULT = 10_000;
@@ -28,6 +39,7 @@ const exportResults = command({
     "quorate export --submitter http://127.0.0.1:7600",
   ],
   notes: `It reads a node's ledger, or the submitter's history, and trusts that process.
+If the ledger is off, it reads the submitter that the node's configuration names.
 To keep an application up to date, use "quorate outcomes", which also lists aborts.
 Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
   run: async (given, out) => {
@@ -43,7 +55,7 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
     let count = 0;
     let hasMore = false;
     try {
-      for await (const result of resultsFrom(given, out)) {
+      for await (const result of await resultsFrom(given, out)) {
         if (out.isClosed?.()) return;
         hasMore = count === limit;
         if (hasMore) break;
@@ -69,14 +81,31 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
 
 export const COMMANDS = { export: exportResults };
 
-function resultsFrom(
+async function resultsFrom(
   { node, submitter, after }: ValuesOf<typeof INPUTS>,
   out: Output,
-): AsyncIterable<FinalResult> {
+): Promise<AsyncIterable<FinalResult>> {
   if (node !== undefined && submitter !== undefined)
     throw usageError("give --node or --submitter, not both");
   const asksSubmitter =
     submitter !== undefined || (node === undefined && configuredKind() === "submitter");
   if (asksSubmitter) return resultsAtSubmitter(submitterClientFrom(submitter), after, out.warn);
-  return resultsInLedger(ledgerAt(`${nodeClientFrom(node).url}/ledger`), after, out.warn);
+  const { url } = nodeClientFrom(node);
+  const ledger = ledgerAt(`${url}/ledger`);
+  // Only the ledger can continue from its own cursor. It also reports any other failure to read.
+  const needsLedger = after !== undefined && !isSubmitterCursor(after);
+  const failure = needsLedger
+    ? null
+    : await ledger.read("checkpoint").catch((error: unknown) => error);
+  if (codeOf(failure) !== "LEDGER_OFF") return resultsInLedger(ledger, after, out.warn);
+  const fallback = submitterClientOfNode(url);
+  if (fallback === null)
+    throw new CliError(
+      `${messageOf(failure)}\nThe submitter has the results too: add --submitter URL`,
+      { cause: failure },
+    );
+  out.warn(
+    `the ledger is off on this node, so the results come from the submitter at ${hostOf(fallback.url)}`,
+  );
+  return resultsAtSubmitter(fallback, after, out.warn);
 }

@@ -39,7 +39,7 @@ export async function* resultsInLedger(
   const head = headIn((await readText(files, "checkpoint")) ?? "");
   if (head === null)
     throw new CliError(
-      `${files.name} has no certified ledger yet. If a cluster with etcd keeps none, export from its submitter: --submitter URL`,
+      `${files.name} has no certified ledger yet. In etcd mode, you can export from the submitter: --submitter URL`,
     );
   if (fromYear > head.year || (fromYear === head.year && fromEntry >= head.size))
     throw new CliError(
@@ -59,6 +59,8 @@ export async function* resultsInLedger(
     }
   }
 }
+
+export const isSubmitterCursor = (cursor: string): boolean => cursor.startsWith("s");
 
 /** Yields the submitter's final results in the order in which they were queued. */
 export async function* resultsAtSubmitter(

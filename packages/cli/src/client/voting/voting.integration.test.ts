@@ -14,7 +14,7 @@ import {
 } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 
-const { scratch, node } = await startWorld(() => ({
+const { scratch, cluster, node } = await startWorld(() => ({
   trustees: 3,
   threshold: 2,
   valueBits: 256,
@@ -55,6 +55,26 @@ test("one trustee's file is pending for the others, and confirms when all repeat
 
   const edited = await quorate("vote", "--file", save("id,value\npay-7,1"), ...at(1));
   expect(edited).toMatchObject({ code: 1, stdout: expect.stringMatching(/line 2: .*double vote/) });
+});
+
+test("with the ledger off, audit says so, and export reads the node's submitter", async () => {
+  await done("vote", "exported", "9", "--all");
+  const exported = (...flags) => quorate("export", "--json", ...at(1), ...flags);
+  await expect
+    .poll(async () => (await exported()).stdout, { timeout: 20_000 })
+    .toContain("exported");
+  const { stdout, stderr } = await exported();
+  expect(stderr).toContain("the ledger is off on this node");
+  expect((await exported(`--after=${JSON.parse(stdout).cursor}`)).code).toBe(0);
+  expect(await exported("--after=2027-1-1")).toEqual(failure(1, "the ledger is off"));
+  // No configuration names this URL, so no submitter is known to belong to it.
+  const unknown = node(1).url.replace("127.0.0.1", "localhost");
+  expect(await exported("--node", unknown)).toEqual(failure(1, "add --submitter URL"));
+  for (const { url } of [node(1), cluster.submitter]) {
+    const audit = await quorate("audit", url);
+    expect(audit.code).toBe(2);
+    expect(audit.stdout + audit.stderr).toContain("the ledger is off there. To turn it on");
+  }
 });
 
 test("a terminal asks before a vote against the others' hash, and a yes does get it banned", async () => {
