@@ -9,8 +9,8 @@ const filesWith = (pattern: RegExp): readonly string[] =>
 
 test("one reader asks for logs, apart from the consumer kit and the local example bridge", () => {
   expect(filesWith(/"eth_getLogs"|\b(?:getLogs|getContractEvents)\(/)).toEqual([
-    "packages/chain-evm/src/bridge/setup/deploy-bridge.ts",
     "packages/chain-evm/src/bridge/consumer/receipt-reader.ts",
+    "packages/chain-evm/src/bridge/setup/deploy-bridge.ts",
     "packages/chain-evm/src/logs/list-logs.ts",
   ]);
 });

@@ -10,7 +10,7 @@ import {
 import * as reads from "../client/chain-reads.ts";
 import { EndpointPool, passing, type PoolDependencies } from "../client/endpoint-pool.ts";
 import type { ReadContract } from "../rpc/read-contract.ts";
-import { contractReaderOf } from "../client/contract-reader.ts";
+import { contractReaderOf } from "../rpc/contract-reader.ts";
 import type { Rank } from "../rpc/budget.ts";
 import type { Quorum } from "../rpc/quorum.ts";
 import { readHeight } from "../rpc/rpc-shapes.ts";

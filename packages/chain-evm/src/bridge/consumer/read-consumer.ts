@@ -5,7 +5,7 @@ import { Panel } from "../../rpc/panel.ts";
 import { createRpcEndpoint, type RpcCall, withOptions } from "../../rpc/json-rpc.ts";
 import { readData, readQuantity } from "../../rpc/rpc-shapes.ts";
 import { readViews } from "./consumer-views.ts";
-import { contractReaderOf } from "../../client/contract-reader.ts";
+import { contractReaderOf } from "../../rpc/contract-reader.ts";
 
 /** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */
 export interface ConsumerViews {

@@ -13,7 +13,7 @@ import {
   readViews,
 } from "../consumer/consumer-views.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
-import { contractReaderOf } from "../../client/contract-reader.ts";
+import { contractReaderOf } from "../../rpc/contract-reader.ts";
 import { malformed } from "../../rpc/json-rpc.ts";
 import type { Allowance } from "./guard-calls.ts";
 import { approvalGuardAbi, guardAbi } from "./guard.generated.ts";

@@ -1,8 +1,8 @@
-import { isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
-import { isRevert } from "../rpc/rpc-errors.ts";
-import { readData } from "../rpc/rpc-shapes.ts";
+import { isRefusal, type RpcCall } from "./json-rpc.ts";
+import { isRevert } from "./rpc-errors.ts";
+import { readData } from "./rpc-shapes.ts";
 import { isAbsentView } from "./absent-view.ts";
-import { type ReadContract } from "../rpc/read-contract.ts";
+import { type ReadContract } from "./read-contract.ts";
 
 /** Creates a contract reader for one endpoint. A revert is returned as "0x". */
 export function contractReaderOf(request: RpcCall): ReadContract {

@@ -2,8 +2,8 @@
 // providers report that revert as a generic error, so the contract's bytecode is checked instead.
 
 import { toFunctionSelector } from "viem";
-import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import type { ReadContract } from "../rpc/read-contract.ts";
+import { nullOn, type RpcCall, RpcFailure } from "./json-rpc.ts";
+import type { ReadContract } from "./read-contract.ts";
 
 const PROBED_VIEWS: readonly string[] = [
   toFunctionSelector("approvalsRequired()"),
