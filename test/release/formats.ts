@@ -2,6 +2,7 @@
 // source, each release's fixtures and the formats page.
 
 import { writeBridgeFile } from "./lib/bridge-file.ts";
+import { writeClusterFile } from "./lib/cluster-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
 import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { writeFeedFile } from "./lib/feed-file.ts";
@@ -283,6 +284,16 @@ export const STORED: readonly StoredFormat[] = [
     mark: after("quorate-card/"),
     reader: DOCUMENTS,
     declaredAs: ["card", "quorate-card/1"],
+  },
+  {
+    name: "[`cluster.json`](#clusterjson)",
+    versions: { "0.6.0": 1 },
+    file: "made/cluster.json",
+    mark: after("quorate-cluster/"),
+    reader: "cluster.json",
+    declaredAs: ["quorate-cluster/1"],
+    note: "The version also covers the content of its boxes",
+    write: writeClusterFile,
   },
   {
     name: "charter",

@@ -2,6 +2,18 @@
 declare module "sodium-native" {
   interface Sodium {
     readonly crypto_sign_SECRETKEYBYTES: number;
+    readonly crypto_box_PUBLICKEYBYTES: number;
+    readonly crypto_box_SECRETKEYBYTES: number;
+    readonly crypto_box_SEALBYTES: number;
+    crypto_sign_ed25519_pk_to_curve25519(converted: Uint8Array, publicKey: Uint8Array): void;
+    crypto_sign_ed25519_sk_to_curve25519(converted: Uint8Array, secretKey: Uint8Array): void;
+    crypto_box_seal(sealed: Uint8Array, message: Uint8Array, publicKey: Uint8Array): void;
+    crypto_box_seal_open(
+      message: Uint8Array,
+      sealed: Uint8Array,
+      publicKey: Uint8Array,
+      secretKey: Uint8Array,
+    ): boolean;
     sodium_malloc(size: number): Buffer;
     randombytes_buf(buffer: Uint8Array): void;
     crypto_sign_seed_keypair(publicKey: Uint8Array, secretKey: Uint8Array, seed: Uint8Array): void;

@@ -2,3 +2,14 @@ export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./journals/review-f
 export { createVoteJournal, type JournalOwner } from "./journals/vote-journal.ts";
 export { lineOfKey } from "./json.ts";
 export { createFeedFile, FEED_FILE, feedPathOf } from "./journals/feed-file.ts";
+export {
+  type ClusterChain,
+  type ClusterFile,
+  clusterFingerprint,
+  type ClusterMember,
+  type ClusterServers,
+  formatClusterFile,
+  loadClusterFile,
+  type MemberBox,
+  parseClusterFile,
+} from "./cluster-file.ts";

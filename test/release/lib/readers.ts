@@ -1,6 +1,7 @@
 import { APPROVAL_READERS } from "./approval-readers.ts";
 import { BRIDGE_READERS } from "./bridge-file.ts";
 import { ENDED_ROUTE_READERS } from "./ended-route-readers.ts";
+import { CLUSTER_FILE_READERS } from "./cluster-file.ts";
 import { ETCD_SIZE_READERS } from "./etcd-size.ts";
 import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
 import { LATER_READERS } from "./later-readers.ts";
@@ -23,5 +24,6 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(isSince(release, "0.6.0") && FEED_READERS),
   ...(isSince(release, "0.5.0") && DEPOSIT_READERS),
   ...(isSince(release, "0.6.0") && ETCD_SIZE_READERS),
+  ...(isSince(release, "0.6.0") && CLUSTER_FILE_READERS),
   ...(has(release, "approvals") && { ...APPROVAL_READERS, ...APPROVAL_WIRE_READERS }),
 });

@@ -1,0 +1,65 @@
+import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { unwrap } from "@quorate/core";
+import { jsonOf, NODE, textOf } from "./file-readers.ts";
+import type { Reader } from "./fixtures.ts";
+import type { Release } from "./releases.ts";
+
+const MODULE = "files/src/cluster-file.ts";
+const BOX = "cli/src/cluster/join/box.ts";
+
+const seedIn = (root: string): Uint8Array =>
+  Buffer.from(textOf(join(root, NODE, "node.key")).trim(), "hex");
+
+export async function writeClusterFile({ load }: Release, file: string): Promise<void> {
+  const { formatClusterFile } = await load(MODULE);
+  const { sealCredentials } = await load(BOX);
+  const { loadCharter } = await load("files/src/index.ts");
+  const root = dirname(dirname(file));
+  const { charter } = unwrap<any, string>(loadCharter(join(root, "etcd/charter.json")));
+  const { contractAddress } = jsonOf(join(root, NODE, "node.json")).chain;
+  const [trustee] = charter.trustees;
+  const credentials = {
+    charter: charter.fingerprint,
+    submitterToken: "token",
+    etcdPassword: "password",
+    etcdCertificate: "certificate",
+    etcdKey: "key",
+  };
+  const box = sealCredentials(credentials, trustee.publicKey);
+  const text = formatClusterFile({
+    charter,
+    chain: {
+      contractAddress,
+      factoryAddress: "0x4e59b44847b379578588920ca78fbf26c0b4956c",
+      finality: 2,
+      quiet: true,
+      pollMs: 250,
+      idlePollMs: null,
+      leastTipGwei: 0.5,
+      feeCapGwei: 20,
+    },
+    servers: {
+      etcdHosts: ["https://etcd-1:2379"],
+      etcdAuthorities: [Uint8Array.of(1, 2, 3)],
+      submitterUrl: "https://submitter.example",
+      ledgerSources: ["https://submitter.example"],
+    },
+    members: [{ ...trustee, address: "/dns4/node.example/tcp/4001", box }],
+  });
+  writeFileSync(file, text);
+}
+
+export const CLUSTER_FILE_READERS: Readonly<Record<string, Reader>> = {
+  "cluster.json": async ({ load }, path) => {
+    const { clusterFingerprint, loadClusterFile } = await load(MODULE);
+    const { openCredentials } = await load(BOX);
+    const read = loadClusterFile(path("made/cluster.json"));
+    if (!read.ok) throw new Error(read.error);
+    const { charter, members } = read.value;
+    return {
+      fingerprint: clusterFingerprint(read.value),
+      credentials: unwrap(openCredentials(members[0].box, seedIn(path("")), charter.fingerprint)),
+    };
+  },
+};
