@@ -42,6 +42,7 @@ import { growingLru } from "../../shared/util/lru.ts";
 import type { NodeUses } from "../uses.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
+import type { Muted } from "../../shared/evidence/muted.ts";
 import { SeenVotes } from "../../shared/evidence/seen-votes.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import { isVotedOn, votesSay } from "../../shared/evidence/votes-say.ts";
@@ -65,6 +66,8 @@ export interface CosignerDependencies
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: TrusteeSigner;
   readonly journal: OutcomeJournal;
+  /** If omitted, the votes that a trustee writes after its ban are not set aside. */
+  readonly muted?: Muted | undefined;
   /**
    * True if this node computes the tally itself (BFT mode), so that its aborts need no
    * verification.

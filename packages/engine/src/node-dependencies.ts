@@ -1,0 +1,63 @@
+import type {
+  AccusationJournal,
+  MetricsFactory,
+  OutcomeJournal,
+  Tracer,
+  TrusteeSigner,
+  VoteJournal,
+  VoteSigner,
+} from "@quorate/ports";
+import type { Problems } from "@quorate/runtime";
+import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
+import type { FeedPorts } from "./trustee/feed/outcome-feed.ts";
+import type { RequestAborts } from "./trustee/outcomes/missed-aborts.ts";
+import type { ReviewPorts } from "./trustee/records/record-review.ts";
+import type { NodeUses } from "./trustee/uses.ts";
+import type { OpenOldIds } from "./trustee/voting/old-ids.ts";
+import type { PublisherOptions } from "./trustee/voting/vote-publisher.ts";
+import type { OrderingOptions, OrderingPorts, OwnLogPorts } from "./wire-ordering.ts";
+
+export interface TrusteeNodeOptions extends OrderingOptions {
+  readonly publisher: Omit<PublisherOptions, "nodeId">;
+  /** The TTL of the presence lease, in seconds. */
+  readonly presenceTtlSeconds: number;
+  readonly apiUrl: string | null;
+  readonly version: string;
+}
+
+export type TrusteeNodeDependencies = CommonDependencies & (OrderingPorts | OwnLogPorts);
+
+interface CommonDependencies
+  extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
+  readonly charters: TrustedCharters;
+  /** Signs votes. */
+  readonly signer: VoteSigner;
+  /** Signs the documents that the contract verifies, with the trustee's EVM key. */
+  readonly certifier: TrusteeSigner;
+  readonly journal: VoteJournal;
+  readonly outcomes: OutcomeJournal;
+  readonly accusations: AccusationJournal;
+  readonly bans: AccusationJournal;
+  readonly metrics: MetricsFactory;
+  /**
+   * Called when the node can't continue, for example if it lost its position in the change stream
+   * or another process uses its key. The process should exit.
+   */
+  readonly onFatal: (error: unknown) => void;
+  /** Where the whole process's jobs report failures. By default this node has its own list. */
+  readonly problems?: Problems | undefined;
+  readonly diskProblem?: () => string | null;
+  /** If omitted, this node does not request abort certificates that it has missed. */
+  readonly requestAborts?: RequestAborts | undefined;
+  /**
+   * Opens the list of ids that the cluster used before its migration. Needed only if the charter
+   * names such a list.
+   */
+  readonly openOldIds?: OpenOldIds | undefined;
+  /** If omitted, this node does not compare the contract's records with the decisions. */
+  readonly review?: ReviewPorts | undefined;
+  /** If omitted, this node keeps no outcome feed. In BFT mode the feed needs `review` too. */
+  readonly feed?: FeedPorts | undefined;
+  /** If omitted, nothing is traced. */
+  readonly tracer?: Tracer | undefined;
+}

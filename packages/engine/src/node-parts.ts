@@ -1,0 +1,208 @@
+import type { Charters, TxId, Value, Verify } from "@quorate/core";
+import type { ClusterConfig } from "@quorate/ports";
+import { Problems } from "@quorate/runtime";
+import { Tasks } from "@quorate/runtime/internal";
+import { INDEXING_JOB } from "./etcd/retirement/spent-keys.ts";
+import type { TrusteeNodeDependencies, TrusteeNodeOptions } from "./node-dependencies.ts";
+import { NodeState } from "./node-state.ts";
+import type { RecordedSpan } from "./shared/contract/read-recorded.ts";
+import { Muted } from "./shared/evidence/muted.ts";
+import { type NodeMetrics, nodeMetrics } from "./shared/monitoring/metrics.ts";
+import { TallyView } from "./shared/tally/tally-view.ts";
+import { verifyOnce } from "./shared/util/verify-once.ts";
+import { Absences } from "./trustee/byzantine/absences.ts";
+import { ByzantineResponse } from "./trustee/byzantine/byzantine-response.ts";
+import { OutcomeFeed } from "./trustee/feed/outcome-feed.ts";
+import { TrusteeBoard } from "./trustee/monitoring/trustee-metrics.ts";
+import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
+import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
+import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
+import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
+import { READER_JOB, RecordReader } from "./trustee/records/record-reader.ts";
+import { RecordReview } from "./trustee/records/record-review.ts";
+import { ClaimedIds } from "./trustee/tally/claimed-ids.ts";
+import { CommittedFeed } from "./trustee/tally/committed-feed.ts";
+import { Announcer } from "./trustee/voting/announcer.ts";
+import { Authors } from "./trustee/voting/authors.ts";
+import { EarlierIds } from "./trustee/voting/earlier-ids.ts";
+import { type WiredOrdering, wireOrdering } from "./wire-ordering.ts";
+
+/**
+ * The components that a node has from its construction on. The steps of a vote's path need the
+ * charters, so `wireNode` adds them during start-up.
+ */
+export interface NodeParts {
+  readonly state: NodeState;
+  readonly tasks: Tasks;
+  readonly problems: Problems;
+  readonly metrics: NodeMetrics;
+  /** Undefined if tracing is off, so that callers skip the tracing calls entirely. */
+  readonly spans: VoteSpans | undefined;
+  readonly verify: Verify;
+  readonly wired: WiredOrdering;
+  readonly view: TallyView;
+  readonly committed: CommittedFeed;
+  readonly board: TrusteeBoard;
+  readonly authors: Authors;
+  readonly announcer: Announcer;
+  readonly muted: Muted;
+  readonly response: ByzantineResponse;
+  readonly absences: Absences;
+  readonly aborts: RecentAborts;
+  readonly earlier: EarlierIds;
+  readonly receipts: ReceiptBook;
+  /** Undefined if the ordering counts the undelivered results itself. */
+  readonly claimed: ClaimedIds | undefined;
+  readonly missedAborts: MissedAborts | undefined;
+  readonly review: RecordReview | undefined;
+  /** Undefined in etcd mode, which reuses the events read for the local index of recorded ids. */
+  readonly recordReader: RecordReader | undefined;
+  readonly outcomeFeed: OutcomeFeed | undefined;
+}
+
+/** Creates the parts and connects them to each other. It reads nothing and starts nothing. */
+export function createNodeParts(
+  options: TrusteeNodeOptions,
+  deps: TrusteeNodeDependencies,
+): NodeParts {
+  const { clusterId, nodeId } = options;
+  const { chain, charters, clock, gossip, logger, outcomes, signer, tracer } = deps;
+  const peerId = gossip.localPeerId;
+  const state = new NodeState();
+  const view = new TallyView();
+  const committed = new CommittedFeed();
+  const verify = verifyOnce(deps.verify);
+  const metrics = nodeMetrics(deps.metrics);
+  const problems = deps.problems ?? new Problems(deps);
+  const spans = tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined;
+  const config = (): ClusterConfig => state.config;
+  const sets = (): Charters => state.config.sets;
+  const muted = new Muted({ view, config, verify });
+
+  // The ordering mode. Each mode selects the dependencies that it needs.
+  const wired: WiredOrdering = wireOrdering(options, deps, {
+    ...deps,
+    view,
+    config,
+    verify,
+    problems,
+    muted,
+    spans,
+    confirmed,
+    onRecorded,
+    trusteeSigner: deps.certifier,
+    nodeMetrics: metrics,
+    lent: { committed, metrics, standingOf: (snapshot) => state.voting.standingOf(snapshot) },
+    frameIntervalMs: () => state.voting.frameIntervalMs(),
+    onBan: (ban, atMs) => response.enforce(ban, atMs),
+    onRollback: () => {
+      retired?.noteRollback();
+      review?.noteRollback();
+    },
+  });
+  const { store, retired, rollbacks } = wired;
+  const common = { chain, clock, config, logger, metrics, problems, store, verify, view };
+
+  // The other trustees: their presence, bans and missed votes.
+  const absences = new Absences({ clock, sets, store, verify, view });
+  const board = new TrusteeBoard(deps.metrics, (id) => absences.sinceMs(id));
+  const authors = new Authors(gossip);
+  const announcer = new Announcer(
+    { ...options, peerId, startedAtMs: Math.floor(clock.nowMs()) },
+    { store, signer, verify, clock },
+  );
+  const response = new ByzantineResponse({ ...common, gossip, committed, bans: deps.bans });
+
+  // The ids in the tally, including those from before this start.
+  const aborts = new RecentAborts({ clock, view });
+  const claimed = wired.ordering.undeliveredResults ? undefined : new ClaimedIds(view);
+  const request = deps.requestAborts;
+  const missedAborts = request && new MissedAborts({ ...common, journal: outcomes, request });
+  const earlier = new EarlierIds(nodeId, {
+    ...common,
+    sets,
+    signer,
+    absences,
+    muted,
+    journal: deps.journal,
+    isOwnTally: wired.isOwnTally,
+    onAborted: requestCertificate,
+    onListed: (page) => {
+      claimed?.onListed(page);
+      aborts.onListed(page);
+    },
+  });
+
+  // The readers of the contract's records.
+  const review =
+    deps.review &&
+    new RecordReview(clusterId, { ...common, ...deps.review, charters, outcomes, rollbacks });
+  const recordReader = review && retired === undefined ? createRecordReader(review) : undefined;
+  const outcomeFeed =
+    deps.feed &&
+    new OutcomeFeed(
+      { clusterId, singleEndpoint: options.chain.endpoints < 2 },
+      {
+        ...common,
+        ...deps.feed,
+        outcomes,
+        confirmed,
+        requestCertificate,
+        readerJob: retired === undefined ? READER_JOB : INDEXING_JOB,
+      },
+    );
+
+  const receipts = new ReceiptBook(
+    { clusterId, nodeId, peerId },
+    { store, signer, clock, logger, problems, metrics: deps.metrics },
+  );
+  return {
+    state,
+    tasks: new Tasks(deps),
+    problems,
+    metrics,
+    spans,
+    verify,
+    wired,
+    view,
+    committed,
+    board,
+    authors,
+    announcer,
+    muted,
+    response,
+    absences,
+    aborts,
+    earlier,
+    receipts,
+    claimed,
+    missedAborts,
+    review,
+    recordReader,
+    outcomeFeed,
+  };
+
+  /** The value that this node has seen for an id in the contract, or null. */
+  function confirmed(txId: TxId): Value | null {
+    return state.voting.standingOf({ txId, status: null, claim: null }).value;
+  }
+
+  function requestCertificate(txId: TxId): void {
+    missedAborts?.note(txId, "listing");
+  }
+
+  function onRecorded(span: RecordedSpan): void {
+    review?.onRecorded(span);
+    outcomeFeed?.onRecorded(span);
+  }
+
+  function createRecordReader(progress: RecordReview): RecordReader {
+    const listener = {
+      get throughBlock(): bigint | null {
+        return progress.throughBlock;
+      },
+      onRecorded,
+    };
+    return new RecordReader(options.chain.finality, { chain, clock, problems, review: listener });
+  }
+}
