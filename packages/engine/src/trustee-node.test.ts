@@ -1,4 +1,5 @@
 import { batchIdOf, encodeFrame, LIMITS, makeCharter, unwrap } from "@quorate/core";
+import { createMemoryLedgerStore } from "@quorate/ledger";
 import { noTracer, type Tracer } from "@quorate/ports";
 import {
   memoryAccusationJournal,
@@ -142,6 +143,53 @@ test("a node that falls behind a compaction learns the bans, ids and batches tha
   // The watch has continued, and the deadline of the id that opened meanwhile is running.
   await tally.pass(CLUSTER.set.rules.deadlineMs + 5_000);
   expect(node.view.status(tx("open"))).toBe("ABORTED_BYZANTINE");
+});
+
+/** Makes the node's watch lag while `write` runs, and compacts what it has missed. */
+async function missRevisions({ tally, etcd }, write: () => unknown): Promise<void> {
+  etcd.delayMs = 1_000;
+  tally.shared.publish([]);
+  await write();
+  tally.shared.publish([]);
+  tally.shared.compact(tally.shared.revision);
+  etcd.delayMs = undefined;
+  await tally.pass(3_000);
+}
+
+test("behind a compaction a node finds that a result it had followed was removed from etcd", async () => {
+  const morePorts = (store) => ({ spent: { index: memorySpentIndex(), mark: store } });
+  const staged = stage(undefined, { morePorts });
+  const { tally, node, chain } = staged;
+  for (const _ of [1, 2, 3]) chain.mine();
+  await node.start();
+  await tally.pass(15_000);
+  await tally.confirm("old");
+  chain.plant(tx("old"), SEVEN);
+  for (const _ of [1, 2, 3]) chain.mine();
+  await tally.pass(15_000);
+  await missRevisions(staged, async () => {
+    await tally.purge("old", "all");
+    await tally.store.moveRetiredThrough(null, (await chain.head()).number - 1n);
+    await tally.store.retire([tx("old")]);
+  });
+  await tally.pass(15_000);
+  expect(await node.retired.lookUp(tx("old"), {})).toBe(SEVEN);
+});
+
+test("behind a compaction a node answers the request of the ledger's writer that it missed", async () => {
+  let request: string | null = null;
+  const reply = vi.fn(async () => {});
+  const exchange = { readRequest: async () => request, reply };
+  const ledger = { files: createMemoryLedgerStore(), sources: [], exchange };
+  const staged = stage(undefined, { morePorts: () => ({ ledger }) });
+  await staged.node.start();
+  await staged.tally.pass(100);
+  await missRevisions(staged, () => {
+    const nothing = { checkpoint: null, certified: null, anchor: false, gap: 0 };
+    request = JSON.stringify({ ...nothing, rollCall: "challenge" });
+    staged.tally.shared.publish([{ kind: "ledger", nodeId: null, text: request }]);
+  });
+  expect(reply).toHaveBeenCalledOnce();
 });
 
 test("after a rollback a node distrusts its index, and raises no alarm for lost decisions", async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { chooseCluster } from "./choose-cluster.ts";
+import { chooseCluster, isUnchanged } from "./choose-cluster.ts";
 import { membersOf } from "./endpoint.ts";
 
 /** Hosts named after their members, in a cluster with these members. */
@@ -73,4 +73,13 @@ test.each([2, 3])("%i gRPC proxies, which each list only themselves, are one clu
 test("a member's own list is kept", () => {
   const members = membersOf([{ ID: "7", name: "e1", clientURLs: ["http://e1:2379"] }]);
   expect(members).toEqual([{ id: "7", name: "e1", clientUrls: ["http://e1:2379"] }]);
+});
+
+test.each([
+  ["another member of the same cluster", real("b"), true],
+  ["a member that was forced into a new cluster, which keeps the id", cluster("1", "a"), false],
+  ["a member of a cluster with another id", cluster("2", "abc"), false],
+  ["a member without the data", cluster("1", "abc", "a", false), false],
+])("whether a host needs no new choice of the cluster: %s", (_, [host], expected) => {
+  expect(isUnchanged(host.identity, previous)).toBe(expected);
 });
