@@ -1,4 +1,5 @@
 export type { CourierPorts } from "./delivery/node-courier.ts";
+export { RollbackDetector } from "./etcd/rollback-detector.ts";
 export { RecordReader } from "./trustee/records/record-reader.ts";
 export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
 export type { OwnLogPorts } from "./wire-ordering.ts";

@@ -141,13 +141,14 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
     ? overriding(verified, { read: retired.read, commit: retired.commit })
     : verified;
   const witness = ledger && new Witness(nodeId, { ...shared, ...ledger, store: ports.store });
-  const rollbacks = spent && new RollbackDetector({ ...shared, ...spent, store: ports.store });
+  const hasSubmitter = async (): Promise<boolean> =>
+    (await ports.store.readSubmitters?.())?.length !== 0;
+  const rollbacks =
+    spent && new RollbackDetector({ ...shared, ...spent, store: ports.store, hasSubmitter });
   const ordering = new EtcdOrdering(
     { nodeId, ...pipeline },
     { ...shared, store, metrics: shared.nodeMetrics },
   );
-  const hasSubmitter = async (): Promise<boolean> =>
-    (await ports.store.readSubmitters?.())?.length !== 0;
   const parts = { hasSubmitter, retired, witness, rollbacks };
   return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, ...parts };
 }

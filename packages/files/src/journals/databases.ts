@@ -24,7 +24,8 @@ export const SPENT_INDEX: SqliteFormat = {
        id INTEGER PRIMARY KEY CHECK (id = 1),
        lineage TEXT NOT NULL,
        bookmark TEXT,
-       rollback_at_ms INTEGER NOT NULL
+       rollback_at_ms INTEGER NOT NULL,
+       suspected_at_ms INTEGER
      );`,
   ],
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },

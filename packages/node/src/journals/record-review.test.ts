@@ -1,7 +1,8 @@
 import { recordKeyOf } from "@quorate/core";
 import { nodeMetrics } from "@quorate/engine";
-import { RecordReader, RecordReview } from "@quorate/engine/internal";
+import { RecordReader, RecordReview, RollbackDetector } from "@quorate/engine/internal";
 import { createReviewFile } from "@quorate/files/internal";
+import { StoreError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
 import {
   MemoryChain,
@@ -13,6 +14,7 @@ import {
 } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
+import { createSpentIndex } from "./spent-index.ts";
 
 const cluster = testCluster({ trustees: 4, threshold: 3 });
 const OWNER = { cluster: cluster.set.fingerprint };
@@ -25,6 +27,8 @@ async function setUp(order = "etcd") {
   const chain = new MemoryChain({ cluster }, { clock });
   const [path, journalPath] = [scratchFile("records"), scratchFile("outcomes")];
   await beginJournal(journalPath, OWNER);
+  const index = createSpentIndex(scratchFile("spent"), OWNER);
+  index.open();
   const outcomes = createOutcomeJournal(journalPath, OWNER);
   await outcomes.open();
   const world = {
@@ -39,9 +43,14 @@ async function setUp(order = "etcd") {
     closedAt: null,
     lineage: "first",
     mark: null,
+    beacon: 0,
+    /** How etcd contradicts the node's own bookmark. */
+    evidence: null,
+    hasSubmitter: true,
+    isEtcdDown: false,
     isBehind: false,
     searches: 0,
-    pass: (seconds = 30) => clock.advance(seconds * 1_000),
+    pass: (seconds = 40) => clock.advance(seconds * 1_000),
     stop: async () => {},
   };
   const rowOf = ([txId, value]) => ({ txId, status: world.status, record: { value } });
@@ -59,14 +68,27 @@ async function setUp(order = "etcd") {
   const etcd = {
     lineage: async () => ({ id: world.lineage }),
     readRetiredThrough: async () => world.mark,
+    bookmark: async () => "bookmark",
+    findRollback: async () => world.evidence,
+    readBeacon: async () => {
+      if (world.isEtcdDown) throw new StoreError("UNAVAILABLE", "down", { retryable: true });
+      return world.beacon;
+    },
   };
   world.start = async () => {
     await world.stop();
     const [logger, metrics] = [memoryLogger(), memoryMetrics()];
     const shared = { clock, logger, problems: new Problems({ clock, logger }) };
+    const rollbacks = new RollbackDetector({
+      ...shared,
+      index,
+      store: etcd,
+      hasSubmitter: async () => world.hasSubmitter,
+      onRollback: () => review.noteRollback(),
+    });
     const review = new RecordReview(cluster.set.clusterId, {
       ...shared,
-      ...(order === "etcd" ? { etcd } : { isBehind: () => world.isBehind }),
+      ...(order === "etcd" ? { etcd, rollbacks } : { isBehind: () => world.isBehind }),
       store,
       outcomes,
       file: createReviewFile(path, OWNER),
@@ -82,8 +104,9 @@ async function setUp(order = "etcd") {
       }),
     });
     await review.open({});
+    await rollbacks.open({});
     const stopped = new AbortController();
-    const parts = [review, new RecordReader(FINALITY, { ...shared, chain, review })];
+    const parts = [review, rollbacks, new RecordReader(FINALITY, { ...shared, chain, review })];
     const running = parts.map((part) => part.run(stopped));
     Object.assign(world, {
       review,
@@ -99,7 +122,12 @@ async function setUp(order = "etcd") {
     });
     await world.pass(1);
   };
-  onTestFinished(() => world.stop().then(() => outcomes.close()));
+  onTestFinished(() =>
+    world
+      .stop()
+      .then(() => outcomes.close())
+      .then(index.close),
+  );
   chain.plant("before the node began", 1n);
   await world.start();
   return world;
@@ -207,6 +235,73 @@ test("a restore under a running node raises no alarm", async () => {
   world.chain.plant("lost", 1n);
   await world.pass();
   expect([world.alarms(), world.says()]).toEqual([0, expect.stringMatching(/may have been lost/)]);
+});
+
+test("a rollback that only the node's own bookmark shows raises no alarm", async () => {
+  const world = await setUp();
+  world.evidence = "its revision 5 is not what it was";
+  world.chain.plant("lost", 1n);
+  await world.pass();
+  expect([world.alarms(), world.says()]).toEqual([0, expect.stringMatching(/may have been lost/)]);
+});
+
+/** The contract gets a record while the node is offline, and the node returns before a submitter. */
+async function missRecord(world, how = "stopped") {
+  world.hasSubmitter = false;
+  if (how === "stopped") await world.stop();
+  else world.isEtcdDown = true;
+  world.chain.plant("missed", 1n);
+  await world.pass();
+  if (how === "stopped") await world.start();
+  else world.isEtcdDown = false;
+}
+
+test.each(["stopped", "cut off from etcd"])(
+  "a node that was %s raises no alarm before a submitter can report a rollback",
+  async (how) => {
+    const world = await setUp();
+    await missRecord(world, how);
+    const { searches } = world;
+    await world.pass(240);
+    expect([world.alarms(), world.searches - searches]).toEqual([0, 1]);
+    expect(world.says()).toMatch(/^can't tell.*only a running submitter.*wait: 1/);
+    world.hasSubmitter = true;
+    await world.pass(15);
+    world.beacon = 1;
+    await world.pass(400);
+    expect(world.alarms()).toBe(0);
+    expect(world.says()).toMatch(/lost under charter 1.*wait: 1/);
+  },
+);
+
+test("restarts do not prolong the wait for a submitter, whose report still ends the alarm", async () => {
+  const world = await setUp();
+  await missRecord(world);
+  for (let restarts = 0; restarts < 8; restarts++) {
+    await world.start();
+    await world.pass();
+  }
+  expect([world.alarms(), world.says()]).toEqual([1, expect.stringMatching(/If etcd went back/)]);
+  await world.stop();
+  world.beacon = 1;
+  await world.start();
+  expect([world.alarms(), world.says()]).toEqual([0, expect.stringMatching(/lost under.*wait: 1/)]);
+});
+
+test("once a submitter has ruled out a rollback, no later one ends the alarm", async () => {
+  const world = await setUp();
+  await missRecord(world);
+  await world.pass();
+  world.hasSubmitter = true;
+  await world.pass(50);
+  expect([world.alarms(), world.says()]).toEqual([1, expect.not.stringMatching(/went back/)]);
+  world.hasSubmitter = false;
+  await world.start();
+  world.chain.plant("forged", 1n);
+  await world.pass();
+  world.beacon = 1;
+  await world.pass();
+  expect(world.alarms()).toBe(2);
 });
 
 test("results that have left etcd lie below the floor, and a mark from the future lifts it no further", async () => {

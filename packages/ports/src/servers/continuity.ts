@@ -62,4 +62,9 @@ export interface SeenEtcd {
   readonly bookmark: string | null;
   /** The beacon's value. */
   readonly rollbackAtMs: number;
+  /**
+   * Since when the node has waited for a submitter to say whether a rollback explains a record
+   * without a decision. Null if it does not wait.
+   */
+  readonly suspectedAtMs: number | null;
 }

@@ -42,8 +42,17 @@ export interface ReviewDependencies
     ResultSources,
     NodeUses<"clock" | "logger" | "problems" | "config" | "metrics"> {
   readonly charters: Pick<TrustedCharters, "closedAt">;
-  /** Its `refresh` leads to a call of `noteRollback` if etcd has gone back. */
-  readonly rollbacks?: { refresh(options: AbortOptions): Promise<void> } | undefined;
+  readonly rollbacks?: Rollbacks | undefined;
+}
+
+/** The node's detector of rollbacks of etcd, as the review sees it. */
+interface Rollbacks {
+  /** Leads to a call of `noteRollback` if etcd has gone back. */
+  refresh(options: AbortOptions): Promise<void>;
+  /** Sets `suspectedAtMs`, if the node may have missed a rollback. */
+  suspect(): void;
+  /** Since when the node has waited for a submitter to report a rollback or rule one out, or null. */
+  readonly suspectedAtMs: number | null;
 }
 
 const JOBS = {
@@ -74,6 +83,11 @@ const CURRENT_MS = 60_000;
  * the alert RecordsUnjudged.
  */
 const UNJUDGED_MS = 600_000;
+/**
+ * How long an alarm waits for a submitter while a rollback is suspected, in ms. A thief who stops
+ * the submitters gains no more than this. It is measured across restarts of the node.
+ */
+const SUSPICION_MS = 300_000;
 
 const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
@@ -85,7 +99,9 @@ const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
  *          └→ unjudged ─ the outcome journal or the tally has the result ─→ explained
  *                 ├─ it lies at or below the floor ───────────────────────→ excused
  *                 ├─ the node is behind, or a loss has not lapsed ────────→ stays unjudged
- *                 └→ unexplained, until an operator acknowledges it
+ *                 ├─ a rollback is suspected, for a limited time ─────────→ stays unjudged
+ *                 └→ unexplained, until an operator acknowledges it, or a submitter confirms the
+ *                    suspected rollback
  *
  * A claim (the cluster's commitment to a result) precedes its record, so a current tally that lacks
  * the claim never had it, or has lost it. The tally loses results by garbage collection, a restore
@@ -156,7 +172,11 @@ export class RecordReview implements Running {
 
   /** Call when etcd has gone back to an older copy of its data. It counts as a restore. */
   noteRollback(): void {
-    this.#save({ lossEpoch: this.#deps.config().set.epoch });
+    const { file, config } = this.#deps;
+    this.#save({ lossEpoch: config().set.epoch });
+    // A suspicion begins only while there is no alarm, so no earlier alarm is withdrawn.
+    if (this.#suspectedAtMs !== null)
+      file.move("unexplained", "unjudged", file.summary("unexplained").lastBlock);
   }
 
   /** Receives the next final records. It never throws, because voting depends on its caller. */
@@ -230,7 +250,7 @@ export class RecordReview implements Running {
     const { count, lastBlock } = file.summary("unjudged");
     if (count === 0 || isBehind?.()) return;
     const before = this.#searchedThrough;
-    if (this.#isAfterLoss && before !== null && lastBlock <= before) return;
+    if (this.#mayBeLost && before !== null && lastBlock <= before) return;
 
     await this.#search(lastBlock, options);
     // Check whether the tally has lost results, for example in an etcd restore. Do this after the
@@ -270,9 +290,11 @@ export class RecordReview implements Running {
   }
 
   #raiseAlarm(throughBlock: bigint): void {
-    const { file, logger } = this.#deps;
+    const { file, logger, rollbacks } = this.#deps;
     const [first] = file.list("unjudged", 1);
     if (first === undefined || first.block > throughBlock) return;
+    if (file.summary("unexplained").count === 0) rollbacks?.suspect();
+    if (this.#awaitsSubmitter) return;
     const records = file.move("unjudged", "unexplained", throughBlock);
     logger.error(
       "the contract holds records that no decision explains: trustees' keys may be stolen",
@@ -290,6 +312,20 @@ export class RecordReview implements Running {
    */
   get #isAfterLoss(): boolean {
     return this.#progress.lossEpoch > this.#progress.lapsedEpoch;
+  }
+
+  get #suspectedAtMs(): number | null {
+    return this.#deps.rollbacks?.suspectedAtMs ?? null;
+  }
+
+  get #awaitsSubmitter(): boolean {
+    const sinceMs = this.#suspectedAtMs;
+    // A clock that was set back must not prolong the wait.
+    return sinceMs !== null && Math.abs(this.#deps.clock.nowMs() - sinceMs) < SUSPICION_MS;
+  }
+
+  get #mayBeLost(): boolean {
+    return this.#isAfterLoss || this.#awaitsSubmitter;
   }
 
   async #noteRestore(options: AbortOptions): Promise<void> {
@@ -361,7 +397,11 @@ export class RecordReview implements Running {
     const { count, first } = this.#unexplained;
     const where = first.txHash === null ? "" : `, transaction ${first.txHash}`;
     const more = count > 1 ? `, nor ${count - 1} more` : "";
-    return `no decision explains the record ${first.key} (block ${first.block}${where})${more}`;
+    const doubt =
+      this.#suspectedAtMs === null
+        ? ""
+        : ". If etcd went back while this node was offline, a running submitter ends this alarm";
+    return `no decision explains the record ${first.key} (block ${first.block}${where})${more}${doubt}`;
   }
 
   #whyUnsure(): string | null {
@@ -374,6 +414,8 @@ export class RecordReview implements Running {
     if (!this.#isCurrent)
       return `this node has read the records only through block ${throughBlock}${waiting}`;
     if (count === 0) return null;
+    if (this.#awaitsSubmitter)
+      return `etcd may have gone back while this node was offline, which only a running submitter can tell${waiting}`;
     return this.#deps.isBehind?.()
       ? `this node is behind the log${waiting}`
       : `this node is still searching for their decisions${waiting}`;
