@@ -83,7 +83,7 @@ const GROUPS = {
     }),
   ],
   "Manage a cluster and its trustees:": [
-    words(() => import("./cluster/create/cluster.ts"), {
+    words(() => import("./cluster/cluster.ts"), {
       cluster: "create, deploy and upgrade a cluster",
     }),
     words(() => import("./cluster/trustee/trustee.ts"), {

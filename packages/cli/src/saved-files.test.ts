@@ -15,7 +15,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { accessTo } from "./shell/clients.ts";
 import { readCard } from "./cluster/access/card-file.ts";
 // Commands load on demand. These load here, so that no hook spends its time limit on that.
-import "./cluster/create/cluster.ts";
+import "./cluster/cluster.ts";
 import "./cluster/trustee/trustee.ts";
 import { must } from "./shell/failure.ts";
 import { readCharterFile } from "./shell/signed-files.ts";

@@ -9,14 +9,19 @@ import { hostOf } from "@quorate/core";
 import { initCluster, toolDependencies } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
 import { createLogger } from "@quorate/telemetry";
-import { argument, command, flag, group, required } from "../../shell/command.ts";
-import { CliError, usageError } from "../../shell/failure.ts";
-import { httpUrls, wholeNumber } from "../../shell/options.ts";
-import { charterSummary } from "../../client/render/charter.ts";
-import { DIRECTORY, directoryOf, openClusterDirectory, updateConfig } from "./cluster-directory.ts";
-import { createCluster } from "./create-cluster.ts";
-import { secure } from "./secure-etcd.ts";
-import { upgradeCluster } from "./upgrade.ts";
+import { argument, command, flag, group, required } from "../shell/command.ts";
+import { CliError, usageError } from "../shell/failure.ts";
+import { httpUrls, wholeNumber } from "../shell/options.ts";
+import { charterSummary } from "../client/render/charter.ts";
+import {
+  DIRECTORY,
+  directoryOf,
+  openClusterDirectory,
+  updateConfig,
+} from "./create/cluster-directory.ts";
+import { createCluster } from "./create/create-cluster.ts";
+import { secure } from "./create/secure-etcd.ts";
+import { upgradeCluster } from "./create/upgrade.ts";
 
 const init = command({
   about: "write a cluster's first charter into etcd; an existing one is never replaced",
