@@ -208,7 +208,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "result-waits-for-newcomers",
       rule: "a result is certified under its own charter while that counts",
       module: "engine/src/delivery/certifying/certifier.ts",
-      text: 'previous === undefined || !this.#areEnoughPresent("results", previous)',
+      text: 'previous === undefined || this.#attendance("results", previous) === "too few"',
       instead: "true",
       test: [LOG_SIMULATION, "late newcomers"],
     },

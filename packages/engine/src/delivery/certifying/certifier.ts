@@ -29,6 +29,7 @@ import { AskingPace } from "./asking-pace.ts";
 import type { BatchSize } from "./batch-size.ts";
 import { EarlyBatch } from "./early-batch.ts";
 import { RecordedCheck } from "./recorded-check.ts";
+import { type Attendance, SignatureRequest, TIMEOUT_MS } from "./signature-request.ts";
 
 export interface CertifierOptions {
   /**
@@ -67,58 +68,16 @@ export interface CertifierDependencies
   readonly onRecorded: (txIds: readonly TxId[]) => void;
 }
 
-/**
- * A batch that the trustees have been asked to sign. Its content never changes: later results go
- * into another batch.
- */
-interface Asked {
-  readonly id: Bytes32;
-  readonly batch: Batch;
-  /** Null if the batch names no valid charter, or does not match its id. */
-  readonly charter: Charter | null;
-  /**
-   * Signatures by that charter's trustees. Those that make up the certificate are verified, but
-   * surplus ones may not be.
-   */
-  readonly signatures: Map<EvmAddress, Signature>;
-  readonly askedMs: number;
-  /** When the batch becomes overdue, by the monotonic clock. */
-  dueMs: number;
-  isLate: boolean;
-  /** Whether enough trustees were online when this batch was last checked. */
-  hadQuorum: boolean;
-  /**
-   * Whether trustees whose signatures are needed were lagging when the batch last became overdue.
-   */
-  hadLag: boolean;
-  /**
-   * Whether the certificate is stored. The request stays open for a while afterwards, so that
-   * slower trustees sign it too.
-   */
-  isStored: boolean;
-}
-
 /** The maximum interval between runs of a job that nothing wakes, in ms. */
 const EVERY_MS = 10_000;
 const SOON_MS = 50;
-/** How long online trustees have to sign a batch before it is overdue, in ms. */
-const PATIENCE_MS = 10_000;
-/**
- * How long a batch waits once enough trustees are back online, in ms. They must catch up before
- * they can sign.
- */
-const CATCH_UP_MS = 30_000;
 /** Delay before an id is requested again after trustees refused it in a batch of its own, in ms. */
 const REFUSED_MS = 60_000;
 /** How long an `EarlyBatch` stays published while its results are not yet queued, in ms. */
 const EARLY_MS = 2_000;
 /** No new batch of a kind (results or aborts) is started while this many are uncertified. */
 const ASKED_MAX = 8;
-/**
- * How long a signature request stays open for slower trustees after its certificate is stored, in
- * ms. The next constant limits the number of such requests.
- */
-const STORED_MS = 60_000;
+/** At most this many requests stay open for slower trustees after their certificates are stored. */
 const STORED_MAX = 16;
 
 /**
@@ -140,7 +99,7 @@ export class BatchCertifier implements Running {
   readonly #recorded: RecordedCheck;
   readonly #pace: AskingPace;
   readonly #jobs: Readonly<Record<"ask" | "store", Job>>;
-  readonly #asked = new Map<Bytes32, Asked>();
+  readonly #asked = new Map<Bytes32, SignatureRequest>();
   /**
    * Ids that must not be requested before `untilMs`, and whether the reason is that trustees
    * refused them.
@@ -191,7 +150,7 @@ export class BatchCertifier implements Running {
    */
   get isIdle(): boolean {
     const isSigning =
-      this.#early !== null || this.#asked.values().some(({ isStored }) => !isStored);
+      this.#early !== null || this.#asked.values().some(({ state }) => state !== "stored");
     return this.#pace.isIdle && !isSigning && this.#deps.charters.counting().length === 1;
   }
 
@@ -252,25 +211,16 @@ export class BatchCertifier implements Running {
     return Math.max(SOON_MS, Math.min(EVERY_MS, ...dueMs.map((ms) => ms - nowMs)));
   }
 
-  #take(id: Bytes32, batch: Batch): Asked {
+  #take(id: Bytes32, batch: Batch): SignatureRequest {
     const { charters, clock } = this.#deps;
     const named = charters.counting().find(({ fingerprint }) => fingerprint === batch.charter);
     const charter = named !== undefined && batchIdOf(batch, named.clusterId) === id ? named : null;
-    const dueMs = clock.monotonicMs() + PATIENCE_MS;
-    const isLate = txIdsOf(batch).some((txId) => this.#putOff.get(txId)?.isRefused);
-    const hadQuorum = charter !== null && this.#areEnoughPresent(batch.kind, charter);
-    const asked = {
-      id,
-      batch,
-      charter,
-      signatures: new Map(),
-      askedMs: clock.monotonicMs(),
-      dueMs,
-      isLate,
-      hadQuorum,
-      hadLag: false,
-      isStored: false,
-    };
+    const wasRefused = txIdsOf(batch).some((txId) => this.#putOff.get(txId)?.isRefused);
+    const asked = new SignatureRequest(id, batch, charter, {
+      state: wasRefused ? "late" : "waiting",
+      attendance: charter === null ? "too few" : this.#attendance(batch.kind, charter),
+      nowMs: clock.monotonicMs(),
+    });
     this.#asked.set(id, asked);
     const early = this.#early;
     if (early?.id === id) {
@@ -288,7 +238,7 @@ export class BatchCertifier implements Running {
     if (asked.charter?.signers.includes(signer) !== true) return;
     // Recovering a signer may take 4 ms, so signatures beyond the threshold are not verified. They
     // are never stored, and only show that their trustee has answered.
-    const isSurplus = asked.batch.kind === "results" && isSigned(asked);
+    const isSurplus = asked.batch.kind === "results" && asked.isSigned;
     if (!isSurplus && recover(signingDigest(id, chain.domain), signature) !== signer) {
       logger.warn("a signature in etcd was not made by the trustee under whose name it is stored", {
         signer,
@@ -297,12 +247,14 @@ export class BatchCertifier implements Running {
     }
     asked.signatures.set(signer, signature);
     this.#lastSigned.set(signer, { atMs: clock.monotonicMs(), askedMs: asked.askedMs });
-    if (isSigned(asked)) this.#jobs.store.wake();
+    if (asked.isSigned) this.#jobs.store.wake();
   }
 
   async #store(options: Options): Promise<void> {
     const { submissions, metrics, clock, onSigned, onCertified } = this.#deps;
-    const signed = [...this.#asked.values()].filter((asked) => !asked.isStored && isSigned(asked));
+    const signed = [...this.#asked.values()].filter(
+      (asked) => asked.state !== "stored" && asked.isSigned,
+    );
     for (const asked of signed) {
       const { batch, signatures, charter } = asked;
       if (charter === null) continue;
@@ -312,9 +264,7 @@ export class BatchCertifier implements Running {
       if (batch.kind === "results")
         onSigned?.({ certificate: { ...certificate, batch }, charter }, options);
       throwIfFenced(await submissions.certify(this.#lease, certificate, options));
-      asked.isStored = true;
-      asked.isLate = false;
-      asked.dueMs = clock.monotonicMs() + STORED_MS;
+      asked.noteStored(clock.monotonicMs());
       this.#pace.noteCertified();
       metrics.certificates.inc({ kind: batch.kind });
       if (batch.kind === "results") onCertified();
@@ -328,8 +278,8 @@ export class BatchCertifier implements Running {
    */
   async #withdrawStored(options: Options): Promise<void> {
     const nowMs = this.#deps.clock.monotonicMs();
-    const stored = [...this.#asked.values()].filter(({ isStored }) => isStored);
-    const isOver = ({ charter, signatures, dueMs }: Asked): boolean =>
+    const stored = [...this.#asked.values()].filter(({ state }) => state === "stored");
+    const isOver = ({ charter, signatures, dueMs }: SignatureRequest): boolean =>
       signatures.size === charter?.signers.length || dueMs <= nowMs;
     const surplus = stored.slice(0, Math.max(0, stored.length - STORED_MAX));
     await this.#withdraw([...new Set([...surplus, ...stored.filter(isOver)])], options);
@@ -346,7 +296,7 @@ export class BatchCertifier implements Running {
     this.#early = null;
   }
 
-  async #withdraw(asked: readonly Asked[], options: Options): Promise<void> {
+  async #withdraw(asked: readonly SignatureRequest[], options: Options): Promise<void> {
     if (asked.length === 0) return;
     const ids = asked.map(({ id }) => id);
     await this.#deps.exchange.withdraw(ids, options);
@@ -396,43 +346,39 @@ export class BatchCertifier implements Running {
     const { clock, charters } = this.#deps;
     const nowMs = clock.monotonicMs();
     const counting = new Set(charters.counting().map(({ fingerprint }) => fingerprint));
-    const back: Asked[] = [];
+    const back: SignatureRequest[] = [];
     const otherwise: Batch[] = [];
     for (const asked of this.#asked.values()) {
       const { batch, charter } = asked;
       const isVoid = charter === null || !counting.has(batch.charter);
       if (isVoid) back.push(asked);
-      if (isVoid || asked.isStored) continue;
-      const hasQuorum = this.#areEnoughPresent(batch.kind, charter);
-      if (hasQuorum && !asked.hadQuorum) asked.dueMs = nowMs + CATCH_UP_MS;
-      asked.hadQuorum = hasQuorum;
+      if (isVoid || asked.state === "stored") continue;
+      asked.noteAttendance(this.#attendance(batch.kind, charter), nowMs);
       if (asked.dueMs > nowMs) continue;
-      asked.dueMs = nowMs + PATIENCE_MS;
-      if (isSigned(asked)) continue;
-      asked.isLate = true;
-      // Trustees that were lagging get one more timeout period after they catch up.
-      const hadLag = asked.hadLag;
-      asked.hadLag = hasQuorum && this.#waitsForLag(asked, charter);
-      if (hasQuorum && (asked.hadLag || hadLag)) continue;
-      if (hasQuorum) {
+      asked.restartTimeout(nowMs);
+      if (asked.isSigned) continue;
+      const cause = asked.noteOverdue(this.#waitsForLag(asked, charter));
+      if (cause === "refusal") {
         back.push(asked);
         otherwise.push(...this.#afterRefusal(batch));
-      } else if (await this.#fitsOtherCharter(batch, options)) back.push(asked);
+      } else if (cause === "offline" && (await this.#fitsOtherCharter(batch, options))) {
+        back.push(asked);
+      }
     }
     await this.#withdraw(back, options);
     for (const next of otherwise) await this.#askFor(next, options);
   }
 
-  #areEnoughPresent(kind: Batch["kind"], charter: Charter): boolean {
+  #attendance(kind: Batch["kind"], charter: Charter): Attendance {
     const present = charter.trustees.filter(({ peerId }) => this.#deps.isPresent(peerId));
-    return present.length >= signaturesNeeded(kind, charter);
+    return present.length >= signaturesNeeded(kind, charter) ? "quorum" : "too few";
   }
 
   /**
    * Whether lagging trustees explain the missing signatures. Halving the batch would then only
    * waste gas.
    */
-  #waitsForLag({ batch, signatures, askedMs }: Asked, charter: Charter): boolean {
+  #waitsForLag({ batch, signatures, askedMs }: SignatureRequest, charter: Charter): boolean {
     const { clock, isPresent, isBehind } = this.#deps;
     const missing = signaturesNeeded(batch.kind, charter) - signatures.size;
     const silent = charter.trustees.filter(({ evmAddress }) => !signatures.has(evmAddress));
@@ -442,7 +388,7 @@ export class BatchCertifier implements Running {
     const atEarlierBatch = silent.filter(({ evmAddress }) => {
       const last = this.#lastSigned.get(evmAddress);
       if (last === undefined) return false;
-      return last.askedMs < askedMs && clock.monotonicMs() - last.atMs < PATIENCE_MS;
+      return last.askedMs < askedMs && clock.monotonicMs() - last.atMs < TIMEOUT_MS;
     });
     return current.length < missing || atEarlierBatch.length >= missing;
   }
@@ -495,7 +441,7 @@ export class BatchCertifier implements Running {
   ): Promise<ReadonlyMap<Bytes32, readonly ResultItem[]>> {
     const { charters, submissions } = this.#deps;
     const [, previous] = charters.counting();
-    if (previous === undefined || !this.#areEnoughPresent("results", previous))
+    if (previous === undefined || this.#attendance("results", previous) === "too few")
       return Map.groupBy(items, () => current.fingerprint);
     const rows = await Promise.all(items.map(({ txId }) => submissions.get(txId, options)));
     return Map.groupBy(items, (_, i) =>
@@ -559,7 +505,7 @@ export class BatchCertifier implements Running {
    */
   #busy(kind: Batch["kind"]): { readonly asked: number; readonly busy: ReadonlySet<TxId> } {
     const batches = [...this.#asked.values()].filter(
-      ({ batch, isStored }) => batch.kind === kind && !isStored,
+      ({ batch, state }) => batch.kind === kind && state !== "stored",
     );
     const txIds = batches.flatMap(({ batch }) => txIdsOf(batch));
     const nowMs = this.#deps.clock.monotonicMs();
@@ -581,8 +527,8 @@ export class BatchCertifier implements Running {
     const id = batchIdOf(batch, charter.clusterId);
     const before = this.#asked.get(id);
     // The batch's results are queued again, so store its certificate again.
-    if (before?.isStored === true) {
-      before.isStored = false;
+    if (before?.state === "stored") {
+      before.storeAgain();
       this.#jobs.store.wake();
       return;
     }
@@ -600,16 +546,14 @@ export class BatchCertifier implements Running {
   }
 
   #report(): void {
-    const late = [...this.#asked.values()].filter(({ isLate }) => isLate);
+    const late = [...this.#asked.values()].filter(
+      ({ state }) => state === "late" || state === "lagging",
+    );
     const refused = [...this.#putOff.values()].filter(({ isRefused }) => isRefused);
     const count = late.reduce((sum, { batch }) => sum + txIdsOf(batch).length, refused.length);
     const words = `${count} transactions wait for trustees' signatures: too few trustees are online and keeping up, or they do not see the same outcomes`;
     this.#deps.problems.set("signatures", count === 0 ? null : words);
   }
-}
-
-function isSigned({ batch, charter, signatures }: Asked): boolean {
-  return charter !== null && signatures.size >= signaturesNeeded(batch.kind, charter);
 }
 
 function partOf(batch: Batch, from: number, to?: number): Batch {
