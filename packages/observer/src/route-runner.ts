@@ -45,6 +45,9 @@ const ASK_MS = 1_000;
  *
  *     closed ─ open ─► open ─ run ─► verified as far as possible ─► observing
  *        ▲              a fault other than an outage, or the signal ────┘
+ *
+ * Its consumer is `unknown` until the node has read it, and then `plain` or a `guard`. If it turns
+ * out to be a guard during observation, observation starts again under the guard's rules.
  */
 export class RouteRunner implements Runner {
   readonly name: string | null;
@@ -231,8 +234,8 @@ export class RouteRunner implements Runner {
     const { route, node, health, clock } = connections;
     for (let before: RouteVerdict | null = null; ; await clock.sleep(ASK_MS, { signal })) {
       const verdict = await this.#verify(connections, before, signal);
-      const isKnown =
-        verdict.firstSourceBlock !== undefined || state.firstSourceBlockOf(route.consumer) !== null;
+      const wasReadBefore = state.firstSourceBlockOf(route.consumer) !== null;
+      const isKnown = verdict.consumer.kind !== "unknown" || wasReadBefore;
       const hasWatch = this.#route.settings.watch !== undefined;
       const mustWait = hasWatch || (verdict.isOutage === true && !state.isUsed());
       if (isKnown || !mustWait) return verdict;
@@ -308,7 +311,7 @@ export class RouteRunner implements Runner {
     verdict: RouteVerdict,
     signal: AbortSignal,
   ): Promise<void> {
-    const mayBeGuard = verdict.firstSourceBlock !== null;
+    const mayBeGuard = verdict.consumer.kind !== "plain";
     const refusal = this.#admission.admit(this.#coverage(state), mayBeGuard, this.#history);
     if (refusal === null) return;
     const report = this.#reportOf(connections, state, verdict, refusal);
@@ -340,12 +343,14 @@ export class RouteRunner implements Runner {
   #followConsumer(
     { route, logger }: Connections,
     state: ObserverState,
-    { firstSourceBlock, confirmationsMax = 0, cluster }: RouteVerdict,
+    { consumer, confirmationsMax = 0, cluster }: RouteVerdict,
   ): void {
-    if (firstSourceBlock === undefined) return;
-    state.noteFirstSourceBlock(route.consumer, firstSourceBlock ?? 0);
+    if (consumer.kind === "unknown") return;
+    // A plain consumer accepts the logs of every block.
+    const firstSourceBlock = consumer.kind === "guard" ? consumer.firstSourceBlock : 0;
+    state.noteFirstSourceBlock(route.consumer, firstSourceBlock);
     if (confirmationsMax > 0) state.noteConfirmationsMax(route.consumer, confirmationsMax);
-    if (firstSourceBlock === null || cluster === undefined) return;
+    if (consumer.kind === "plain" || cluster === undefined) return;
     state.followStartBlock(logger, firstSourceBlock);
     if (state.followMove(cluster))
       logger.warn(
@@ -395,7 +400,7 @@ export class RouteRunner implements Runner {
     for (let turn = 1; ; turn++) {
       const spreadMs = Math.max(knownMs, source.spread.spreadMs);
       reorgs.storeOwn();
-      const isGuard = typeof verdict.firstSourceBlock === "number";
+      const isGuard = verdict.consumer.kind === "guard";
       const overlap = isGuard ? this.#admission.problemOf(this.#coverage(state)) : null;
       if (overlap !== null) health.report("overlap", overlap.detail);
       const report = this.#reportOf(connections, state, verdict, overlap);
@@ -408,11 +413,11 @@ export class RouteRunner implements Runner {
       }
       await clock.sleep(TEND_MS, { signal });
       this.#fault = null;
-      if (verdict.firstSourceBlock === undefined) {
+      if (verdict.consumer.kind === "unknown") {
         verdict = await this.#verify(connections, verdict, signal);
-        if (typeof verdict.firstSourceBlock === "number") return verdict;
+        if (verdict.consumer.kind === "guard") return verdict;
         this.#followConsumer(connections, state, verdict);
-      } else if (verdict.firstSourceBlock !== null && turn % guardTurns === 0)
+      } else if (isGuard && turn % guardTurns === 0)
         await this.#verify(connections, verdict, signal);
     }
   }
@@ -424,7 +429,7 @@ export class RouteRunner implements Runner {
     overlap: OverlapProblem | null,
   ): RouteReport {
     const { finality } = this.#route.settings.source;
-    const isGuard = typeof verdict.firstSourceBlock === "number";
+    const isGuard = verdict.consumer.kind === "guard";
     const adapterFaults = this.#installation?.faults.map(({ name }) => name) ?? [];
     return {
       ...route,

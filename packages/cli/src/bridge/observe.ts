@@ -153,8 +153,8 @@ async function printDryRun(
   });
   const verdict = await verifyRoute(route, connections.node, signal);
   if (verdict.kind === "wrong") throw new CliError(verdict.detail);
-  const fromBlock =
-    given ?? Math.max(route.settings.source.startBlock, verdict.firstSourceBlock ?? 0);
+  const firstBlock = verdict.consumer.kind === "guard" ? verdict.consumer.firstSourceBlock : 0;
+  const fromBlock = given ?? Math.max(route.settings.source.startBlock, firstBlock);
   const named = route.name === null ? {} : { route: route.name };
   const counts = new Map<Finding["standing"], number>();
   let notedMs = performance.now();

@@ -6,6 +6,20 @@ import type { FinalityMode } from "@quorate/ports";
 import type { RouteSettings } from "@quorate/settings/internal";
 
 /**
+ * What is known about the consumer contract.
+ * - `unknown`: it could not be read, or does not match the route. It may be a guard.
+ * - `plain`: it is not a guard.
+ * - `guard`: it is a guard, and pays only deposits from `firstSourceBlock` on.
+ */
+export type ConsumerKind =
+  | { readonly kind: "unknown" }
+  | { readonly kind: "plain" }
+  | { readonly kind: "guard"; readonly firstSourceBlock: number };
+
+const UNKNOWN: ConsumerKind = { kind: "unknown" };
+const PLAIN: ConsumerKind = { kind: "plain" };
+
+/**
  * - `verified`: the consumer names this cluster and this source.
  * - `unverifiable`: the consumer lacks the view functions, so asking again is of no use.
  * - `unknown`: the node or its endpoints can't tell at present.
@@ -16,11 +30,7 @@ import type { RouteSettings } from "@quorate/settings/internal";
 export interface RouteVerdict {
   readonly kind: "verified" | "unverifiable" | "unknown" | "suspect" | "wrong";
   readonly detail: string;
-  /**
-   * A guard's first source block. Null if the consumer is known not to be a guard, and absent while
-   * that is unknown.
-   */
-  readonly firstSourceBlock?: number | null;
+  readonly consumer: ConsumerKind;
   /**
    * For a verified bridge adapter: how many confirmations it tells its bridge that the observers
    * have waited for.
@@ -57,18 +67,18 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   const { consumer, chainId } = destination;
   if (chainId !== look.chainId) {
     const detail = `destination.chainId is ${chainId}, but cluster ${status.clusterId} records on chain ${look.chainId}`;
-    return { kind: "wrong", detail };
+    return wrong(detail);
   }
   if (look.found === "no contract") {
     const detail = `chain ${chainId} has no contract at destination.consumer ${consumer}`;
     // A consumer's address may be known before it is deployed.
     return passesChecksum(route.written.consumer)
-      ? { kind: "suspect", detail: `${detail}. Correct the address, or deploy the consumer` }
-      : { kind: "wrong", detail: `${detail}, and its checksum is wrong. Copy the address again` };
+      ? suspect(`${detail}. Correct the address, or deploy the consumer`)
+      : wrong(`${detail}, and its checksum is wrong. Copy the address again`);
   }
   if (look.found === "no views") {
     const why = "it lacks the view functions of QuorateLogConsumer";
-    return { ...unlessMistyped(route, "unverifiable", why), firstSourceBlock: null };
+    return { ...unlessMistyped(route, "unverifiable", why), consumer: PLAIN };
   }
   if (look.views === null) {
     const why = "the node's chain endpoints do not agree on an answer";
@@ -87,23 +97,28 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   if (differences.length === 0) {
     const confirmationsMax = Number(look.confirmationsMax ?? 0);
     const tooWeak = finalityProblem(source.finality, confirmationsMax);
-    if (tooWeak !== null) return { kind: "wrong", detail: tooWeak };
-    const firstSourceBlock = look.guard ? Number(look.guard.firstSourceBlock) : null;
-    if ((source.endBlock ?? Infinity) < (firstSourceBlock ?? 0)) {
-      const detail = `source.endBlock is ${source.endBlock}, and the guard pays from block ${firstSourceBlock} on. Remove that end from this route`;
-      return { kind: "wrong", detail };
-    }
-    const from = firstSourceBlock === null ? "" : `, from block ${firstSourceBlock} on`;
-    const detail = `${consumer} reads this cluster and this source${from}`;
+    if (tooWeak !== null) return wrong(tooWeak);
     const cluster = { id: status.clusterId, recorder: look.views.recorder };
-    return { kind: "verified", detail, firstSourceBlock, confirmationsMax, cluster };
+    const verified = { kind: "verified", confirmationsMax, cluster } as const;
+    const detail = `${consumer} reads this cluster and this source`;
+    if (look.guard === undefined) return { ...verified, detail, consumer: PLAIN };
+    const firstSourceBlock = Number(look.guard.firstSourceBlock);
+    if ((source.endBlock ?? Infinity) < firstSourceBlock)
+      return wrong(
+        `source.endBlock is ${source.endBlock}, and the guard pays from block ${firstSourceBlock} on. Remove that end from this route`,
+      );
+    return {
+      ...verified,
+      detail: `${detail}, from block ${firstSourceBlock} on`,
+      consumer: { kind: "guard", firstSourceBlock },
+    };
   }
   const hasMoved = look.guard !== undefined && look.views.clusterId !== status.clusterId;
   const advice = hasMoved
     ? ". If the guard has moved, point node at a node of its new cluster"
     : "";
   const detail = `destination.consumer ${consumer} would refuse these results: ${differences.join("; ")}${advice}`;
-  return { kind: "wrong", detail };
+  return wrong(detail);
 }
 
 /**
@@ -122,10 +137,10 @@ export function finalityProblem(finality: FinalityMode, confirmationsMax: number
  */
 export function skippedBlocksProblem(
   startBlock: number,
-  { firstSourceBlock }: RouteVerdict,
+  { consumer }: RouteVerdict,
 ): string | null {
-  if (startBlock <= (firstSourceBlock ?? Infinity)) return null;
-  return `source.startBlock is ${startBlock}, and the guard pays from block ${firstSourceBlock} on. Lower it, unless this cluster has recorded all earlier deposits or they are paid`;
+  if (consumer.kind !== "guard" || startBlock <= consumer.firstSourceBlock) return null;
+  return `source.startBlock is ${startBlock}, and the guard pays from block ${consumer.firstSourceBlock} on. Lower it, unless this cluster has recorded all earlier deposits or they are paid`;
 }
 
 /** When the consumer can't confirm the addresses, only their checksums can be checked. */
@@ -136,7 +151,16 @@ function unlessMistyped(
 ): RouteVerdict {
   const addresses = { "source.address": written.source, "destination.consumer": written.consumer };
   const mistyped = Object.entries(addresses).find(([, address]) => !passesChecksum(address));
-  if (mistyped === undefined) return { kind, detail: `the consumer is not verified: ${why}` };
+  if (mistyped === undefined)
+    return { kind, detail: `the consumer is not verified: ${why}`, consumer: UNKNOWN };
   const detail = `${mistyped.join(" ")} has a wrong checksum. Copy it again, or write it in lower case if it is right`;
-  return { kind: "suspect", detail };
+  return suspect(detail);
+}
+
+function wrong(detail: string): RouteVerdict {
+  return { kind: "wrong", detail, consumer: UNKNOWN };
+}
+
+function suspect(detail: string): RouteVerdict {
+  return { kind: "suspect", detail, consumer: UNKNOWN };
 }

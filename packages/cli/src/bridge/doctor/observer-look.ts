@@ -156,8 +156,7 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
   const { kind, detail } = verdict.value;
   const skipped = skippedBlocksProblem(route.settings.source.startBlock, verdict.value);
   if (skipped !== null) return warn(skipped);
-  const isUnwatched =
-    typeof verdict.value.firstSourceBlock === "number" && route.settings.watch === undefined;
+  const isUnwatched = verdict.value.consumer.kind === "guard" && route.settings.watch === undefined;
   if (isUnwatched)
     return warn(
       `${detail}. It is a guard, and this trustee does not watch it`,
