@@ -339,7 +339,7 @@ function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   const { type } = claim.id;
   if (evidence.type !== type)
     return err(
-      `the evidence is of ${evidence.type}, not of ${type}, the violation type that its id names`,
+      `the evidence is of ${evidence.type}, not of ${type}: the file's id and its evidence must name the same type of violation`,
     );
   if (needsTally(type) !== (tally !== null))
     return err(`evidence of ${type} must come ${tally === null ? "with" : "without"} the tally`);

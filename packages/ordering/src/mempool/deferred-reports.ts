@@ -10,8 +10,9 @@ import type { LocalLog } from "../peers/local-log.ts";
 const WAIT_MS = { quiet: 3_000, longest: 8_000 } as const;
 
 /**
- * Maximum ids that `mayDecide` reads. With more ids, the consensus log is busy enough that
- * deferring their report would save no blocks.
+ * The maximum number of ids that `mayDecide` reads. If there are more, it assumes that one is
+ * undecided, so their deadlines are not deferred. Deferring saves blocks only in an idle log, and a
+ * log with that many ids produces blocks anyway.
  */
 const READ_MAX = 100;
 

@@ -235,8 +235,9 @@ export class BatchSender {
   }
 
   /**
-   * Returns the slots (assigned nonces) that count as unmined. At the limit of unmined nonces, it
-   * omits slots that the account's transaction count shows as mined, even without a receipt.
+   * Returns the slots (assigned nonces) that take up room in the sending window. Normally these are
+   * all slots without a receipt. If they fill the window, the account's transaction count is read,
+   * and slots with a lower nonce are left out: they are mined, and only their receipts are missing.
    */
   async #withoutMined(unmined: readonly Slot[], options: Options): Promise<readonly Slot[]> {
     const { chain, signer } = this.#deps;

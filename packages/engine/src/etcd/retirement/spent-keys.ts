@@ -53,9 +53,9 @@ const JOBS = {
 } as const;
 const POLL_MS = 5_000;
 /**
- * With `slowsWhenIdle`, an index that was current less than this many ms ago skips a poll of the
- * chain. It then polls every 10 s, which keeps it fresh. A confirmation reads the events itself,
- * and waits for no poll.
+ * With `slowsWhenIdle`, a poll of the chain is skipped if the index was up to date within this
+ * time, in ms. The value lies between one and two `POLL_MS`, so an idle node skips every second
+ * poll. Confirmations are not delayed, because they read the contract's events themselves.
  */
 const SKIP_POLL_MS = 7_500;
 /**

@@ -476,8 +476,10 @@ export class TrustedCharters {
   }
 
   /**
-   * Compares etcd's charters with the adopted ones. `count` is the number of adopted charters up to
-   * the newest one in etcd, and `isWhole` says whether etcd has all of those.
+   * Compares the charters in etcd with those that this process has adopted.
+   * @returns `count`: the position, among the adopted charters, of the newest one that etcd holds.
+   * It counts from 1, and is 0 if etcd holds none. `isWhole`: true if etcd holds that charter and
+   * every earlier one.
    */
   #toldIn({ signed }: ClusterConfig): { readonly count: number; readonly isWhole: boolean } {
     const held = new Set(signed.map(({ charter }) => charter.fingerprint));
