@@ -6,5 +6,6 @@ export { clipText } from "./clip-text.ts";
 export { beginCard } from "./governance/card.ts";
 export { conflictOf } from "./tally/conflict.ts";
 export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement.ts";
+export { messageOf } from "./message-of.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { isExcusedSilence } from "./tally/silence.ts";

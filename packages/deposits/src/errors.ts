@@ -16,5 +16,4 @@ export class Doubt extends Error {
 
 export const isDoubt = (error: unknown): error is Doubt => error instanceof Doubt;
 
-export const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
+export { messageOf } from "@quorate/core/internal";

@@ -1,4 +1,4 @@
-import { hashesCompiled } from "@quorate/core/internal";
+import { hashesCompiled, messageOf } from "@quorate/core/internal";
 import type { Lifecycle, Logger } from "@quorate/ports";
 import type { z } from "zod";
 import { type AppCommand, readCommandLine } from "./app-command.ts";
@@ -88,8 +88,4 @@ async function runApp(name: string, app: App, shutdownMs: number): Promise<numbe
   }
   await logger.flush();
   return end.kind === "signal" && clean ? 0 : 1;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

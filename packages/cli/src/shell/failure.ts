@@ -61,8 +61,7 @@ export function must<T>(result: Result<T, string>): T {
   throw new CliError(result.error);
 }
 
-export const messageOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
+export { messageOf } from "@quorate/core/internal";
 
 /** The error's `code`, such as ENOENT, or "unknown". */
 export const codeOf = (error: unknown): string =>
