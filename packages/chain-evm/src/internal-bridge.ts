@@ -137,3 +137,4 @@ export { openWallet } from "./bridge/setup/wallet.ts";
 export { type ArgumentFilter, argumentFilterOf, isKept } from "./bridge/source/argument-filter.ts";
 export { type LoggedTransfer, loggedTransferOf } from "./bridge/source/logged-transfer.ts";
 export type { SourceHeader, SourceReceipt } from "./bridge/source/source-shapes.ts";
+export { formatUnits } from "viem";

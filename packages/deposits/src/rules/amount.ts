@@ -1,6 +1,6 @@
 // Pure functions that format and parse token amounts. They never round.
 
-import { type AssetUnit, NATIVE_UNIT } from "@quorate/chain-evm/internal/bridge";
+import { type AssetUnit, formatUnits, NATIVE_UNIT } from "@quorate/chain-evm/internal/bridge";
 import { err, ok, type Result } from "@quorate/core";
 
 /** The suffix that is accepted in place of any asset's symbol. */
@@ -9,13 +9,7 @@ const SMALLEST = "units";
 const AMOUNT = /^(\d{1,78})(?:\.(\d{1,78}))?(?: ?([A-Za-z][\w.-]*))?$/;
 
 /** Formats an amount in whole tokens for programs, such as "30000.5". */
-export function decimalOf(amount: bigint, decimals: number): string {
-  const scale = 10n ** BigInt(decimals);
-  const fraction = String(amount % scale)
-    .padStart(decimals, "0")
-    .replace(/0+$/, "");
-  return `${amount / scale}${fraction === "" ? "" : "."}${fraction}`;
-}
+export const decimalOf: (amount: bigint, decimals: number) => string = formatUnits;
 
 /**
  * Formats an amount for people, such as "30,000.5 OUSD". If the decimals are unknown, it uses the
