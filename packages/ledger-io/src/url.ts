@@ -1,6 +1,5 @@
-import { get as getHttp, type IncomingMessage } from "node:http";
-import { get as getHttps } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
+import { httpGet } from "@quorate/http/internal";
 import { tileIn } from "@quorate/ledger";
 import { type LedgerFiles, proxyAdvice } from "@quorate/ports";
 import { ENTRY_BYTES_MAX } from "@quorate/tlog";
@@ -32,21 +31,14 @@ class LedgerOffError extends Error {
 }
 
 /**
- * Reads a ledger from a web server, without following redirects. It avoids `fetch`, whose loading
- * costs a third of a node's start-up time.
+ * Reads a ledger from a web server, without following redirects.
  * @param url the URL of a node, a submitter, or any folder that holds the ledger's files
  */
 export function ledgerAt(url: string): LedgerFiles {
-  const { origin, pathname, protocol } = new URL(url);
+  const { origin, pathname } = new URL(url);
   const name = `${origin}${pathname.replace(/\/(checkpoint)?$/, "") || "/ledger"}`;
-  const get = protocol === "https:" ? getHttps : getHttp;
   const read = async (path: string, signal: AbortSignal, tries = 4): Promise<Uint8Array | null> => {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = get(`${name}/${path}`, { ...ASKED, signal }, resolve)
-        .on("timeout", () => request.destroy(new Error("no answer in time")))
-        .on("error", reject)
-        .on("close", () => reject(new Error("the connection closed without an answer")));
-    });
+    const response = await httpGet(`${name}/${path}`, { ...ASKED, signal });
     const { tile } = tileIn(path) ?? {};
     let room = tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX;
     const chunks: Buffer[] = [];

@@ -1,5 +1,4 @@
-import { get as getHttp, type IncomingMessage } from "node:http";
-import { get as getHttps } from "node:https";
+import type { IncomingMessage } from "node:http";
 import {
   type Checked,
   type EvidencePage,
@@ -29,6 +28,7 @@ import {
 } from "@quorate/core";
 import type { IdSource } from "@quorate/engine/internal";
 import { type OpsServer, serve } from "@quorate/http";
+import { httpGet } from "@quorate/http/internal";
 import { proxyAdvice } from "@quorate/ports";
 
 const { routes } = SUBMITTER_API;
@@ -242,21 +242,11 @@ function reasonIn(json: unknown): string {
   return typeof message === "string" ? `: ${oneLine(message)}` : "";
 }
 
-/**
- * Sends a GET request, and follows no redirect. It avoids `fetch`, which would cost every idle node
- * CPU time and memory.
- */
 function get(url: string, token: string | null): Promise<IncomingMessage> {
   const login = token === null ? {} : { authorization: `Bearer ${token}` };
   // Not `agent: false`: only the global agent knows the egress proxy.
   const headers = { ...login, connection: "close" };
-  const send = /^https:/i.test(url) ? getHttps : getHttp;
-  return new Promise((resolve, reject) => {
-    send(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) }, resolve)
-      .on("error", reject)
-      // After "101 Switching Protocols" there is neither a response nor an error.
-      .on("close", () => reject(new Error("no answer")));
-  });
+  return httpGet(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
 }
 
 async function bounded(response: IncomingMessage): Promise<string> {

@@ -1,7 +1,6 @@
-import { get as getHttp, type IncomingMessage } from "node:http";
-import { get as getHttps } from "node:https";
 import { json } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
+import { httpGet } from "@quorate/http/internal";
 import { type NodeSettings, securityOf } from "@quorate/settings";
 import { check, type DoctorCheck, probe } from "../check.ts";
 
@@ -44,17 +43,14 @@ export async function checkEtcdVersions(etcd: NodeSettings["etcd"]): Promise<Doc
   return [check("etcd version", "warn", detail, advice)];
 }
 
-/** Reads an etcd member's version. It avoids `fetch`, which can't present a client certificate. */
+/** Reads an etcd member's version. */
 async function askVersion(url: string, etcd: NodeSettings["etcd"], signal: AbortSignal) {
   const { rootCertificate, certificateChain, privateKey } = securityOf(etcd);
   const [ca, cert, key] = [rootCertificate, certificateChain, privateKey].map(
     (pem) => pem && Buffer.from(pem),
   );
   const target = new URL("/version", url);
-  const get = target.protocol === "https:" ? getHttps : getHttp;
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(target, { ca, cert, key, signal, agent: false }, resolve).on("error", reject);
-  });
+  const response = await httpGet(target, { ca, cert, key, signal, agent: false });
   const [version] = /^\d+\.\d+\.\d+/.exec(String(Object(await json(response)).etcdserver)) ?? [];
   if (version === undefined) throw new Error("etcd did not report its version");
   return version;
