@@ -14,6 +14,8 @@ import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
 import { scaling } from "./lib/bench/scaling.ts";
+import { committee } from "./lib/committee/committee.ts";
+import { DESIGN_LOADS } from "./lib/committee/loads.ts";
 import { idleBridge } from "./lib/cost/idle-bridge.ts";
 import { trickle } from "./lib/cost/trickle.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
@@ -46,6 +48,7 @@ const PARTS: readonly Part[] = [
   age,
   feed,
   backlog,
+  committee,
 ];
 /** More than a part takes with its defaults. */
 const MINUTES_MAX = 10;
@@ -74,6 +77,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     age: null,
     feed: null,
     backlog: null,
+    committee: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
   const scenarioOf = (part: Part): Scenario => ({
@@ -109,7 +113,12 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
 const names = PARTS.map(({ name }) => name);
 const program = new Command("bench")
   .description("Measures speed and cost on this machine, one question a table.")
-  .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
+  .addArgument(
+    new Argument(
+      "[part...]",
+      "what to measure; default all but committee, which takes hours",
+    ).choices(names),
+  )
   .option(
     "--nodes <n>",
     "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
@@ -152,12 +161,23 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--order <order>",
-      "whole, overload, trickle, idle-bridge, scaling, backlog: only this order",
+      "whole, overload, trickle, idle-bridge, scaling, backlog, committee: only this order",
     ).choices(["etcd", "trustees"]),
   )
   .option(
     "--rounds <n>",
     "whole: runs of each cluster; backlog: starts (default: 3)",
+    wholeNumberFrom(1),
+  )
+  .addOption(
+    new Option(
+      "--load <name>",
+      "committee: only this load test of the design; --nodes and --rate alone give a load of your own",
+    ).choices(DESIGN_LOADS.map(({ name }) => name)),
+  )
+  .option(
+    "--slowdown <factor>",
+    "committee: how many times slower the clocks run; 1 is real time (default: by the load)",
     wholeNumberFrom(1),
   )
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
@@ -177,14 +197,16 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age and backlog run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, backlog and committee run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 
 Exit code 0: all was measured, however slow. 1: a part broke off, or saw a wrong result. 2: wrong usage.`,
   )
   .action(async (wanted: readonly string[], options: Options) => {
-    const parts = PARTS.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
+    const parts = PARTS.filter((part) =>
+      wanted.length === 0 ? part !== committee : wanted.includes(part.name),
+    );
     process.exitCode = await run(parts, options);
   });
 

@@ -19,6 +19,8 @@ export interface BenchOptions {
   readonly delay?: boolean;
   readonly plain?: boolean;
   readonly startsOnly?: boolean;
+  readonly load?: string;
+  readonly slowdown?: number;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */
@@ -38,6 +40,7 @@ export type Figures = Record<
   | "age"
   | "feed"
   | "backlog"
+  | "committee"
   | "whole"
   | "overload",
   object | null

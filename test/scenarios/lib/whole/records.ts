@@ -5,6 +5,8 @@ import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 export class Records {
   /** By key, `performance.now()` when its record was first read. */
   readonly seenMs = new Map<string, number>();
+  /** By key, the recorded value in hexadecimal. */
+  readonly values = new Map<string, string>();
   count = 0;
   /** Results that were delivered again, which costs gas. */
   duplicates = 0;
@@ -26,10 +28,11 @@ export class Records {
     if (head < this.#nextBlock) return this.count;
     const range = { fromBlock: quantity(this.#nextBlock), toBlock: quantity(head) };
     const filter = { ...range, address: this.#address };
-    for (const { topics } of await jsonRpc(this.#rpcUrl, "eth_getLogs", [filter])) {
+    for (const { topics, data } of await jsonRpc(this.#rpcUrl, "eth_getLogs", [filter])) {
       if (topics[0] === DUPLICATE) this.duplicates++;
       if (topics[0] !== RECORDED) continue;
       this.count++;
+      this.values.set(topics[1], data);
       this.seenMs.set(topics[1], performance.now());
     }
     this.calls++;

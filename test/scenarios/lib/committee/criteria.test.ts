@@ -1,0 +1,56 @@
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { scratchFile } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { preloading } from "../cluster/cluster.ts";
+import { missedCriteria, whyInvalid } from "./criteria.ts";
+
+const LOAD = { mainThread: 0.9, otherThread: 0.2, mib: 200 };
+const GOOD = {
+  node: LOAD,
+  submitter: LOAD,
+  machineBusy: 0.7,
+  consensusP99Ms: 1_999,
+  unfinished: 0,
+  wrongValues: 0,
+  duplicates: 0,
+  undetected: 0,
+  abortsMs: [99],
+  uptime: 1,
+};
+
+test.each([
+  [{}, []],
+  [{ consensusP99Ms: Infinity }, ["consensus within 2 s"]],
+  [{ undetected: 1 }, ["every Byzantine node detected"]],
+  [{ duplicates: 1 }, ["no duplicate submission"]],
+  [{ unfinished: 1 }, ["every vote and result arrives"]],
+  [{ wrongValues: 1 }, ["every vote and result arrives"]],
+  [{ abortsMs: [5, 100] }, ["aborts within 100 ms"]],
+  [{ uptime: Number.NaN }, ["99.99 % uptime"]],
+])("a run with %o misses %o", (change, missed) => {
+  expect(missedCriteria({ ...GOOD, ...change })).toEqual(missed);
+});
+
+test("a run is invalid if the machine was too busy, or a thread had more than a core", () => {
+  expect(whyInvalid(GOOD)).toBeNull();
+  expect(whyInvalid({ ...GOOD, machineBusy: 0.81 })).toContain("81 % busy");
+  expect(whyInvalid({ ...GOOD, submitter: { ...LOAD, otherThread: 1.2 } })).toContain("thread");
+});
+
+test("the slow clock reaches worker threads", () => {
+  const originMs = Date.now() - 1_000_000_000;
+  const env = preloading(join(import.meta.dirname, "preload-slow-clock.ts"), {
+    BENCH_SLOWDOWN: "1000000",
+    BENCH_ORIGIN_MS: String(originMs),
+  });
+  const thread = scratchFile("thread.cjs");
+  writeFileSync(
+    thread,
+    `const { isMainThread, Worker } = require("node:worker_threads");
+    console.log(new Date().getTime() - ${originMs});
+    if (isMainThread) new Worker(__filename);`,
+  );
+  expect(execFileSync(process.execPath, [thread], { env, encoding: "utf8" })).toBe("1000\n1000\n");
+});

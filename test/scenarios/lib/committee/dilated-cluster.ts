@@ -1,0 +1,151 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type LocalApp, type LocalServers, startLocalServers } from "@quorate/localcluster";
+import { thresholdOf } from "../bench/part.ts";
+import { type Cluster, preloading, trusteesUpTo } from "../cluster/cluster.ts";
+import { jsonRpc } from "../json-rpc.ts";
+import type { ScenarioContext } from "../scenario.ts";
+import { within } from "../within.ts";
+
+export interface DilatedOptions {
+  readonly order: "etcd" | "trustees";
+  readonly nodes: number;
+  /** The last trustees, whose nodes are not started. */
+  readonly byzantine: number;
+  /** 1 is real time. */
+  readonly slowdown: number;
+  /** A folder for CPU profiles of the first node and the submitter. */
+  readonly profile?: string | undefined;
+}
+
+/** A cluster whose processes see slow clocks. Every time that it takes or gives is dilated. */
+export interface DilatedCluster {
+  readonly cluster: Cluster;
+  readonly slowdown: number;
+  readonly nodes: readonly LocalApp[];
+  /** The nodes that run, and the submitter. */
+  readonly apps: readonly LocalApp[];
+  nowMs(): number;
+  /** The processes' time since the Unix epoch. */
+  wallMs(): number;
+  sleep(ms: number): Promise<void>;
+  /** Starts the CPU profiles, or writes them if they are running. */
+  toggleProfiles(): void;
+  stop(): Promise<void>;
+}
+
+const READY_MS_MAX = 180_000;
+/** In real time. It is below the shortest lease that the product asks for. */
+const RENEW_MS = 1_500;
+
+/** Starts servers and a cluster with the ledger, and holds each thread to a core once all are ready. */
+export async function startDilated(
+  context: ScenarioContext,
+  options: DilatedOptions,
+): Promise<DilatedCluster> {
+  const { order, nodes: size, byzantine, slowdown, profile } = options;
+  const servers = await startLocalServers({
+    directory: join(context.directory, `servers-${Date.now()}`),
+    etcdMembers: order === "etcd" ? 1 : 0,
+    blockTimeSeconds: slowdown,
+  });
+  const stopping = new AbortController();
+  const signal = AbortSignal.any([stopping.signal, context.signal]);
+  const started = new AsyncDisposableStack();
+  context.atEnd(() => started.disposeAsync());
+  started.defer(() => servers.stop());
+  await jsonRpc(servers.anvil.rpcUrl, "anvil_setBlockTimestampInterval", [1]);
+  if (order === "etcd") void renewLeases(servers, signal);
+
+  const originMs = Date.now();
+  const cluster = await context.cluster({
+    servers,
+    trustees: size,
+    threshold: thresholdOf(size),
+    ledger: true,
+    // A slow decision must show as slow, and not as an abort.
+    protocol: { deadlineMs: 600_000 },
+    stepsDirectory: null,
+    // The usual start waits by the real clock, so the processes are started below.
+    absent: trusteesUpTo(size),
+    submitters: 0,
+    placeOf: (name) => ({ env: environmentOf(name, options, originMs) }),
+  });
+  const nodes = cluster.nodes.slice(0, size - byzantine);
+  const apps = [...nodes, ...cluster.submitters];
+  started.defer(async () => {
+    stopping.abort();
+    await Promise.all(apps.map((app) => app.kill()));
+  });
+  for (const app of apps) app.start().catch(() => {});
+  for (const app of apps)
+    if (!(await within(READY_MS_MAX * slowdown, () => isReady(app), { pollMs: 1_000, signal })))
+      throw new Error(`${app.name} did not get ready: ${await app.logTail()}`);
+
+  if (slowdown > 1) {
+    const figures = [slowdown, ...apps.map(({ pid }) => pid)].map(String);
+    const governor = fork(join(import.meta.dirname, "governor.ts"), figures);
+    const ended = once(governor, "exit");
+    started.defer(async () => {
+      governor.kill();
+      await ended;
+    });
+  }
+  return {
+    cluster,
+    slowdown,
+    nodes,
+    apps,
+    nowMs: () => performance.now() / slowdown,
+    wallMs: () => originMs + Math.floor((Date.now() - originMs) / slowdown),
+    sleep: (ms) => sleep(Math.max(0, ms) * slowdown, undefined, { signal: context.signal }),
+    toggleProfiles: () => {
+      for (const { name, pid } of apps)
+        if (profile !== undefined && isProfiled(name) && pid !== null) process.kill(pid, "SIGUSR2");
+    },
+    stop: () => started.disposeAsync(),
+  };
+}
+
+const isProfiled = (name: string): boolean => name === "trustee-1" || name === "submitter";
+
+function environmentOf(name: string, options: DilatedOptions, originMs: number) {
+  const { order, slowdown, profile } = options;
+  const clock = preloading(join(import.meta.dirname, "preload-slow-clock.ts"), {
+    BENCH_SLOWDOWN: String(slowdown),
+    BENCH_ORIGIN_MS: String(originMs),
+  });
+  if (profile === undefined || !isProfiled(name)) return clock;
+  mkdirSync(profile, { recursive: true });
+  const profiler = preloading(join(import.meta.dirname, "../bench/preload-profile.ts"), {
+    BENCH_PROFILE_FILE: resolve(profile, `${order}-${name}.cpuprofile`),
+  });
+  return { ...clock, ...profiler, NODE_OPTIONS: `${clock.NODE_OPTIONS} ${profiler.NODE_OPTIONS}` };
+}
+
+export async function isReady({ url }: LocalApp): Promise<boolean> {
+  const response = await fetch(`${url}/ready`).catch(() => null);
+  await response?.body?.cancel();
+  return response?.status === 200;
+}
+
+/** etcd keeps real time, so a lease would expire between two renewals by a slow process. */
+async function renewLeases({ etcd }: LocalServers, signal: AbortSignal): Promise<void> {
+  const [endpoint = ""] = etcd.endpoints;
+  const base = endpoint.startsWith("http") ? endpoint : `http://${endpoint}`;
+  const ask = async (path: string, body: object) => {
+    const request = { method: "POST", body: JSON.stringify(body), signal };
+    return await (await fetch(`${base}/v3/lease/${path}`, request)).json();
+  };
+  while (!signal.aborted)
+    try {
+      await sleep(RENEW_MS, undefined, { signal });
+      const { leases = [] } = await ask("leases", {});
+      await Promise.all(leases.map((lease: object) => ask("keepalive", lease)));
+    } catch {
+      // If etcd stays away, the run shows that.
+    }
+}

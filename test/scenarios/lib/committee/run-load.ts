@@ -1,0 +1,121 @@
+import { recordKey } from "../check/judge.ts";
+import { metricOf } from "../cluster/metrics.ts";
+import { quantile } from "../load/quantile.ts";
+import { Records } from "../whole/records.ts";
+import { readBans, voteTwice } from "./byzantine.ts";
+import { Clients, type Offered } from "./clients.ts";
+import { type DilatedCluster, isReady } from "./dilated-cluster.ts";
+import type { CommitteeLoad } from "./loads.ts";
+import { startMeter, type Usage } from "./meter.ts";
+
+/** What one load has shown, in dilated time. A time is Infinity if the event never came. */
+export interface LoadResult extends Usage {
+  /** In the measured window. */
+  readonly onChainPerSecond: number;
+  readonly consensusP99Ms: number;
+  readonly blockP99Ms: number;
+  readonly refusals: number;
+  /** The etcd revisions that PostgreSQL lacked when the offers ended. NaN in BFT mode. */
+  readonly historyLag: number;
+  /** Ids without a record, or without a recorded vote of each honest trustee, when the run ended. */
+  readonly unfinished: number;
+  readonly wrongValues: number;
+  readonly duplicates: number;
+  readonly undetected: number;
+  readonly honestBanned: number;
+  readonly abortsMs: readonly number[];
+  /** The share of checks, one a second, at which t nodes and the submitter were ready. */
+  readonly uptime: number;
+}
+
+const CHAIN_POLL_MS = 100;
+const UPTIME_POLL_MS = 1_000;
+
+/** Warms a cluster up, measures a load, and waits for its last ids. */
+export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Promise<LoadResult> {
+  const { cluster, nodes, slowdown } = dilated;
+  const clients = new Clients(dilated);
+  const records = new Records(cluster.places.rpcUrl, cluster.recorder.address);
+  const evil = cluster.nodes.slice(nodes.length).map(({ name }) => name);
+  const keys = new Map<Offered, string>();
+  const keyOf = (id: Offered): string =>
+    keys.get(id) ?? keys.set(id, recordKey(cluster.clusterId, id.txId)).get(id)!;
+  const blockMsOf = (id: Offered): number => (records.seenMs.get(keyOf(id)) ?? Infinity) / slowdown;
+  const isOpen = (id: Offered): boolean => id.recorded < nodes.length || blockMsOf(id) === Infinity;
+  const endReading = repeat(dilated, CHAIN_POLL_MS, () => records.refresh());
+  try {
+    await clients.offer(load.rate, load.warm);
+    const checks: boolean[] = [];
+    const endChecks = repeat(dilated, UPTIME_POLL_MS, async () => checks.push(await isUp(dilated)));
+    const refusalsBefore = clients.refusals;
+    dilated.toggleProfiles();
+    const endMeter = startMeter(dilated);
+    const startMs = dilated.nowMs();
+    const aborts = Promise.all(evil.map((name) => voteTwice(dilated, clients, name)));
+    aborts.catch(() => {});
+    const measured = await clients.offer(load.rate, load.seconds);
+    const endMs = dilated.nowMs();
+    const usage = endMeter();
+    const refusals = clients.refusals - refusalsBefore;
+    const [submitter] = cluster.submitters;
+    const historyLag = submitter ? await metricOf(submitter, "projector_lag_revisions") : NaN;
+    dilated.toggleProfiles();
+    await endChecks();
+
+    while (clients.offered.some(isOpen) && dilated.nowMs() < endMs + 1_000 * load.drain)
+      await dilated.sleep(CHAIN_POLL_MS);
+    const abortsMs = await aborts;
+    const bans = await readBans(dilated);
+    const inWindow = clients.offered.map(blockMsOf).filter((ms) => ms >= startMs && ms < endMs);
+    const p99Of = (timeOf: (id: Offered) => number): number =>
+      quantile(
+        measured.map((id) => timeOf(id) - id.dueMs),
+        0.99,
+      );
+    const isWrong = (id: Offered): boolean =>
+      BigInt(records.values.get(keyOf(id)) ?? id.value) !== BigInt(id.value);
+    return {
+      ...usage,
+      onChainPerSecond: (1_000 * inWindow.length) / (endMs - startMs),
+      consensusP99Ms: p99Of(({ consensusMs }) => consensusMs),
+      blockP99Ms: p99Of(blockMsOf),
+      refusals,
+      historyLag,
+      unfinished: clients.offered.filter(isOpen).length,
+      wrongValues: clients.offered.filter(isWrong).length,
+      duplicates: records.duplicates,
+      undetected: evil.filter((name) => !bans.byAll.has(name)).length,
+      honestBanned: bans.byAny.difference(new Set(evil)).size,
+      abortsMs,
+      uptime: checks.filter(Boolean).length / checks.length,
+    };
+  } finally {
+    clients.stop();
+    await endReading();
+  }
+}
+
+async function isUp({ nodes, cluster }: DilatedCluster): Promise<boolean> {
+  const [ready, sending] = await Promise.all([
+    Promise.all(nodes.map(isReady)),
+    Promise.all(cluster.submitters.map(isReady)),
+  ]);
+  return ready.filter(Boolean).length >= cluster.threshold && sending.every(Boolean);
+}
+
+/** Repeats a task with a pause. @returns ends it, and throws if the task has failed */
+function repeat(
+  dilated: DilatedCluster,
+  pauseMs: number,
+  task: () => Promise<unknown>,
+): () => Promise<void> {
+  let isOver = false;
+  const loop = (async () => {
+    for (; !isOver; await dilated.sleep(pauseMs)) await task();
+  })();
+  loop.catch(() => {});
+  return () => {
+    isOver = true;
+    return loop;
+  };
+}
