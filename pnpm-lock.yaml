@@ -661,6 +661,9 @@ importers:
       '@quorate/dashboard':
         specifier: workspace:*
         version: link:../dashboard
+      '@quorate/deposits':
+        specifier: workspace:*
+        version: link:../deposits
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine

@@ -80,6 +80,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "sqlite",
     "precharter",
     "dashboard",
+    // It reads the stages of deposits for an observer that has no endpoint of the consumer's chain.
+    "deposits",
   ],
   submitter: [...SERVICE, "engine", "store-postgres", "ledger-io", "settings", "dashboard"],
   cli: [
@@ -189,7 +191,13 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   ordering: ORDERING_FOLDERS,
   "chain-evm": CHAIN_FOLDERS,
   cli: CLI_FOLDERS,
-  deposits: { rules: [], source: [], guard: ["rules"], pause: ["rules"] },
+  deposits: {
+    rules: [],
+    source: [],
+    guard: ["rules"],
+    pause: ["rules"],
+    standing: ["rules", "source"],
+  },
   // The watch distrusts the cluster, so it shares no code with the voter.
   observer: {
     funds: [],

@@ -26,7 +26,6 @@ export {
   type ConsumerFacts,
   encodePresentation,
   readConsumerFacts,
-  type Spending,
 } from "./bridge/consumer/consumer-state.ts";
 export {
   type ConsumerSource,
@@ -50,12 +49,6 @@ export {
 } from "./bridge/guard/assets.ts";
 export { ConsumerHistory, type Inclusion } from "./bridge/guard/consumer-history.ts";
 export { isDangerousCall } from "./bridge/guard/dangerous-call.ts";
-export {
-  type CheckedDeposits,
-  type DepositCheck,
-  DepositChecker,
-  type DepositFinding,
-} from "./bridge/guard/deposit-checker.ts";
 export { type AssetBalance, readAssetBalance } from "./bridge/guard/guard-assets.ts";
 export {
   type Allowance,

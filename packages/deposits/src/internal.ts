@@ -16,6 +16,7 @@ export {
   parseAmount,
   withWholeAmounts,
 } from "./rules/amount.ts";
+export { type ApprovalRule, type HoldApprovals, holdApprovalsOf } from "./rules/approvals.ts";
 export { isLowBalance } from "./rules/balance.ts";
 export {
   type Evidence,
@@ -34,7 +35,7 @@ export {
 } from "./rules/overlap.ts";
 export { isRaise, paymentsToUnspend, slipOfAllowance, slipOfDelay } from "./rules/owner.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
-export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";
+export { isAfterEnd, isExcluded } from "./rules/stage.ts";
 export { safeStartBlocks } from "./rules/start-block.ts";
 export { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "./rules/theft.ts";
 export {
@@ -56,7 +57,6 @@ export {
   filterOf,
   type SourceConnection,
 } from "./source/compose-source.ts";
-export { explainNonDeposit } from "./explain-non-deposit.ts";
 export { FinalitySpread } from "./source/finality-spread.ts";
 export { findTransaction, type FoundTransaction } from "./source/find-transaction.ts";
 export { RouteScope, SCOPE_TABLE } from "./source/route-scope.ts";
@@ -69,4 +69,15 @@ export {
   URGENT,
 } from "./source/scan-state.ts";
 export { Scanner, type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";
+export {
+  type CheckedDeposits,
+  type DepositCheck,
+  DepositChecker,
+  type DepositFinding,
+} from "./standing/deposit-checker.ts";
+export { explainNonDeposit } from "./standing/explain-non-deposit.ts";
+export type { FoundDeposit, LogStanding, NoDeposit, Settlement } from "./standing/found-deposit.ts";
+export { DepositLookUp } from "./standing/look-up.ts";
+export { type DepositStanding, StandingReader } from "./standing/reader.ts";
+export { depositedUnitOf, Units } from "./standing/units.ts";
 export { type Step, tasksOf } from "./steps.ts";

@@ -64,11 +64,6 @@ export const RELAY_LIMITS = {
    * Verifying a packet takes three transactions.
    */
   channelGraceMs: 300_000,
-  /**
-   * How many voting attempts are looked up in the recorder to detect that a forged deposit was paid
-   * in place of a real one. That many fit in one call.
-   */
-  displacementAttempts: 32,
   /** Maximum backoff after failed rounds, in ms. */
   retryMsMax: 15_000,
 } as const;

@@ -4,18 +4,31 @@ import { isRaise, paymentsToUnspend } from "./owner.ts";
 import { stageOf } from "./stage.ts";
 import { paymentsAmong, verdictOn } from "./verdict.ts";
 
-const HOLD = { kind: "held", untilMs: 5, isMatured: false };
+const SPENT = { state: "spent" };
+const OTHER_MESSAGE = { state: "spent", isAttested: false };
 
+// A row lists every fact that may be read, so a needless request fails it.
 test.each([
-  [{ kind: "open" }, {}, "open"],
-  [{ kind: "open" }, { isExcluded: true, isPaused: true }, "excluded"],
-  [{ kind: "paid" }, { isExcluded: true, isPaused: true }, "paid"],
-  [{ kind: "displaced" }, { isPaused: true }, "displaced"],
-  [HOLD, {}, "held"],
-  [{ ...HOLD, isMatured: true }, {}, "matured"],
-  [{ ...HOLD, isMatured: true }, { isPaused: true }, "paused"],
-])("a log that is %j, with %j, has the stage %s", (spending, log, kind) => {
-  expect(stageOf(spending, log).kind).toBe(kind);
+  [{ state: "open", isPaused: false, isRecorded: false }, "unrecorded"],
+  [{ state: "open", isPaused: false, isRecorded: true }, "recorded"],
+  [{ state: "open", isExcluded: true }, "excluded"],
+  [{ state: "paid", isExcluded: true }, "paid"],
+  [{ state: "displaced" }, "displaced"],
+  [{ state: "held", isPaused: false }, "held"],
+  [{ state: "matured", isPaused: false }, "matured"],
+  [{ state: "matured", isPaused: true }, "paused"],
+  [{ state: "silent" }, "untracked"],
+  [{ ...SPENT, isAttested: null, hasOnlyOtherRecords: false }, "paid"],
+  [{ ...SPENT, isAttested: null, hasOnlyOtherRecords: true }, "displaced"],
+  [{ ...SPENT, isAttested: true }, "paid"],
+  [OTHER_MESSAGE, "displaced"],
+  [{ ...OTHER_MESSAGE, isRepeatable: true, isRecorded: false }, "displaced"],
+  [{ ...OTHER_MESSAGE, isRepeatable: true, isRecorded: true }, "recorded"],
+])("a deposit with the facts %j has the stage %s", (known, stage) => {
+  const facts = { isExcluded: false, isRepeatable: false, ...known };
+  expect(stageOf(facts)).toBe(stage);
+  for (const name of ["isPaused", "isRecorded", "isAttested", "hasOnlyOtherRecords"])
+    if (name in known) expect(stageOf({ ...facts, [name]: undefined })).toEqual({ needs: name });
 });
 
 test.each([

@@ -1,11 +1,8 @@
 import { NODE_API, refuse } from "@quorate/api";
 import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
-import {
-  type ConsumerChain,
-  type DepositCheck,
-  DepositChecker,
-} from "@quorate/chain-evm/internal/bridge";
+import type { ConsumerChain } from "@quorate/chain-evm/internal/bridge";
 import { RecentCache } from "@quorate/core/internal";
+import { type DepositCheck, DepositChecker } from "@quorate/deposits/internal";
 import { type OpsServer, serve } from "@quorate/http";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import type { BridgeBoard } from "./bridge-board.ts";

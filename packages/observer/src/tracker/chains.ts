@@ -1,13 +1,11 @@
 import { createNodeClient } from "@quorate/api";
 import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
-import {
-  type CheckedDeposits,
-  ConsumerHistory,
-  DepositChecker,
-} from "@quorate/chain-evm/internal/bridge";
+import { ConsumerHistory } from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
+  type CheckedDeposits,
   composeSource,
+  DepositChecker,
   type Environment,
   Health,
   routeOf,

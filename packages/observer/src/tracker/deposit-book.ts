@@ -1,6 +1,6 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import type { ObservedLog } from "@quorate/chain-evm";
-import type { CheckedDeposits, DepositFinding } from "@quorate/chain-evm/internal/bridge";
+import type { CheckedDeposits, DepositFinding } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { TRACKER_LIMITS } from "./limits.ts";

@@ -1,7 +1,8 @@
 // Pure rules for how a tracked deposit changes, and when it is checked next.
 
 import type { ObservedLog } from "@quorate/chain-evm";
-import { type DepositFinding, loggedTransferOf } from "@quorate/chain-evm/internal/bridge";
+import { loggedTransferOf } from "@quorate/chain-evm/internal/bridge";
+import type { DepositFinding } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { StoredEvent } from "../state.ts";
 import type { Deposit, Payment } from "./deposit-book.ts";

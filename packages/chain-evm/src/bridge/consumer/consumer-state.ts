@@ -1,4 +1,4 @@
-// Reads a consumer contract (a guard or a QuorateLogConsumer) for the relay and for `payableLogs`.
+// Reads a consumer contract (a guard or a QuorateLogConsumer) for `deposits` and for `payableLogs`.
 
 import { decodeFunctionResult, encodeFunctionData, parseAbiItem } from "viem";
 import {
@@ -6,11 +6,12 @@ import {
   type ContractAt,
   differencesFromRoute,
   LOG_TUPLE,
+  type LogState,
   readLogState,
   readViews,
 } from "./consumer-views.ts";
 import { type ReadContract } from "../../rpc/read-contract.ts";
-import { attemptIdOf, type Hex, logHashOf, logKeyOf, type ObservedLog, type Route } from "./ids.ts";
+import { attemptIdOf, type Hex, logKeyOf, type ObservedLog, type Route } from "./ids.ts";
 import { type Block, type Cluster, resultsOf } from "./results.ts";
 
 /** A permanent error: the consumer contract does not match the route. */
@@ -27,7 +28,13 @@ export interface ConsumerFacts {
   readonly firstSourceBlock: number;
 }
 
-export type Spending =
+/** An event log's key, and the hash of its content. */
+interface LogIds {
+  readonly key: Hex;
+  readonly logHash: Hex;
+}
+
+type Spending =
   | { readonly kind: "open" | "paid" }
   /**
    * A different deposit with the same key was paid by the guard, or settled by its owner. After a
@@ -109,24 +116,30 @@ export class ConsumerAt {
    */
   async spendingOf(log: ObservedLog): Promise<Spending> {
     const { route, isGuard } = this.facts;
-    if (!isGuard) {
-      const call = encodeFunctionData({ abi: IS_SPENT, args: [logKeyOf(route, log)] });
-      const data = await callAt(this.#at, call);
-      const isSpent = data !== "0x" && decodeFunctionResult({ abi: IS_SPENT, data });
-      return { kind: isSpent ? "paid" : "open" };
-    }
-    const { state = "open", heldUntil } = (await readLogState(this.#at, log)) ?? {};
+    if (!isGuard) return { kind: (await this.isSpent(logKeyOf(route, log))) ? "paid" : "open" };
+    const { state = "open", heldUntil } = (await this.guardStateOf(log)) ?? {};
     if (state !== "held" && state !== "matured") return { kind: state };
     return { kind: "held", untilMs: Number(heldUntil) * 1_000, isMatured: state === "matured" };
+  }
+
+  /** Null if the consumer lacks this view function, or is not deployed yet. */
+  async isSpent(key: Hex): Promise<boolean | null> {
+    const data = await callAt(this.#at, encodeFunctionData({ abi: IS_SPENT, args: [key] }));
+    return data === "0x" ? null : decodeFunctionResult({ abi: IS_SPENT, data });
+  }
+
+  /** Null if the consumer is not a guard, or is not deployed yet. */
+  guardStateOf(log: ObservedLog): Promise<LogState | null> {
+    return readLogState(this.#at, log);
   }
 
   /**
    * The first of these voting attempts whose result is the event log's hash, in the recorder that
    * the consumer reads.
    */
-  async findAttempt(log: ObservedLog, attempts: readonly number[]): Promise<number | null> {
-    const results = await this.#resultsOf(log, attempts);
-    return attempts[results.indexOf(BigInt(logHashOf(this.facts.route, log)))] ?? null;
+  async findAttempt({ key, logHash }: LogIds, attempts: readonly number[]): Promise<number | null> {
+    const results = await this.#resultsOf(key, attempts);
+    return attempts[results.indexOf(BigInt(logHash))] ?? null;
   }
 
   /**
@@ -134,23 +147,20 @@ export class ConsumerAt {
    * consumer without a guard stores only that a key was paid, so this is the only sign that a
    * forged deposit has used the key.
    */
-  async hasOnlyOtherRecords(log: ObservedLog, attempts: readonly number[]): Promise<boolean> {
-    const results = await this.#resultsOf(log, attempts);
-    const hash = BigInt(logHashOf(this.facts.route, log));
-    return results.some((result) => result !== null) && !results.includes(hash);
+  async hasOnlyOtherRecords(
+    { key, logHash }: LogIds,
+    attempts: readonly number[],
+  ): Promise<boolean> {
+    const results = await this.#resultsOf(key, attempts);
+    return results.some((result) => result !== null) && !results.includes(BigInt(logHash));
   }
 
-  async #resultsOf(
-    log: ObservedLog,
-    attempts: readonly number[],
-  ): Promise<readonly (bigint | null)[]> {
-    const { route } = this.facts;
+  async #resultsOf(key: Hex, attempts: readonly number[]): Promise<readonly (bigint | null)[]> {
     const rpc = {
       request: ({ params }: { readonly params: Parameters<ReadContract> }) =>
         this.#at.read(...params),
     };
     const cluster: Cluster = { ...(await this.terms()), rpc };
-    const key = logKeyOf(route, log);
     const ids = attempts.map((attempt) => attemptIdOf(key, attempt));
     return await resultsOf(cluster, ids, this.#at.block);
   }

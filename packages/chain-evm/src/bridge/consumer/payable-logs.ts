@@ -14,6 +14,7 @@ import {
   checkedHex,
   checkedInteger,
   type Hex,
+  logHashOf,
   logKeyOf,
   type ObservedLog,
   type Route,
@@ -194,7 +195,8 @@ class Follower {
       open.offers = 0;
       return null;
     }
-    const attempt = await consumer.findAttempt(log, attemptsToSearch(waitedMs, looks));
+    const ids = { key, logHash: logHashOf(this.#facts.route, log) };
+    const attempt = await consumer.findAttempt(ids, attemptsToSearch(waitedMs, looks));
     if (attempt === null) return null;
     open.dueMs = Date.now() + Math.min(repeatMs * 2 ** offers, REPEAT_MS_MAX);
     open.offers += 1;

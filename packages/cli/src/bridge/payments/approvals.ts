@@ -1,21 +1,9 @@
 // Reads which guardians have approved a held (timelocked) payment, and which have not.
 
 import type { GuardReader } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { ApprovalRule, HoldApprovals } from "@quorate/deposits/internal";
 import { CliError } from "../../shell/failure.ts";
 import type { GuardAccess } from "./route-access.ts";
-
-export interface ApprovalRule {
-  readonly required: number;
-  readonly guardians: readonly Hex[];
-}
-
-export interface HoldApprovals {
-  readonly required: number;
-  readonly approvedBy: readonly Hex[];
-  /** The guardians that have not approved. The list is empty once the hold has enough approvals. */
-  readonly missing: readonly Hex[];
-}
 
 /** Reads the required number of approvals, and the guardians. Null for a basic guard. */
 export async function readApprovalRule(
@@ -40,14 +28,6 @@ export async function requireApprovalGuard(
   throw new CliError(
     `${guard.address} is a basic guard, which ${lack}. This command needs a QuorateApprovalGuard: docs/build/consumers.md says how to replace a guard`,
   );
-}
-
-export function holdApprovalsOf(
-  { required, guardians }: ApprovalRule,
-  approvedBy: readonly Hex[],
-): HoldApprovals {
-  const others = guardians.filter((guardian) => !approvedBy.includes(guardian));
-  return { required, approvedBy, missing: approvedBy.length < required ? others : [] };
 }
 
 export function describeApprovals({ required, approvedBy, missing }: HoldApprovals): string {

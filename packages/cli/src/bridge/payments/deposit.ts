@@ -1,5 +1,13 @@
 import { UNKNOWN_UNIT } from "@quorate/chain-evm/internal/bridge";
-import { Doubt, formatAmount } from "@quorate/deposits/internal";
+import {
+  DepositLookUp,
+  Doubt,
+  formatAmount,
+  type FoundDeposit,
+  type LogStanding,
+  type NoDeposit,
+  type Settlement,
+} from "@quorate/deposits/internal";
 import { type Hex, isRetryable } from "@quorate/ports";
 import { argument, command, flagOr, toggle } from "../../shell/command.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
@@ -11,19 +19,33 @@ import { waitFor } from "../../client/voting/wait-for.ts";
 import { describeApprovals } from "./approvals.ts";
 import { describeDelivery, NEXT_DELIVERY_STEP } from "./delivery-words.ts";
 import {
-  type Deposit,
-  DepositLookUp,
-  FailedDeposit,
-  type LogStanding,
-  OtherRoute,
-  type Settlement,
-  type Stage,
-  UnknownTransaction,
-} from "./look-up-deposit.ts";
-import { findRoute, GUARD, severalRoutesOf, SOURCE } from "./route-access.ts";
+  findRoute,
+  GUARD,
+  openChain,
+  openSource,
+  openSourceChain,
+  type RoutePlace,
+  severalRoutesOf,
+  SOURCE,
+  transferIn,
+} from "./route-access.ts";
 import { hashOf } from "./words.ts";
 
 const POLL_MS = 2_000;
+
+type Stage = LogStanding["stage"];
+
+class NotADeposit extends CliError {
+  readonly reason: NoDeposit["reason"];
+
+  constructor({ reason, message }: NoDeposit) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+const reasonOf = (error: unknown): NoDeposit["reason"] | null =>
+  error instanceof NotADeposit ? error.reason : null;
 
 const NEXT: Readonly<Record<Stage, string | null>> = {
   "not final": "the observers vote once its block is final",
@@ -88,17 +110,17 @@ A log that the owner has settled has the stage paid in JSON, with "settlement" i
 A message that an adapter has attested has the stage paid in JSON, and "delivery" says whether it has arrived.
 Exit code 0: each log is paid, attested or has a final settlement, 1: one is not, or the chains can't be read.`,
   run: async ({ hash, attemptsMax, wait, needsDelivery = false, timeout, ...given }, out) => {
-    const lookUps = (severalRoutesOf(given) ?? [given.route]).map(
-      async (route) => new DepositLookUp(await findRoute({ ...given, route }), attemptsMax),
+    const lookUps = (severalRoutesOf(given) ?? [given.route]).map(async (route) =>
+      openLookUp(await findRoute({ ...given, route }), attemptsMax),
     );
     await Promise.allSettled(lookUps);
     const found = await interruptible(
       (name) => new CliError(`stopped by ${name}`),
       (signal) => {
-        const read = (): Promise<Deposit> => findAtAnyRoute(lookUps, hash, signal);
+        const read = (): Promise<FoundDeposit> => findAtAnyRoute(lookUps, hash, signal);
         if (!wait) return read();
         const timeoutMs = timeout * 1_000;
-        const progressOf = (reading: Deposit): string | null =>
+        const progressOf = (reading: FoundDeposit): string | null =>
           describeProgress(reading) ?? (needsDelivery ? describeUndelivered(reading) : null);
         return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
       },
@@ -111,6 +133,18 @@ Exit code 0: each log is paid, attested or has a final settlement, 1: one is not
 
 export const COMMANDS = { deposit };
 
+function openLookUp(place: RoutePlace, attemptsMax: number): DepositLookUp {
+  return new DepositLookUp(
+    { ...place, attemptsMax, isFinalityAssumed: place.topic !== undefined },
+    {
+      source: openSource(place),
+      sourceChain: openSourceChain(place),
+      chain: openChain(place.destination),
+      transferIn: (log) => transferIn(place, log),
+    },
+  );
+}
+
 /**
  * Looks up the transaction on every route. If no route serves it, an unreadable route's error takes
  * precedence, because the deposit may belong to that route.
@@ -119,9 +153,13 @@ async function findAtAnyRoute(
   lookUps: readonly Promise<DepositLookUp>[],
   hash: Hex,
   signal: AbortSignal,
-): Promise<Deposit> {
+): Promise<FoundDeposit> {
   const results = await Promise.allSettled(
-    lookUps.map(async (one) => (await one).find(hash, signal)),
+    lookUps.map(async (one) => {
+      const result = await (await one).find(hash, signal);
+      if ("reason" in result) throw new NotADeposit(result);
+      return result;
+    }),
   );
   const found = results.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
   // A replaced guard's route and its successor's route read the same source, so ignore the routes
@@ -132,14 +170,12 @@ async function findAtAnyRoute(
   const errors = results.flatMap((one): unknown[] =>
     one.status === "rejected" ? [one.reason] : [],
   );
-  const failure = errors.find(
-    (one) => !(one instanceof OtherRoute || one instanceof UnknownTransaction),
-  );
+  const failure = errors.find((one) => reasonOf(one) === null || reasonOf(one) === "destination");
   const deposit = served[0] ?? (failure === undefined ? found[0] : undefined);
   if (deposit !== undefined) return deposit;
   const cause =
-    errors.find((one) => one instanceof FailedDeposit) ??
-    errors.find((one) => one instanceof OtherRoute);
+    errors.find((one) => reasonOf(one) === "failed") ??
+    errors.find((one) => reasonOf(one) === "other route");
   throw failure ?? cause ?? errors[0];
 }
 
@@ -153,7 +189,7 @@ const isDone = ({ stage, settlement }: LogStanding): boolean =>
 const isDelivered = ({ delivery }: LogStanding): boolean =>
   delivery === null || delivery.state === "delivered";
 
-function describeUndelivered({ logs }: Deposit): string | null {
+function describeUndelivered({ logs }: FoundDeposit): string | null {
   for (const { ordinal, stage, delivery } of logs) {
     if (stage !== "paid" || delivery === null) continue;
     const isOver = ["delivered", "discarded", "replaced"].includes(delivery.state);
@@ -162,7 +198,7 @@ function describeUndelivered({ logs }: Deposit): string | null {
   return null;
 }
 
-function describeProgress({ logs, isGuard }: Deposit): string | null {
+function describeProgress({ logs, isGuard }: FoundDeposit): string | null {
   // An event log is `displaced` if another log has used its key. Only a guard's `move` call can
   // make it payable again, so without a guard, stop waiting.
   const hopeless: readonly Stage[] = isGuard ? ["excluded"] : ["excluded", "displaced"];
@@ -179,10 +215,10 @@ function describeProgress({ logs, isGuard }: Deposit): string | null {
  * disagree temporarily.
  */
 function mayPass(error: unknown): boolean {
-  return error instanceof UnknownTransaction || error instanceof Doubt || isRetryable(error);
+  return reasonOf(error) === "unknown" || error instanceof Doubt || isRetryable(error);
 }
 
-function render(found: Deposit): string {
+function render(found: FoundDeposit): string {
   return fields([
     ["deposit", `${found.transactionHash} in block ${found.block} of chain ${found.sourceChainId}`],
     ["consumer", `${found.consumer} on chain ${found.destinationChainId}`],

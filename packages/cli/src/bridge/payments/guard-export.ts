@@ -2,6 +2,7 @@ import type { AgreedChain } from "@quorate/chain-evm/internal";
 import { isKept } from "@quorate/chain-evm/internal/bridge";
 import {
   type AgreedSource,
+  depositedUnitOf,
   type FinalLog,
   findTransaction,
   readDeposits,
@@ -37,7 +38,6 @@ import {
   SOURCE,
   warnOfStalls,
 } from "./route-access.ts";
-import { depositedUnitOf } from "./units.ts";
 
 /**
  * An approval guard's export has an extra column, because only such a guard lets its owner settle a

@@ -1,10 +1,10 @@
 import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
+import { formatAmount, holdApprovalsOf, isLowBalance } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { command, type ValuesOf } from "../../shell/command.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output, Style } from "../../shell/terminal.ts";
-import { describeApprovals, holdApprovalsOf, readApprovalRule } from "./approvals.ts";
+import { describeApprovals, readApprovalRule } from "./approvals.ts";
 import { forEachRoute } from "./each-route.ts";
 import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
 import {

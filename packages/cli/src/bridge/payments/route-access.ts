@@ -19,6 +19,7 @@ import {
   mismatchesOf,
   routeOf,
   type SourceConnection,
+  Units,
 } from "@quorate/deposits/internal";
 import type { FinalityMode, Hex } from "@quorate/ports";
 import { distinctEndpoints } from "@quorate/ports/internal";
@@ -38,7 +39,6 @@ import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readBridgeFile } from "../bridge-file.ts";
 import { chainIdAt } from "../../shell/chains.ts";
-import { Units } from "./units.ts";
 
 const ROUTE = {
   config: flag(

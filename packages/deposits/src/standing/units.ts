@@ -6,8 +6,8 @@ import {
   readDepositedAsset,
   UNKNOWN_UNIT,
 } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount } from "@quorate/deposits/internal";
 import { ChainError, type Hex } from "@quorate/ports";
+import { formatAmount } from "../rules/amount.ts";
 
 function unknownIfUnserved(error: unknown): AssetUnit {
   if (error instanceof ChainError) return UNKNOWN_UNIT;

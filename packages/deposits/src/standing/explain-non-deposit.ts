@@ -8,7 +8,7 @@ import {
   type TokenEvent,
 } from "@quorate/chain-evm/internal/bridge";
 import { ChainError, type Hex } from "@quorate/ports";
-import { formatAmount } from "./rules/amount.ts";
+import { formatAmount } from "../rules/amount.ts";
 
 export interface NonDeposit {
   readonly message: string;
