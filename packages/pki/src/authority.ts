@@ -1,6 +1,6 @@
 import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
 
@@ -32,6 +32,8 @@ export interface Authority {
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const AUTHORITY_DAYS = 7_300;
 const DAY_MS = 86_400_000;
+/** The suffix of a certificate whose key may not be written yet. */
+const UNFINISHED = ".new";
 
 /**
  * Opens the authority in a directory's `ca.pem` and `ca.key`, and creates it if neither exists.
@@ -48,7 +50,8 @@ export async function openAuthority(
   const caFile = join(directory, "ca.pem");
   const keyFile = join(directory, "ca.key");
   if (!existsSync(caFile)) {
-    if (existsSync(keyFile))
+    const wasInterrupted = existsSync(`${caFile}${UNFINISHED}`);
+    if (existsSync(keyFile) && !wasInterrupted)
       throw new Error(
         `${caFile} is missing: put it back, or remove ${keyFile} to create a new certificate authority`,
       );
@@ -134,7 +137,8 @@ async function writePair(
   // Delete the old certificate first, so that a crash can't leave it beside the new key.
   await rm(certFile, { force: true });
   const key = KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" });
-  await writeFile(keyFile, key, { mode: 0o600 });
-  await writeFile(certFile, `${pem}\n`);
+  await writeFile(`${certFile}${UNFINISHED}`, `${pem}\n`, { flush: true });
+  await writeFile(keyFile, key, { mode: 0o600, flush: true });
+  await rename(`${certFile}${UNFINISHED}`, certFile);
   return { certFile, keyFile };
 }

@@ -4,6 +4,8 @@ import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { openAuthority } from "@quorate/pki";
+import { withoutBrackets } from "@quorate/ports";
+import { replaceFile } from "@quorate/settings";
 import { isDue } from "../../doctor/certificates.ts";
 import { CliError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
@@ -37,11 +39,11 @@ export async function writeCertificates(
     throw new CliError(
       `the configurations name certificates already, and ${authorities} is missing: restore it, or leave --certificates out if you have your own certificate authority`,
     );
-  const hosts = etcd.hosts.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ""));
+  const hosts = etcd.hosts.map(memberHostOf);
   const wanted = [
     ...[...configs.keys(), ...also].map((name) => ["client", `${name}/etcd`, []] as const),
     ...hosts.map((host) => ["client", `${MEMBERS}/${host}/server`, [host]] as const),
-    ...hosts.map((host) => ["peer", `${MEMBERS}/${host}/peer`, [host]] as const),
+    ...hosts.map((host) => ["peer", `${MEMBERS}/${host}/peer`, peerNamesOf(host)] as const),
   ];
   const issued: string[] = [];
   for (const [port, name, ownHosts] of wanted) {
@@ -57,6 +59,16 @@ export async function writeCertificates(
   for (const file of configs.values()) await updateConfig(file, "etcd", CERTIFICATE_FILES);
   return issued;
 }
+
+/** The host of a member's URL, which also names its folder in `etcd-members`. */
+export const memberHostOf = (url: string): string => withoutBrackets(new URL(url).hostname);
+
+/**
+ * etcd checks a peer's certificate against the address that the peer connects from. That is
+ * 127.0.0.1 for all members on loopback, whichever address they listen on.
+ */
+const peerNamesOf = (host: string): readonly string[] =>
+  /^127\.[\d.]+$/.test(host) ? [...new Set([host, "127.0.0.1"])] : [host];
 
 const readPem = (file: string): string => readSavedText("the file", file);
 
@@ -100,8 +112,8 @@ export async function keepFile(file: string, content: string, mode = 0o600): Pro
     return kept;
   }
   await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, `${content}\n`, { flag: "wx", mode });
-  // Set the mode again, because the umask may have narrowed it.
+  // The write is atomic, so that a kill can't leave an empty or partial secret.
+  await replaceFile(file, `${content}\n`);
   await chmod(file, mode);
   return content;
 }
