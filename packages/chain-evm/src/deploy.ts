@@ -11,9 +11,10 @@ import {
 import type { AbortOptions, Hex } from "@quorate/ports";
 import { concatHex, getContractAddress } from "viem";
 import { codeAt } from "./client/chain-reads.ts";
-import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
+import { type EndpointPool, lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { checkNotSyncing } from "./client/sync-status.ts";
-import { chainOf, pay, type PayerOptions } from "./calls/payer.ts";
+import type { Quote } from "./calls/call-sender.ts";
+import { chainOf, pay, quoteCall, type PayerOptions } from "./calls/payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
 import { probeRecorderSupport } from "./records/recorder-support.ts";
 import { recorderCreationCode } from "./recorder/creation-code.ts";
@@ -66,27 +67,35 @@ export interface DeployedRecorder {
   readonly made: { readonly hash: Hex; readonly blockNumber: bigint } | null;
 }
 
+interface RecorderRequest {
+  readonly first: Charter;
+  /**
+   * An existing CREATE2 factory. By default the well-known one is used, or a new one is deployed if
+   * the chain lacks it.
+   */
+  readonly factory?: EvmAddress | undefined;
+  /**
+   * Awaited after a new factory is deployed and before the recorder is, so that the caller can save
+   * its address. A repeated call without that address would deploy a second recorder.
+   */
+  readonly keepFactory?: ((factory: EvmAddress) => Promise<void>) | undefined;
+}
+
 /**
  * Deploys a cluster's recorder, and waits until it is mined, but not until it is final. Idempotent:
  * if the recorder exists, nothing is sent.
- * @param request its `factory` is an existing CREATE2 factory. By default the well-known one is
- * used, or a new one is deployed if the chain lacks it
  * @throws ChainError as `sendCall` does; NO_CONTRACT if `factory` is not a CREATE2 factory;
  * WRONG_CHAIN, before anything is paid, if the chain can't run the contract
  */
 export async function deployRecorder(
   payerOptions: PayerOptions,
-  { first, factory: given }: { readonly first: Charter; readonly factory?: EvmAddress | undefined },
+  { first, factory: given, keepFactory }: RecorderRequest,
   dependencies: PoolDependencies,
   options: AbortOptions = {},
 ): Promise<DeployedRecorder> {
   const { pool } = chainOf(payerOptions, dependencies);
   const hasCode = (address: EvmAddress, block = "latest"): Promise<boolean> =>
-    pool.read(async (call) => {
-      if ((await codeAt(call, address, block)) !== "0x") return true;
-      await checkNotSyncing(call);
-      return false;
-    }, options);
+    hasCodeAt(pool, address, block, options);
 
   let factory = given ?? WELL_KNOWN_FACTORY;
   const expected = recorderAddressOf(first, factory);
@@ -108,6 +117,7 @@ export async function deployRecorder(
     assert(created !== null, "a call to nobody makes a contract");
     factory = created;
     dependencies.logger.info("CREATE2 factory deployed", { factory });
+    await keepFactory?.(factory);
   }
   const address = recorderAddressOf(first, factory);
   const call = { to: factory, data: concatHex([SALT, creationCodeOf(first)]) };
@@ -121,4 +131,31 @@ export async function deployRecorder(
     );
   const { hash, blockNumber } = receipt;
   return { address, factory, made: { hash, blockNumber } };
+}
+
+/** Whether the newest block has a contract at this address. @throws ChainError */
+export function isDeployed(
+  place: Pick<PayerOptions, "rpcUrls" | "chainId">,
+  address: EvmAddress,
+  dependencies: PoolDependencies,
+): Promise<boolean> {
+  return hasCodeAt(chainOf(place, dependencies).pool, address, "latest", {});
+}
+
+/** The payer's balance, and about how much it needs to deploy a recorder. @throws ChainError */
+export function quoteRecorder(
+  payer: PayerOptions,
+  first: Charter,
+  dependencies: PoolDependencies,
+): Promise<Quote> {
+  // A plain creation costs about as much as one by CREATE2, and needs no factory.
+  return quoteCall(payer, { to: null, data: creationCodeOf(first) }, dependencies, {});
+}
+
+function hasCodeAt(pool: EndpointPool, address: EvmAddress, block: string, options: AbortOptions) {
+  return pool.read(async (call) => {
+    if ((await codeAt(call, address, block)) !== "0x") return true;
+    await checkNotSyncing(call);
+    return false;
+  }, options);
 }

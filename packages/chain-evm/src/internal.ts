@@ -12,6 +12,7 @@ export { readAgreed } from "./client/agreement.ts";
 export { withChecksum } from "./client/checksum.ts";
 export { DevNode } from "./client/dev-node.ts";
 export { LogProbe } from "./client/log-probe.ts";
+export { isDeployed, quoteRecorder } from "./deploy.ts";
 export { type Answer, ENDPOINT_GRACE_MS, Panel, type Question } from "./rpc/panel.ts";
 export { requestLogs } from "./logs/list-logs.ts";
 export { entriesOf } from "./logs/log-shapes.ts";

@@ -4,12 +4,19 @@ import {
   ChainError,
   type ChainReceipt,
   type ChainSigner,
+  type Hex,
   type SendOutcome,
   SignerError,
 } from "@quorate/ports";
 import { getContractAddress } from "viem";
 import { AgreedChain } from "./agreed-chain.ts";
-import { CallSender, COST_CAP_ADVICE, type Ending, type Unmined } from "./call-sender.ts";
+import {
+  CallSender,
+  COST_CAP_ADVICE,
+  type Ending,
+  type Quote,
+  type Unmined,
+} from "./call-sender.ts";
 import { plausibleEstimate } from "./plausible.ts";
 import { commandPolicy } from "./policies.ts";
 import { type Call, transactionOf } from "./simulate.ts";
@@ -108,20 +115,12 @@ export async function pay(
   assert(call.to !== null || "privateKey" in payer, "a contract is deployed with a private key");
   const signer = "privateKey" in payer ? createLocalSigner(payer) : payer.signer;
   const from = addressHex(signer.address);
-  const { pool } = chainOf(payer, dependencies);
-  const transaction = transactionOf(from, call);
-  const estimates = await gatherEstimates(
-    pool,
-    (rpc) => plausibleEstimate(rpc, transaction),
-    options,
-  );
-  const block = await blockGas(pool, options);
+  const { estimate, block } = await estimateCall(payer, from, call, dependencies, options);
   const sender = await openSender({ ...payer, signer }, dependencies, options);
 
-  let needed = chooseEstimate(estimates, block);
+  let needed = estimate;
   for (let raises = 0; ; raises++) {
-    const gas =
-      block === null ? withHeadroom(needed) : min(withHeadroom(needed), max(block, needed));
+    const gas = gasLimitFor(needed, block);
     const { kind, receipt, nonce } = await sendOnce(sender, call, gas, dependencies, options);
     const { hash, status, blockNumber } = receipt;
     const gasUsed = gasReached(receipt, gas);
@@ -145,6 +144,42 @@ export async function pay(
     needed = block === null ? 2n * gasUsed : min(2n * gasUsed, block);
   }
 }
+
+/** What `pay` would need in the payer's account now. Nothing is sent. */
+export async function quoteCall(
+  payer: PayerOptions,
+  call: Call,
+  dependencies: PoolDependencies,
+  options: AbortOptions,
+): Promise<Quote> {
+  const signer = createLocalSigner(payer);
+  const from = addressHex(signer.address);
+  const { estimate, block } = await estimateCall(payer, from, call, dependencies, options);
+  const sender = await openSender({ ...payer, signer }, dependencies, options);
+  return await sender.quote(gasLimitFor(estimate, block), call.data.length / 2 - 1, options);
+}
+
+/** The gas that a call needs, and the gas of a block if that is known. */
+async function estimateCall(
+  place: Pick<PayerOptions, "rpcUrls" | "chainId">,
+  from: Hex,
+  call: Call,
+  dependencies: PoolDependencies,
+  options: AbortOptions,
+): Promise<{ readonly estimate: bigint; readonly block: bigint | null }> {
+  const { pool } = chainOf(place, dependencies);
+  const transaction = transactionOf(from, call);
+  const estimates = await gatherEstimates(
+    pool,
+    (rpc) => plausibleEstimate(rpc, transaction),
+    options,
+  );
+  const block = await blockGas(pool, options);
+  return { estimate: chooseEstimate(estimates, block), block };
+}
+
+const gasLimitFor = (needed: bigint, block: bigint | null): bigint =>
+  block === null ? withHeadroom(needed) : min(withHeadroom(needed), max(block, needed));
 
 /** @throws ChainError if gas costs more than the cap */
 async function openSender(

@@ -60,7 +60,7 @@ const LATENCY_WARN_MS = 2_000;
  * Warn if the account's balance pays for fewer full batches than this. It is 2.5 times the eight
  * batches that may be pending at once, which leaves time to add funds.
  */
-const BATCHES_WARN = 20n;
+export const BATCHES_WARN = 20n;
 /** By default, Geth refuses a transaction that may cost more than this (`--rpc.txfeecap`). */
 const COST_CAP_WEI = 10n ** 18n;
 /** Warn above this many polls for each block, because providers meter requests. */
@@ -107,13 +107,17 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
   // A 256-bit value fills two storage slots, but the gas estimate is for one.
   const slots = BigInt(world.batchMax) * (world.valueBits === 256 ? 2n : 1n);
   const batchGas = resultGas.ok && resultGas.value !== null ? resultGas.value * slots : null;
+  const dataWei = (dataFee.ok && dataFee.value) || 0n;
+  /** What a full batch may cost at present fees, or null if that is unknown. */
+  const batchWei =
+    fees.ok && batchGas !== null ? batchGas * fees.value.maxFeePerGasWei + dataWei : null;
   const checks = [
     ...endpoints,
     ...asked,
     checkFees(look, fees, batchGas),
-    checkBalance(look, fees, { batchGas, dataWei: (dataFee.ok && dataFee.value) || 0n }, key.ok),
+    checkBalance(look, fees, batchWei, key.ok),
   ];
-  return { checks, reports };
+  return { checks, reports, batchWei };
 }
 
 const newestOf = (blocks: readonly (BlockRef | null)[]): BlockRef | null =>
@@ -272,7 +276,7 @@ function checkFees(
 function checkBalance(
   { reports }: Look,
   fees: Probe<Fees>,
-  { batchGas, dataWei }: { readonly batchGas: bigint | null; readonly dataWei: bigint },
+  batchWei: bigint | null,
   hasKey: boolean,
 ) {
   const { ok, warn, fail, skip } = verdicts("balance");
@@ -282,8 +286,8 @@ function checkBalance(
   if (fees.ok && fees.value.maxFeePerGasWei === 0n) return ok(`${has}; gas costs nothing here`);
   if (balanceWei === 0n) return fail("0 ETH", "fund this account");
   if (!fees.ok) return warn(`${has}; fees are unknown: ${fees.problem}`);
-  if (batchGas === null) return skip(`${has}; no endpoint estimates the gas of a result`);
-  const batches = balanceWei / (batchGas * fees.value.maxFeePerGasWei + dataWei);
+  if (batchWei === null) return skip(`${has}; no endpoint estimates the gas of a result`);
+  const batches = balanceWei / batchWei;
   const detail = `${has}, enough for about ${batches} full batches at present fees`;
   if (batches >= BATCHES_WARN) return ok(detail);
   return (batches === 0n ? fail : warn)(detail, "fund this account");

@@ -18,7 +18,7 @@ function targetsOf(multiaddrs: readonly string[]) {
   });
 }
 
-const isLoopback = (host: string): boolean =>
+export const isLoopback = (host: string): boolean =>
   ["localhost", "::1", "[::1]"].includes(host) || host.startsWith("127.");
 
 /**

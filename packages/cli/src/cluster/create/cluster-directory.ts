@@ -61,7 +61,7 @@ export async function openClusterDirectory(directory: string, needs: "etcd" | "c
  */
 export async function updateConfig(
   file: string,
-  section: "chain" | "etcd",
+  section: "api" | "chain" | "etcd" | "ledger" | "submitter",
   change: Readonly<Record<string, unknown>>,
   topLevel: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {

@@ -32,6 +32,7 @@ import { COMMAND } from "../../shell/command-name.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
+import { shellWord } from "../../shell/shell-word.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../client/render/charter.ts";
 import type { Output } from "../../shell/terminal.ts";
@@ -308,17 +309,7 @@ function checkCreate(
 }
 
 function nextSteps({ out, order }: CreateOptions): string {
-  const steps = [
-    `${COMMAND} cluster deploy-contract ${out} --pay-with YOUR.key`,
-    `${COMMAND} cluster secure-etcd ${out} --certificates           then start etcd with them`,
-    `${COMMAND} cluster secure-etcd ${out}`,
-    `${COMMAND} cluster init ${out}`,
-    `hand each trustee its own directory of ${out}: the trustee copies its contents next to its keys`,
-    `${COMMAND} node --config node.json                             each trustee`,
-    `${COMMAND} submitter --config ${join(out, "submitter", "submitter.json")}`,
-  ];
-  const without = [steps[0], steps[4], "each trustee funds the EVM account of its card", steps[5]];
-  return ["", "Next:", ...(order === "etcd" ? steps : without).map((step) => `  ${step}`)].join(
-    "\n",
-  );
+  const submitterUrl = order === "etcd" ? " --submitter-url URL" : "";
+  const deploy = `${COMMAND} cluster deploy ${shellWord(out)} --pay-with YOUR.key${submitterUrl}`;
+  return ["", "Next:", `  ${deploy}`].join("\n");
 }

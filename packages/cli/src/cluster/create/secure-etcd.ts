@@ -7,7 +7,7 @@ import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
 import { command, flagOr, toggle, type ValuesOf } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
+import { type ClusterDirectory, DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
 import {
   AUTHORITIES,
   keepFile,
@@ -18,6 +18,9 @@ import {
   ROOT_PASSWORD_FILE,
   writeCertificates,
 } from "./etcd-credentials.ts";
+
+export const ROLES_NOT_ENFORCED =
+  "this release of etcd does not enforce the trustees' roles (CVE-2026-33343): upgrade to 3.5.36, 3.6.14, 3.7.5 or later";
 
 const INPUTS = {
   directory: DIRECTORY,
@@ -54,10 +57,8 @@ export const secure = command({
 async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   const { directory, also, revoke, certificates } = inputs;
   const cluster = await openClusterDirectory(directory);
-  const { charter, settings, configs } = cluster;
-  for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke])
-    if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
-      throw usageError(`${name} can't be a trustee's user name in etcd: choose another name`);
+  const { charter, settings } = cluster;
+  refuseUnfitNames([...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke]);
   if (certificates === true && revoke.length > 0)
     throw usageError("--revoke needs to connect to etcd: leave --certificates out");
   const authorities = join(directory, AUTHORITIES);
@@ -69,6 +70,48 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
       `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operate/etcd.md#etcd). Then run this command without --certificates.`,
     );
   }
+  const { names, rolesHold, revoked, others } = await createUsers(directory, cluster, also, revoke);
+  const given = names.filter((name) => !revoked.includes(name));
+  out.answer(
+    { users: given, revoked, others, issued, rolesHold },
+    `etcd now requires authentication, with these users: ${given.join(", ")}`,
+  );
+  if (revoked.length > 0) out.note(`revoked: ${revoked.join(", ")}`);
+  if (others.length > 0)
+    out.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
+  const unknown = revoke.filter((name) => !revoked.includes(name));
+  if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
+  if (!rolesHold) out.warn(ROLES_NOT_ENFORCED);
+  if (settings.etcd.certFile === undefined)
+    out.warn("etcd does not require client certificates: see --certificates");
+  else if (!isIssuer && also.length > 0)
+    out.warn(`no certificate was issued, because ${authorities} is missing`);
+  if (issued.length > 0) out.note(`issued: ${issued.join(", ")}`);
+  const offline = [join(directory, ROOT_PASSWORD_FILE), ...(isIssuer ? [authorities] : [])];
+  out.note(
+    `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
+  );
+}
+
+/** @throws CliError if a trustee's name is reserved in etcd, or in the cluster's directory */
+export function refuseUnfitNames(names: readonly string[]): void {
+  for (const name of names)
+    if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
+      throw usageError(`${name} can't be a trustee's user name in etcd: choose another name`);
+}
+
+/**
+ * Gives each process a password and a user, turns on etcd's authentication, and then names the
+ * users in the configurations. Idempotent.
+ * @param also trustees that joined after the first charter
+ */
+export async function createUsers(
+  directory: string,
+  cluster: ClusterDirectory,
+  also: readonly string[] = [],
+  revoke: readonly string[] = [],
+) {
+  const { charter, settings, configs } = cluster;
   const names = [...configs.keys(), ...also];
   const users = await Promise.all(
     names.map(async (name) => ({
@@ -96,27 +139,5 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
     throw new CliError(`etcd has a root password, and it is not in ${rootFile}: put the file back`);
   });
   await nameUsers(cluster);
-  const given = names.filter((name) => !revoked.includes(name));
-  out.answer(
-    { users: given, revoked, others, issued, rolesHold },
-    `etcd now requires authentication, with these users: ${given.join(", ")}`,
-  );
-  if (revoked.length > 0) out.note(`revoked: ${revoked.join(", ")}`);
-  if (others.length > 0)
-    out.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
-  const unknown = revoke.filter((name) => !revoked.includes(name));
-  if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
-  if (!rolesHold)
-    out.warn(
-      "this release of etcd does not enforce the trustees' roles (CVE-2026-33343): upgrade to 3.5.36, 3.6.14, 3.7.5 or later",
-    );
-  if (etcd.certFile === undefined)
-    out.warn("etcd does not require client certificates: see --certificates");
-  else if (!isIssuer && also.length > 0)
-    out.warn(`no certificate was issued, because ${authorities} is missing`);
-  if (issued.length > 0) out.note(`issued: ${issued.join(", ")}`);
-  const offline = [rootFile, ...(isIssuer ? [authorities] : [])];
-  out.note(
-    `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
-  );
+  return { names, rolesHold, revoked, others };
 }

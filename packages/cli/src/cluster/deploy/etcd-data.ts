@@ -1,0 +1,88 @@
+// The steps that need a running etcd: its users, and the first charter.
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { remedyFor } from "@quorate/api/internal";
+import { hostOf } from "@quorate/core";
+import { StoreError } from "@quorate/ports";
+import { withClusterStore } from "@quorate/provision";
+import { securityOf } from "@quorate/settings";
+import { systemClock } from "@quorate/telemetry";
+import { findMemberFaults } from "../../doctor/etcd-look.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { CliError } from "../../shell/failure.ts";
+import { shellWord } from "../../shell/shell-word.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { writeFirstCharter } from "../create/init.ts";
+import { createUsers, ROLES_NOT_ENFORCED } from "../create/secure-etcd.ts";
+import type { EtcdDeployment } from "./deployment.ts";
+import { folderOf, readMembers } from "./etcd-files.ts";
+import { outcomesOf, type Step } from "./step.ts";
+
+/**
+ * Creates etcd's users, once. Setting the passwords again would end the logins of running
+ * processes, and would need the root password, which the operator keeps offline.
+ */
+export async function ensureUsers(cluster: EtcdDeployment, out: Output): Promise<Step> {
+  const { done, waiting } = outcomesOf("etcd users");
+  const created = done([...cluster.configs.keys()].join(", "));
+  // The submitter's configuration is the last one to get its user.
+  if (cluster.settings.etcd.userName !== undefined) return created;
+  try {
+    const { rolesHold } = await createUsers(cluster.directory, cluster);
+    if (!rolesHold) out.warn(ROLES_NOT_ENFORCED);
+    return created;
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    return waiting(error.message, actionFor(error, cluster));
+  }
+}
+
+/** Writes the first charter. Once the cluster may be in use, it only checks that etcd has it. */
+export async function ensureCharter(cluster: EtcdDeployment, out: Output): Promise<Step> {
+  const { done, waiting } = outcomesOf("charter");
+  const { directory, charter, settings } = cluster;
+  try {
+    if (cluster.mayBeInUse) await requireData(cluster);
+    await writeFirstCharter(directory, charter, settings.etcd);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    if (error.diagnosis === "etcd-no-users") throw lostData(cluster);
+    return waiting(error.message, actionFor(error, cluster));
+  }
+  for (const { text } of await findMemberFaults(settings, systemClock())) out.warn(text);
+  return done(`${charter.fingerprint} is in etcd`);
+}
+
+/** Writing the charter into an etcd that has lost its data would make the nodes accept the loss. */
+async function requireData(cluster: EtcdDeployment): Promise<void> {
+  const { clusterId, etcd } = cluster.settings;
+  const place = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
+  await withClusterStore(place, (store) => store.readConfig()).catch((error: unknown) => {
+    throw error instanceof StoreError && error.code === "REFUSED" ? lostData(cluster) : error;
+  });
+}
+
+function lostData({ directory }: EtcdDeployment): CliError {
+  const named = shellWord(directory);
+  return new CliError(
+    `etcd was set up for this cluster before, and has lost its data. Restore it: docs/operate/recovery.md#restore-etcd-or-postgresql. To go on without the votes that it held, run: ${COMMAND} cluster secure-etcd ${named} && ${COMMAND} cluster init ${named}`,
+  );
+}
+
+function actionFor(error: StoreError, cluster: EtcdDeployment): string {
+  const members = readMembers(cluster);
+  const haveFiles = members.every((member) =>
+    existsSync(join(folderOf(cluster, member), member.configFile)),
+  );
+  if (!error.retryable) return remedyFor(error.diagnosis) ?? "Correct etcd's set-up.";
+  if (!haveFiles || cluster.mayBeInUse)
+    return `Check that etcd answers at ${cluster.settings.etcd.hosts.map(hostOf).join(", ")}.`;
+  return [
+    "Copy each folder to its machine, and start etcd there:",
+    ...members.map(
+      (member) =>
+        `  cd ${shellWord(folderOf(cluster, member))} && etcd --config-file ${member.configFile}`,
+    ),
+  ].join("\n");
+}

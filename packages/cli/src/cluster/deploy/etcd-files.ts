@@ -1,0 +1,94 @@
+// The files that etcd's members need before they can start.
+
+import { existsSync } from "node:fs";
+import { chmod, mkdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { replaceFile } from "@quorate/settings";
+import { isLoopback } from "../../doctor/network.ts";
+import { CliError } from "../../shell/failure.ts";
+import { readSavedText } from "../../shell/signed-files.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { updateConfig } from "../create/cluster-directory.ts";
+import { AUTHORITIES, MEMBERS, writeCertificates } from "../create/etcd-credentials.ts";
+import type { EtcdDeployment } from "./deployment.ts";
+import {
+  type Member,
+  memberConfig,
+  type MemberSettings,
+  membersOf,
+  updatedMemberConfig,
+} from "./member-config.ts";
+import { outcomesOf, type Step } from "./step.ts";
+
+/** etcd's own default. */
+const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
+
+/** @throws CliError if the members can't run at the configured URLs */
+export function readMembers({ settings, submitterFile }: EtcdDeployment): readonly Member[] {
+  const members = membersOf(settings.etcd.hosts);
+  if (members.ok) return members.value;
+  throw new CliError(
+    `etcd.hosts in ${submitterFile} can't be used: ${members.error}. Create the cluster again with other URLs in --etcd`,
+  );
+}
+
+export const folderOf = ({ directory }: EtcdDeployment, member: Member): string =>
+  join(directory, MEMBERS, member.host);
+
+/** Issues the missing certificates, unless etcd has no TLS or the CAs are not in the directory. */
+export async function ensureCertificates(cluster: EtcdDeployment, out: Output): Promise<Step> {
+  const { done, skipped } = outcomesOf("certificates");
+  const { directory, settings } = cluster;
+  const members = readMembers(cluster);
+  if (members.some(({ hasTls }) => !hasTls)) {
+    if (members.some(({ host }) => !isLoopback(host)))
+      out.warn(
+        "etcd is reached by plain HTTP, so anyone on the network can read its passwords and write to its peer port. For a real cluster, give `cluster create` https:// URLs in --etcd",
+      );
+    return skipped("etcd's URLs begin with http://");
+  }
+  const { caFile, certFile, userName } = settings.etcd;
+  const isSetUp = (caFile ?? certFile ?? userName) !== undefined;
+  if (isSetUp && !existsSync(join(directory, AUTHORITIES)))
+    return skipped(`the present ones stay, because ${AUTHORITIES} is not in ${directory}`);
+  const { length } = await writeCertificates(directory, cluster);
+  return done(length === 0 ? "all are valid" : `${length} issued`);
+}
+
+/**
+ * Writes each member's configuration file. An existing file keeps the operator's changes.
+ * @param quotaBytes a new quota, or undefined
+ */
+export async function writeMemberConfigs(
+  cluster: EtcdDeployment,
+  quotaBytes: number | undefined,
+): Promise<Step> {
+  const { done, skipped } = outcomesOf("etcd members");
+  const { charter, settings, submitterFile } = cluster;
+  const members = readMembers(cluster);
+  const quota = quotaBytes ?? settings.etcd.quotaBytes ?? QUOTA_BYTES_DEFAULT;
+  const hasRun = settings.etcd.userName !== undefined || cluster.mayBeInUse;
+  const state = hasRun ? "existing" : "new";
+  const shared: MemberSettings = { members, charter, state, quotaBytes: quota };
+  const files: string[] = [];
+  for (const member of members) {
+    const file = join(folderOf(cluster, member), member.configFile);
+    const hasCertificate = existsSync(join(dirname(file), "server.pem"));
+    if (member.hasTls && !hasCertificate) continue;
+    files.push(file);
+    const present = existsSync(file) ? readSavedText("the file", file) : null;
+    const text =
+      present === null
+        ? memberConfig(member, shared)
+        : updatedMemberConfig(present, shared, quotaBytes);
+    if (text === present) continue;
+    await mkdir(dirname(file), { recursive: true });
+    await replaceFile(file, text);
+    if (present === null) await chmod(file, 0o644);
+  }
+  // An etcd that is already in use may have been started with another quota than these files have.
+  const knowsQuota = quotaBytes !== undefined || (files.length > 0 && !hasRun);
+  if (knowsQuota) await updateConfig(submitterFile, "etcd", { quotaBytes: quota });
+  if (files.length === 0) return skipped(`${MEMBERS} has no certificates of the members`);
+  return done(files.join(", "));
+}

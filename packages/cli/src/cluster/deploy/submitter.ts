@@ -1,0 +1,161 @@
+// The settings by which the submitter and the nodes reach each other, and the ledger.
+
+import { randomBytes } from "node:crypto";
+import { dirname, join } from "node:path";
+import { withoutBrackets } from "@quorate/ports";
+import { schemaState } from "@quorate/store-postgres";
+import { InvalidArgumentError } from "commander";
+import { probe } from "../../doctor/check.ts";
+import { isLoopback } from "../../doctor/network.ts";
+import { poolOf } from "../../doctor/submitter-look.ts";
+import { usageError } from "../../shell/failure.ts";
+import { httpUrls } from "../../shell/options.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { readConfig, updateConfig } from "../create/cluster-directory.ts";
+import { keepFile } from "../create/etcd-credentials.ts";
+import type { EtcdDeployment } from "./deployment.ts";
+import { outcomesOf, type Step } from "./step.ts";
+
+export interface ListenAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The operator's flags. Where one is undefined, the configurations keep what they have. */
+export interface SubmitterChoices {
+  readonly submitterUrls: readonly string[] | undefined;
+  readonly listen: ListenAddress | undefined;
+  readonly nodeUrls: readonly string[] | undefined;
+  readonly ledger: boolean | undefined;
+}
+
+const LEDGER_KEY_FILE = "ledger.key";
+
+/** A flag parser for `HOST:PORT`. */
+export function listenAddressFrom(text: string): ListenAddress {
+  const [, host, port] = /^(\[[0-9a-f:.]+\]|[\w.-]+):(\d{1,5})$/i.exec(text.trim()) ?? [];
+  const isPort = Number(port) >= 1 && Number(port) <= 65_535;
+  if (host !== undefined && isPort) return { host: withoutBrackets(host), port: Number(port) };
+  throw new InvalidArgumentError("It must be an address and a port, such as 0.0.0.0:7600.");
+}
+
+/** A flag parser for URLs of Quorate's APIs, which other organisations get to see. */
+export function publicUrlsFrom(text: string): readonly string[] {
+  const urls = httpUrls(text);
+  for (const url of urls) {
+    const { username, password, search, hash, hostname } = new URL(url);
+    // Commander's own error would quote the argument.
+    if (username + password + search + hash !== "")
+      throw usageError(`the URL of ${hostname} must have no user, password or query`);
+    if (["0.0.0.0", "[::]"].includes(hostname))
+      throw usageError(`${url} is no address that other machines can reach: give the host's name`);
+  }
+  return urls;
+}
+
+/** Rejects choices that can't work, before any step has changed something. */
+export function checkChoices(cluster: EtcdDeployment, choices: SubmitterChoices): void {
+  const isOn = cluster.settings.ledger.keyFile !== undefined;
+  if (choices.ledger === false && isOn && cluster.mayBeInUse)
+    throw usageError("the ledger is on, and nodes may depend on it: leave --no-ledger out");
+  if (wantsLedger(cluster, choices) && submitterUrlsOf(cluster, choices).length === 0)
+    throw usageError(
+      "give --submitter-url, at which the trustees' nodes reach the submitter. Without it they can't cosign the ledger, so `export` and `audit` would not work",
+    );
+}
+
+/** Tells the nodes where the submitter is, and the submitter where to listen. */
+export async function placeSubmitter(
+  cluster: EtcdDeployment,
+  choices: SubmitterChoices,
+  out: Output,
+): Promise<Step> {
+  const { done } = outcomesOf("submitter");
+  const { host, port } = choices.listen ?? cluster.settings.api;
+  const urls = submitterUrlsOf(cluster, choices);
+  const [url] = urls;
+  if (choices.listen !== undefined)
+    await updateConfig(cluster.submitterFile, "api", { host, port });
+  const listens = `listens on ${host.includes(":") ? `[${host}]` : host}:${port}`;
+  if (url === undefined) {
+    out.warn(
+      "the nodes have no URL of the submitter, and can't report on deliveries: give --submitter-url",
+    );
+    return done(listens);
+  }
+  for (const file of cluster.nodeFiles) await updateConfig(file, "submitter", { url });
+  for (const plain of urls.filter(isPlainHttp))
+    out.warn(
+      `${plain} is plain HTTP, so anyone on the network can read the nodes' tokens. Use a private network, or a TLS proxy: docs/operate/hosting.md#reverse-proxy`,
+    );
+  const given = new URL(url);
+  const needsProxy = isLoopback(host) && !isLoopback(given.hostname);
+  if (given.protocol === "http:" && (needsProxy || Number(given.port || 80) !== port))
+    out.warn(
+      `the submitter ${listens}, so nodes reach it at ${url} only through a proxy. If you have none, give --submitter-listen ${isLoopback(given.hostname) ? given.hostname : "0.0.0.0"}:${given.port || 80}`,
+    );
+  return done(`${urls.join(", ")}, ${listens}`);
+}
+
+/** Turns the ledger on, or notes in the submitter's configuration that it is to stay off. */
+export async function ensureLedger(
+  cluster: EtcdDeployment,
+  choices: SubmitterChoices,
+  out: Output,
+): Promise<Step> {
+  const { done, skipped } = outcomesOf("ledger");
+  const { submitterFile, nodeFiles, settings } = cluster;
+  const isOn = wantsLedger(cluster, choices);
+  const fromSubmitters = isOn ? submitterUrlsOf(cluster, choices) : [];
+  for (const file of nodeFiles) await updateConfig(file, "ledger", { sources: fromSubmitters });
+  const sources = choices.nodeUrls ?? settings.ledger.sources;
+  if (!isOn) {
+    await updateConfig(submitterFile, "ledger", { keyFile: undefined, sources });
+    return skipped("off, so `audit` does not work. --ledger turns it on");
+  }
+  if (settings.ledger.keyFile === undefined) {
+    const key = randomBytes(32).toString("hex");
+    await keepFile(join(dirname(submitterFile), LEDGER_KEY_FILE), key);
+    await updateConfig(submitterFile, "ledger", { keyFile: LEDGER_KEY_FILE, sources });
+  } else if (choices.nodeUrls !== undefined)
+    await updateConfig(submitterFile, "ledger", { sources });
+  if (sources.length === 0)
+    out.warn(
+      "the submitter knows no node's URL, so after a restore of PostgreSQL it can't fetch the ledger's missing entries. Give --node-urls, now or later",
+    );
+  return done("on");
+}
+
+/** Warns if PostgreSQL does not answer. That stops no step, because it may run elsewhere. */
+export async function checkPostgres({ settings }: EtcdDeployment, out: Output): Promise<void> {
+  const answer = await probe(async () => {
+    const pool = poolOf(settings.postgres);
+    await schemaState(pool).finally(() => pool.end());
+  });
+  if (!answer.ok)
+    out.warn(`the submitter needs PostgreSQL, which can't be used from here: ${answer.problem}`);
+}
+
+/** A `ledger` section without a key is what an earlier `--no-ledger` has left. */
+function wantsLedger(cluster: EtcdDeployment, { ledger }: SubmitterChoices): boolean {
+  const hasKey = cluster.settings.ledger.keyFile !== undefined;
+  return ledger ?? (hasKey || readConfig(cluster.submitterFile)["ledger"] === undefined);
+}
+
+/** The URLs of all submitters: from the flag, or else as the first node has them. */
+export function submitterUrlsOf(
+  cluster: EtcdDeployment,
+  choices: SubmitterChoices,
+): readonly string[] {
+  if (choices.submitterUrls !== undefined) return choices.submitterUrls;
+  const { submitter, ledger } = readConfig(cluster.nodeFiles[0] ?? "");
+  const sources: unknown = Object(ledger).sources;
+  const urls: readonly unknown[] =
+    Array.isArray(sources) && sources.length > 0 ? sources : [Object(submitter).url];
+  return urls.filter((url) => typeof url === "string");
+}
+
+function isPlainHttp(url: string): boolean {
+  const { protocol, hostname } = new URL(url);
+  return protocol === "http:" && !isLoopback(hostname);
+}
