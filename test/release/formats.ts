@@ -112,7 +112,7 @@ export const STORED: readonly StoredFormat[] = [
     ...sqlite("blocks/state.db", `${LOG_NODE}/blocks/state.db`, "the log's state"),
     reader: "log.db and state.db",
     versions: { "0.1.0": 1, "0.2.0": 4 },
-    note: "Under rules version 2 an id's row is JSON",
+    note: `Under rules version 2 an id's row is JSON. ${ADDITIONS}`,
   },
   {
     ...sqlite("votes.journal.spent", `${NODE}/votes.journal.spent`, "the index of spent keys"),

@@ -73,6 +73,7 @@ export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, S
     next: RESULT.cursor,
     caughtUp: true,
     problem: null,
+    lacking: null,
   }),
   named("Transaction", routes.transaction.answer, {
     ...VOTE,

@@ -63,6 +63,11 @@ export const outcomePage = z.object({
   problem: text
     .nullable()
     .describe("Why the node can't advance the feed. The entries that it has listed remain valid."),
+  lacking: text
+    .nullable()
+    .describe(
+      "Which earlier outcomes the feed may lack, although it lists new ones. The node keeps trying to get them.",
+    ),
 });
 /** One answer of `GET /v1/outcomes`. */
 export type OutcomePage = Json<typeof outcomePage>;

@@ -38,6 +38,7 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
     logStatus: () => log.status(),
     ports: { ...portsOf(log, parts), createCourier },
     review: { listDecided: store.listDecided, isBehind: () => log.isBehind },
+    listAborted: store.listAborted,
     ledgerIds: ledgerIds(store.state.ledger, []),
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),

@@ -197,6 +197,7 @@ export function composeNode(
       },
       feed: {
         ...order.review,
+        listAborted: order.listAborted,
         file: createFeedFile(feedPathOf(settings.journalFile), owner),
         sources: [order.ledgerIds ?? [], submitterIds(submitter) ?? []].flat(),
       },

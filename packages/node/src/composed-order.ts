@@ -56,6 +56,8 @@ export interface ComposedOrder {
    * list old decisions, and show whether the tally may lack some.
    */
   readonly review: Omit<ReviewPorts, "file">;
+  /** Lists the aborted ids for the outcome feed. Absent in etcd mode, which has no such index. */
+  readonly listAborted?: ReviewPorts["listDecided"];
   /** The ledger as a source of ids for the outcome feed, if the node keeps one. */
   readonly ledgerIds: IdSource | undefined;
   /** Asks for abort certificates that this node has missed. */

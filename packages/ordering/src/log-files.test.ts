@@ -30,6 +30,24 @@ test("open ids are read by their index, and a list continues behind an archived 
   expect(idsOf(await reader.listStored({ after: next, limit: 10 }))).toEqual(["awaiting", "lone"]);
 });
 
+test("aborted ids are listed by their index, also when they are archived", async () => {
+  const reader = new LogFiles(scratchFile("blocks"), true);
+  onTestFinished(() => reader.close());
+  const { state } = reader;
+  const statuses = { a: "ABORTED_BYZANTINE", b: "CONFIRMED", c: "ABORTED_BYZANTINE" };
+  for (const [txId, status] of Object.entries(statuses)) {
+    const snapshot = { ...emptySnapshot(txId), status, record: {} };
+    state.putTx({ snapshot, clocks: { settle: null, deadline: null, day: null } }, new Map());
+  }
+  const column = vi.spyOn(state.db, "column");
+  expect(await reader.listAborted({ after: null, limit: 1 })).toEqual({ txIds: ["a"], next: "a" });
+  expect(await reader.listAborted({ after: "a", limit: 2 })).toEqual({ txIds: ["c"], next: null });
+  const [sql, ...values] = column.mock.calls[0];
+  expect(JSON.stringify(state.db.rows(`EXPLAIN QUERY PLAN ${sql}`, ...values))).toMatch(
+    "aborted_tx",
+  );
+});
+
 test("a damaged row is named with its file and the remedy", () => {
   const reader = new LogFiles(scratchFile("blocks"), true);
   onTestFinished(() => reader.close());

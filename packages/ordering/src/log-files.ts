@@ -112,6 +112,12 @@ export class LogFiles implements CharterStore, CharterProposals {
     return { txIds, next: txIds[limit - 1] ?? null };
   };
 
+  /** Lists all aborted ids, including archived ones. It reads no other rows. */
+  listAborted: TallyRetirement["listDecided"] = async ({ after, limit }) => {
+    const txIds = this.state.abortedAfter(after ?? "", limit);
+    return { txIds, next: txIds[limit - 1] ?? null };
+  };
+
   #list(which: "open" | "stored", { after, limit }: PageRequest): TransactionsPage {
     const [day = "0", id = ""] = after?.split("/") ?? [];
     const rows = this.state.pageAfter(which, Number(day), id, limit);

@@ -27,6 +27,7 @@ export type {
   TallyContinuity,
 } from "./servers/continuity.ts";
 export type {
+  FeedComparison,
   FeedCoverage,
   FeedEntry,
   FeedFile,

@@ -128,7 +128,7 @@ test("the client votes, parks, follows events and is cancelled", async () => {
 });
 
 test("the client retries a stalled outcome feed, and is cancelled", async () => {
-  const page = { outcomes: [], next: "c", caughtUp: false, problem: "why" };
+  const page = { outcomes: [], next: "c", caughtUp: false, problem: "why", lacking: null };
   const server = createServer((_request, response) => response.end(JSON.stringify(page)));
   onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, "127.0.0.1"), "listening");

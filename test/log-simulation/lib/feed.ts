@@ -31,7 +31,12 @@ export class SeatFeed {
     this.journal = journal;
     return {
       review: { ...tally, file: createReviewFile(disk.path("records"), owner) },
-      feed: { ...tally, file: createFeedFile(disk.path("feed"), owner), sources: [] },
+      feed: {
+        ...tally,
+        listAborted: log.store.listAborted,
+        file: createFeedFile(disk.path("feed"), owner),
+        sources: [],
+      },
       requestAborts: (txIds, options) => log.deliverer.certifyAborts(txIds, options),
     };
   }

@@ -20,6 +20,7 @@ export async function writeFeedFile({ load }: Release, path: string): Promise<vo
     file.putId(hash(4), "claimed");
     file.putUnnamed({ ...RECORD, key: hash(5) });
     file.setCoverage({ fromBlock: 3n, throughBlock: 9n, hasDeployment: true });
+    file.setCompared({ atMs: 6_000, block: 8n });
   });
   await file.close();
 }
@@ -35,6 +36,7 @@ export const FEED_READERS: Readonly<Record<string, Reader>> = {
         id: file.takeId(hash(4)),
         unnamed: file.listUnnamed(file.lastUnnamed(), 9),
         coverage: file.coverage(),
+        compared: file.compared(),
       };
     } finally {
       await file.close();

@@ -20,7 +20,13 @@ const page =
   (count: number, more = {}) =>
   (after: number, response) => {
     const outcomes = Array.from({ length: count }, (_, i) => entryAt(after + i + 1));
-    const rest = { next: `c${after + count}`, caughtUp: false, problem: null, ...more };
+    const rest = {
+      next: `c${after + count}`,
+      caughtUp: false,
+      problem: null,
+      lacking: null,
+      ...more,
+    };
     response.end(JSON.stringify({ outcomes, ...rest }));
   };
 const refusal = (status: number, code: string) => (_after, response) =>

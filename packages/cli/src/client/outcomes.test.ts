@@ -34,7 +34,7 @@ async function serveFeed(answerAt: (n: number) => object) {
   const url = await serve((request, response) => {
     const { status = 200, ...answer } = answerAt(asked.length);
     asked.push(new URL(request.url, "http://localhost").searchParams.get("after"));
-    const page = { outcomes: [], next: "c2", caughtUp: true, problem: null };
+    const page = { outcomes: [], next: "c2", caughtUp: true, problem: null, lacking: null };
     response.writeHead(status).end(JSON.stringify({ ...page, ...answer }));
   });
   return { asked, words: ["outcomes", "--node", url] };

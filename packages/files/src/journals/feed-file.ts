@@ -56,7 +56,9 @@ export const FEED_FILE: SqliteFormat = {
        stamp INTEGER NOT NULL,
        from_block INTEGER,
        through_block INTEGER,
-       has_deployment INTEGER
+       has_deployment INTEGER,
+       compared_at_ms INTEGER,
+       compared_block INTEGER
      );`,
   ],
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
@@ -172,6 +174,16 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
       const sql = "UPDATE feed SET from_block = ?, through_block = ?, has_deployment = ?";
       query(sql, fromBlock, throughBlock, Number(hasDeployment));
     },
+    compared: () => {
+      const [row] = query("SELECT * FROM feed WHERE compared_block IS NOT NULL");
+      if (row === undefined) return null;
+      return {
+        atMs: row["compared_at_ms"] as number,
+        block: BigInt(row["compared_block"] as number),
+      };
+    },
+    setCompared: ({ atMs, block }) =>
+      void query("UPDATE feed SET compared_at_ms = ?, compared_block = ?", atMs, block),
 
     putId: (key, txId) => void query("INSERT OR IGNORE INTO id VALUES (?, ?)", bytesOf(key), txId),
     takeId: (key) => {

@@ -36,7 +36,12 @@ async function setUp(nodeId = "t1") {
     /** The tally's decisions, by id. */
     decided: new Map(),
     listDecided: async () => ({ txIds: [...world.decided.keys()], next: null }),
+    /** Set it to run in BFT mode. */
+    listAborted: undefined,
+    retiredThrough: null,
     sources: [],
+    /** The ids that still have their votes. */
+    recent: [],
     requested: [],
     confirmed: new Map(),
     isBehind: false,
@@ -63,6 +68,7 @@ async function setUp(nodeId = "t1") {
   );
   const store = {
     listOpen: async () => ({ transactions: [], next: null }),
+    listStored: async () => ({ transactions: world.recent.map((txId) => ({ txId })), next: null }),
     read: async (txId) => {
       const decision = world.decided.get(txId) ?? null;
       return { snapshot: { status: null, claim: decision?.value ?? null, decision } };
@@ -86,6 +92,8 @@ async function setUp(nodeId = "t1") {
         view: { record: () => null },
         sources: world.sources,
         listDecided: (page) => world.listDecided(page),
+        listAborted: world.listAborted,
+        etcd: { readRetiredThrough: async () => world.retiredThrough },
         isBehind: () => world.isBehind,
         confirmed: (txId) => world.confirmed.get(txId) ?? null,
         requestCertificate: (txId) => world.requested.push(txId),
@@ -114,6 +122,26 @@ async function setUp(nodeId = "t1") {
   onTestFinished(() => world.stop());
   await world.start();
   return world;
+}
+
+/** Makes the endpoints omit every record's event. */
+function omitEvents({ chain }) {
+  const { recordedIn } = chain;
+  vi.spyOn(chain, "recordedIn").mockImplementation(async (...range) => ({
+    ...(await recordedIn(...range)),
+    keys: [],
+  }));
+}
+
+/** Expects the answer, the check and the alert's metric to say what the feed lacks. */
+async function expectLacking(world, pattern) {
+  world.feed.checks();
+  await world.pass();
+  const { lacking, ...page } = await world.get();
+  expect(lacking).toMatch(pattern);
+  expect(page).toMatchObject({ caughtUp: true, problem: null });
+  expect(world.feed.checks()).toMatchObject([{ name: "outcome feed", detail: lacking }]);
+  expect(world.metrics.value("outcome_feed_stalled", {})).toBe(1);
 }
 
 const sourceOf = (pages) => ({ name: "the submitter", pages });
@@ -211,11 +239,23 @@ test("an abort is requested after an outage, and listed only once the journal ca
   const certified = { kind: "abort", final: false, certifiedUnder: 2 };
   await world.outcomes.put([{ txId: "missed", outcome: certified }]);
   await world.pass(120);
-  expect(await world.get()).toMatchObject({ outcomes: [], caughtUp: true });
+  expect(await world.get()).toMatchObject({ outcomes: [], caughtUp: true, lacking: null });
   // The node crashes between the journal's write and the feed's.
   await world.outcomes.put([{ txId: "missed", outcome: FINAL }]);
   await world.start();
   expect(await world.names()).toEqual(["abort missed"]);
+});
+
+test("an abort whose signatures never arrive is reported until they do", async () => {
+  const world = await setUp();
+  world.decided.set("lost", { kind: "ABORT", reason: "SILENT_FAILURE" });
+  await world.start();
+  await world.pass(60);
+  await expectLacking(world, /signatures on the abort of lost/);
+  await world.finishAbort("lost");
+  await world.pass();
+  expect(await world.get()).toMatchObject({ outcomes: [{ txId: "lost" }], lacking: null });
+  expect(world.feed.checks()).toEqual([]);
 });
 
 test("an abort is listed only once the journal has it on disk", async () => {
@@ -277,6 +317,20 @@ test("a new file gets earlier results, with ids from a source that may lie", asy
   expect(await world.names()).toEqual(["result retired", "result null"]);
 });
 
+test("an id that only the second search finds is not listed as null", async () => {
+  const world = await setUp();
+  const pages = [[], ["late"]];
+  world.sources.push(
+    sourceOf(async function* () {
+      yield pages.shift();
+    }),
+  );
+  await world.start();
+  world.chain.plant("late", 7n);
+  await world.pass(60);
+  expect(await world.names()).toEqual(["result late"]);
+});
+
 test("a source that is down delays only the results that need it, for ten minutes", async () => {
   const world = await setUp();
   world.sources.push(
@@ -312,6 +366,79 @@ test("a result whose event the endpoints omit is listed once the node has confir
   world.feed.onConfirmed(new Set(["a"]), world.chain.tip.number);
   await world.pass();
   expect((await world.get()).outcomes).toMatchObject([{ txId: "a", value: "7", chain: null }]);
+});
+
+test.each(["an outage", "a rebuild"])(
+  "a result whose event the endpoints omit after %s is found in the contract's state",
+  async (what) => {
+    const world = await setUp();
+    await world.stop();
+    if (what === "a rebuild") rmSync(world.path);
+    for (const txId of ["a", "unsent"]) world.decided.set(txId, { kind: "SUBMIT", value: 8n });
+    world.chain.plant("a", 7n);
+    omitEvents(world);
+    await world.start();
+    const outcomes = [{ txId: "a", value: "7", chain: null }];
+    expect(await world.get()).toMatchObject({ outcomes, caughtUp: true, lacking: null });
+  },
+);
+
+test("an omitted result is listed only once its record is final", async () => {
+  const world = await setUp();
+  const { chain } = world;
+  await world.stop();
+  const [final, finalizedHead] = [await chain.finalizedHead(FINALITY), chain.finalizedHead];
+  world.decided.set("a", { kind: "SUBMIT", value: 7n });
+  chain.plant("a", 7n);
+  omitEvents(world);
+  const heads = vi
+    .spyOn(chain, "finalizedHead")
+    .mockImplementation(async ({ blocks }) => (blocks === 0 ? final : finalizedHead(FINALITY)));
+  await world.start();
+  await world.pass(120);
+  expect(await world.names()).toEqual([]);
+  heads.mockRestore();
+  await world.pass(60);
+  expect(await world.names()).toEqual(["result a"]);
+});
+
+test("an omitted result that has left etcd is found through a source, whose outage is reported", async () => {
+  const world = await setUp();
+  await world.stop();
+  world.chain.plant("retired", 7n);
+  world.retiredThrough = world.chain.tip.number;
+  omitEvents(world);
+  const pages = vi.fn(() => {
+    throw new Error("it does not answer");
+  });
+  world.sources.push(sourceOf(pages));
+  await world.start();
+  await expectLacking(world, /compared with the submitter \(it does not answer/);
+  pages.mockImplementation(async function* () {
+    yield ["invented", "retired"];
+  });
+  await world.pass();
+  expect(await world.get()).toMatchObject({ outcomes: [{ txId: "retired" }], lacking: null });
+  pages.mockClear();
+  await world.start();
+  expect(pages).not.toHaveBeenCalled();
+});
+
+test("in BFT mode a restart reads only recent and aborted ids, and a long outage all ids", async () => {
+  const world = await setUp();
+  await world.stop();
+  world.listAborted = async () => ({ txIds: ["missed"], next: null });
+  world.decided.set("missed", { kind: "ABORT", reason: "SILENT_FAILURE" });
+  world.recent.push("a");
+  world.chain.plant("a", 7n);
+  const listDecided = vi.spyOn(world, "listDecided");
+  await world.start();
+  expect([await world.names(), world.requested[0]]).toEqual([["result a"], "missed"]);
+  expect(listDecided).not.toHaveBeenCalled();
+  await world.stop();
+  await world.pass(2 * 3_600);
+  await world.start();
+  expect(listDecided).toHaveBeenCalledOnce();
 });
 
 test("the answer and the check say why the feed can't advance", async () => {
@@ -392,7 +519,7 @@ test.each(["earlier records", "a gap", "the node's own reads"])(
 test("the scan of the tally reads each page once, despite a failure and a new proposal", async () => {
   const world = await setUp();
   const asked = [];
-  world.listDecided = async ({ after }) => {
+  world.listAborted = async ({ after }) => {
     if (asked.push(after) === 2) throw new Error("etcd has no leader");
     return { txIds: [], next: after === null ? "second" : null };
   };

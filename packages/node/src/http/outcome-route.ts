@@ -8,7 +8,9 @@ export interface OutcomeContext {
   /** The fingerprint of the cluster's first charter. */
   readonly cluster: string;
   readonly nodeId: string;
-  readonly feed: () => Pick<OutcomeFeed, "read" | "nextEntries" | "problem"> | undefined;
+  readonly feed: () =>
+    | Pick<OutcomeFeed, "read" | "nextEntries" | "problem" | "lacking">
+    | undefined;
 }
 
 /** Maximum requests that wait for an entry, or whose page is being sent. These hold up to 60 MB. */
@@ -59,6 +61,7 @@ export function addOutcomeRoute(app: OpsServer["app"], context: OutcomeContext):
       next: cursorOf(read.next, node),
       caughtUp: read.isCaughtUp,
       problem: feed.problem,
+      lacking: feed.lacking,
     };
   });
 }

@@ -42,6 +42,14 @@ export interface FeedCoverage {
   readonly hasDeployment: boolean;
 }
 
+/** When the feed was last known to lack no result that the contract's state holds. */
+export interface FeedComparison {
+  /** In ms since the Unix epoch. */
+  readonly atMs: number;
+  /** The last block that the feed covered then. */
+  readonly block: bigint;
+}
+
 /**
  * The file of a node's outcome feed. Besides the entries, it has the two halves of results that
  * can't be listed yet: ids whose record is not final, and *unnamed* records, whose id is unknown.
@@ -69,6 +77,8 @@ export interface FeedFile {
 
   coverage(): FeedCoverage | null;
   setCoverage(coverage: FeedCoverage): void;
+  compared(): FeedComparison | null;
+  setCompared(comparison: FeedComparison): void;
 
   putId(key: Hex, txId: TxId): void;
   /** Removes the key's id, and returns it. */

@@ -6,7 +6,6 @@ import {
   type TallyFeed,
   type TallyRetirement,
 } from "@quorate/ports";
-import type { FeedFile } from "@quorate/ports/internal";
 import { eachAlone, Job, type JobPlan, type Running, runTogether } from "@quorate/runtime";
 import { PAGE } from "../../shared/tally/open-index.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
@@ -14,10 +13,9 @@ import type { FeedRecords } from "./feed-records.ts";
 import type { FeedWriter, FinalAbort } from "./feed-writer.ts";
 import { paced, restAfter } from "./paced.ts";
 
-export interface AbortsDependencies
-  extends Uses<"clock" | "problems" | "view">,
-    Pick<TallyRetirement, "listDecided"> {
-  readonly file: FeedFile;
+export interface AbortsDependencies extends Uses<"clock" | "problems" | "view"> {
+  /** Lists all aborted ids, and may list other ids too. */
+  readonly listAborted: TallyRetirement["listDecided"];
   readonly writer: FeedWriter;
   readonly records: Pick<FeedRecords, "isFilling">;
   readonly outcomes: Pick<OutcomeJournal, "get" | "put" | "all" | "finalAborts">;
@@ -48,8 +46,11 @@ const POSTPONED_MS = 1_000;
 const ASK_MS = { first: 10_000, max: 3_600_000 } as const;
 /** The ids in one round: as many as the node requests before the next round. */
 const ASKED_MAX = 5 * ABORT_REQUEST_IDS_MAX;
-/** The feed counts as caught up without a missed abort after this many requests for it. */
-const REQUESTS_AWAITED = 3;
+/**
+ * After this many requests the feed stops waiting for an abort's certificate, and reports that it
+ * lacks the abort. A new abort gets about ten minutes, because trustees may still be signing it.
+ */
+const REQUESTS_AWAITED = { missed: 3, new: 7 } as const;
 
 interface Request {
   /** When the certificate is requested next, by the monotonic clock. */
@@ -80,6 +81,7 @@ export class FeedAborts implements Running {
   /** The scan in progress: the call that it serves, and where its next page of the tally begins. */
   #progress: { readonly wanted: number; after: string | null } | null = null;
   #hasDropped = false;
+  #unanswered: { readonly first: TxId; readonly count: number } | null = null;
 
   constructor(dependencies: AbortsDependencies) {
     this.#deps = dependencies;
@@ -96,9 +98,17 @@ export class FeedAborts implements Running {
   get isComplete(): boolean {
     const requests = this.#pending.values();
     const awaitsMissed = requests.some(
-      ({ isMissed, count }) => isMissed && count < REQUESTS_AWAITED,
+      ({ isMissed, count }) => isMissed && count < REQUESTS_AWAITED.missed,
     );
     return this.#isScanned && this.#due.size === 0 && !this.#hasDropped && !awaitsMissed;
+  }
+
+  /** Describes the aborts whose certificates were requested without success, or is null. */
+  get lacking(): string | null {
+    if (this.#unanswered === null) return null;
+    const { first, count } = this.#unanswered;
+    const more = count > 1 ? ` and of ${count - 1} more ids` : "";
+    return `this node can't get the signatures on the abort of ${first}${more}`;
   }
 
   /** The number of the tally's aborts that are not final at this node. */
@@ -185,12 +195,12 @@ export class FeedAborts implements Running {
 
   /** Scans one page of the tally, so that a failure repeats only that page. */
   async #scan(options: Options): Promise<void> {
-    const { listDecided, clock } = this.#deps;
+    const { listAborted, clock } = this.#deps;
     if (this.#isScanned) return;
     const progress = this.#progress ?? { wanted: await this.#beginScan(options), after: null };
     this.#progress = progress;
     const beganMs = clock.monotonicMs();
-    const { txIds, next } = await listDecided({ after: progress.after, limit: PAGE }, options);
+    const { txIds, next } = await listAborted({ after: progress.after, limit: PAGE }, options);
     await this.#scanPage(txIds, options);
     progress.after = next;
     if (next === null) {
@@ -217,11 +227,8 @@ export class FeedAborts implements Running {
   }
 
   async #scanPage(txIds: readonly TxId[], options: Options): Promise<void> {
-    const { file, writer, store } = this.#deps;
-    const unknown = txIds.filter((txId) => {
-      const key = writer.keyOf(txId);
-      return file.entriesOf(key).length === 0 && file.getUnnamed(key) === undefined;
-    });
+    const { writer, store } = this.#deps;
+    const unknown = txIds.filter((txId) => !writer.knows(txId));
     await eachAlone(unknown, async (txId) => {
       const { snapshot } = await store.read(txId, options);
       if (snapshot.claim !== null) writer.noteId(txId);
@@ -240,10 +247,23 @@ export class FeedAborts implements Running {
       this.onAborted(txId);
       requestCertificate(txId);
     }
+    this.#countUnanswered();
     if (this.#hasDropped && this.#due.size === 0 && this.#pending.size < IDS_MAX / 2) {
       this.#hasDropped = false;
       this.scanAgain();
     }
+  }
+
+  #countUnanswered(): void {
+    const { outcomes } = this.#deps;
+    const txIds = [...this.#pending].flatMap(([txId, { isMissed, count }]) => {
+      if (count < REQUESTS_AWAITED[isMissed ? "missed" : "new"]) return [];
+      const outcome = outcomes.get(txId);
+      // A certified abort only waits for the previous charter to expire.
+      return outcome?.kind === "abort" && outcome.certifiedUnder !== undefined ? [] : txId;
+    });
+    const [first] = txIds;
+    this.#unanswered = first === undefined ? null : { first, count: txIds.length };
   }
 }
 

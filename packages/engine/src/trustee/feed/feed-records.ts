@@ -1,4 +1,4 @@
-import type { TxId, Value } from "@quorate/core";
+import type { ResultItem, TxId, Value } from "@quorate/core";
 import { BlockSpan } from "@quorate/core/internal";
 import type { Chain, RecordedKeys } from "@quorate/ports";
 import type { FeedCoverage, FinalRecord } from "@quorate/ports/internal";
@@ -34,8 +34,11 @@ export const RECORD_JOBS = {
 
 /** How long a read of the contract's records counts as recent, in ms. The node polls every 10 s. */
 const RECENT_MS = 30_000;
-/** The pause after a write, in ms, so that a busy node writes in batches. */
-const BATCH_MS = 200;
+/**
+ * The pause after a write, in ms, so that a busy node writes in batches. It grows with the write's
+ * records, because fewer writes mean fewer syncs, and fewer copies of the index's pages.
+ */
+const BATCH_MS = { min: 200, perRecord: 10, max: 1_000 } as const;
 /**
  * Maximum records in memory, and maximum confirmed ids. If the disk fails and more arrive, the
  * feed later reads those blocks itself.
@@ -91,6 +94,14 @@ export class FeedRecords implements Running {
     return this.#coverage?.hasDeployment === true && !isWaiting && this.#isRecent(this.#atHeadMs);
   }
 
+  /** The block through which the file has all logs since the deployment. Null while it has a gap. */
+  get completeThrough(): bigint | null {
+    const coverage = this.#coverage;
+    if (!coverage?.hasDeployment || !this.#isRecent(this.#atHeadMs)) return null;
+    const hasGap = this.#passed !== null && this.#passed.fromBlock > coverage.throughBlock + 1n;
+    return hasGap ? null : coverage.throughBlock;
+  }
+
   /** Whether earlier records are being read, so that many more are about to arrive. */
   get isFilling(): boolean {
     const isFailing = this.#deps.problems.ofTasks([RECORD_JOBS.older]).length > 0;
@@ -135,18 +146,36 @@ export class FeedRecords implements Running {
     this.#jobs.newer.wake();
   }
 
+  /** Lists results that the contract's state holds at a block whose logs lacked their events. */
+  async addOmitted(results: readonly ResultItem[]): Promise<void> {
+    const { writer, logger } = this.#deps;
+    const unlisted = results.filter(({ txId }) => !writer.has(txId, "result"));
+    if (unlisted.length === 0) return;
+    for (const { txId } of unlisted) writer.noteId(txId);
+    const keys = unlisted.map(({ txId, value }) => ({ key: writer.keyOf(txId), value }));
+    await this.#store(keys, this.#covered());
+    logger.warn(
+      "the chain endpoints have omitted the events of some results: add another provider",
+      {
+        key: keys[0]?.key,
+        results: keys.length,
+      },
+    );
+  }
+
   #isRecent(atMs: number | null): boolean {
     return atMs !== null && this.#deps.clock.monotonicMs() - atMs < RECENT_MS;
   }
 
   async #storeNewer(options: Options): Promise<void> {
     const passed = this.#passed;
-    if (passed === null) return await this.#addOmitted();
+    if (passed === null) return await this.#addConfirmed();
     const next = (this.#coverage?.throughBlock ?? passed.fromBlock - 1n) + 1n;
     if (next < passed.fromBlock) return await this.#readGap(next, passed.fromBlock - 1n, options);
     await this.#storePassed(passed);
-    await this.#addOmitted();
-    await this.#deps.clock.sleep(BATCH_MS, options);
+    await this.#addConfirmed();
+    const pauseMs = BATCH_MS.min + BATCH_MS.perRecord * passed.keys.length;
+    await this.#deps.clock.sleep(Math.min(pauseMs, BATCH_MS.max), options);
   }
 
   async #storePassed(passed: RecordedSpan): Promise<void> {
@@ -177,30 +206,19 @@ export class FeedRecords implements Running {
    * Adds results that the node has found in the contract's state, although the endpoints have not
    * listed their events. An index of logs can omit one without an error.
    */
-  async #addOmitted(): Promise<void> {
-    const { writer, confirmed, logger } = this.#deps;
+  async #addConfirmed(): Promise<void> {
+    const { writer, confirmed } = this.#deps;
     const throughBlock = this.#coverage?.throughBlock ?? -1n;
     const due = this.#confirmed.filter(({ block }) => block <= throughBlock);
     const unlisted = due.flatMap(({ txIds }) =>
       [...txIds].filter((id) => !writer.has(id, "result")),
     );
     if (unlisted.length > 0) await writer.name(unlisted);
-    const omitted = unlisted.flatMap((txId) => {
-      const value = writer.has(txId, "result") ? null : confirmed(txId);
-      if (value === null) return [];
-      writer.noteId(txId);
-      return { key: writer.keyOf(txId), value };
+    const results = unlisted.flatMap((txId) => {
+      const value = confirmed(txId);
+      return value === null ? [] : { txId, value };
     });
-    if (omitted.length > 0) {
-      await this.#store(omitted, this.#covered());
-      logger.warn(
-        "the chain endpoints have omitted the events of some results: add another provider",
-        {
-          key: omitted[0]?.key,
-          results: omitted.length,
-        },
-      );
-    }
+    await this.addOmitted(results);
     this.#confirmed = this.#confirmed.filter((one) => !due.includes(one));
   }
 

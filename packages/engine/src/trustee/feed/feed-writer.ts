@@ -1,4 +1,5 @@
 import { type AbortReason, type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
+import { RecentCache } from "@quorate/core/internal";
 import type { Hex } from "@quorate/ports";
 import type { FeedCoverage, FeedFile, FeedOutcome, FinalRecord } from "@quorate/ports/internal";
 import { News } from "@quorate/runtime";
@@ -24,6 +25,8 @@ interface WriterDependencies extends Uses<"clock" | "logger"> {
  * to this many. A dropped id is searched for when its record appears.
  */
 const IDS_MAX = 50_000;
+/** The results that are remembered as listed: those of several seconds at full load. */
+const LISTED_MAX = 10_000;
 
 /**
  * The only writer of the feed's file. It lists each outcome at most once, however often it is
@@ -43,6 +46,8 @@ export class FeedWriter {
    */
   #newIds = new Map<Hex, TxId>();
   #olderIds = new Map<Hex, TxId>();
+  /** The keys of recently listed results. The node confirms each soon, which then needs no query. */
+  readonly #listed = new RecentCache<Hex, true>(LISTED_MAX);
   #size = 0;
   #coverage: FeedCoverage | null = null;
 
@@ -71,7 +76,16 @@ export class FeedWriter {
   }
 
   has(txId: TxId, kind: FeedOutcome["kind"]): boolean {
-    return this.#deps.file.entriesOf(this.keyOf(txId)).some((entry) => entry.kind === kind);
+    const key = this.keyOf(txId);
+    if (kind === "result" && this.#listed.get(key)) return true;
+    return this.#deps.file.entriesOf(key).some((entry) => entry.kind === kind);
+  }
+
+  /** Whether the file has an entry or an unnamed record for this id. */
+  knows(txId: TxId): boolean {
+    const { file } = this.#deps;
+    const key = this.keyOf(txId);
+    return file.entriesOf(key).length > 0 || file.getUnnamed(key) !== undefined;
   }
 
   /** Remembers an id that may get a record. It touches no file. */
@@ -82,9 +96,8 @@ export class FeedWriter {
   /** Writes the ids that were in memory at the previous call, and still are. */
   async storeOlderIds(): Promise<void> {
     const { file } = this.#deps;
-    const ids = this.#olderIds;
-    await this.#write(() => {
-      for (const [key, txId] of ids) {
+    file.transact(() => {
+      for (const [key, txId] of this.#olderIds) {
         const record = file.getUnnamed(key);
         if (record !== undefined) this.#listUnnamed(record, txId);
         else if (file.entriesOf(key).length === 0) file.putId(key, txId);
@@ -92,16 +105,19 @@ export class FeedWriter {
     });
     this.#olderIds = this.#newIds;
     this.#newIds = new Map();
+    await this.#publish();
   }
 
   /** Lists the records whose ids are known, and keeps the others as unnamed records. */
   async addRecords(records: readonly FinalRecord[], coverage: FeedCoverage): Promise<void> {
     const { file } = this.#deps;
+    const listed: Hex[] = [];
     file.transact(() => {
-      for (const record of records) this.#addRecord(record);
+      for (const record of records) if (this.#addRecord(record)) listed.push(record.key);
       file.setCoverage(coverage);
     });
     this.#coverage = coverage;
+    for (const key of listed) this.#listed.set(key, true);
     for (const { key } of records) {
       this.#newIds.delete(key);
       this.#olderIds.delete(key);
@@ -155,15 +171,17 @@ export class FeedWriter {
     });
   }
 
-  #addRecord(record: FinalRecord): void {
+  /** @returns whether the result is listed now */
+  #addRecord(record: FinalRecord): boolean {
     const { file } = this.#deps;
     const { key } = record;
     const listed = file.entriesOf(key);
-    if (listed.some(({ kind }) => kind === "result")) return;
+    if (listed.some(({ kind }) => kind === "result")) return true;
     const recent = this.#newIds.get(key) ?? this.#olderIds.get(key);
-    const txId = file.takeId(key) ?? recent ?? listed[0]?.txId;
+    const txId = recent ?? file.takeId(key) ?? listed[0]?.txId;
     if (txId) this.#list({ ...record, kind: "result", txId, reason: null }, listed);
     else file.putUnnamed(record);
+    return Boolean(txId);
   }
 
   #listUnnamed(record: FinalRecord, txId: TxId | null): void {

@@ -46,6 +46,17 @@ export function tallyIds(
   };
 }
 
+/** The tally's unfinished ids, and then those that still have their votes. */
+export function recentIds(store: TransactionLists): IdSource {
+  return {
+    name: "the tally's recent ids",
+    async *pages(options) {
+      for (const list of ["listOpen", "listStored"] as const)
+        for await (const page of pagesOf(store, list, options)) yield page.map(({ txId }) => txId);
+    },
+  };
+}
+
 async function* decidedIds(
   listDecided: TallyRetirement["listDecided"],
   options: Options,

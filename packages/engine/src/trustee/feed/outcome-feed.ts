@@ -11,19 +11,22 @@ import { ABORT_JOBS, FeedAborts } from "./feed-aborts.ts";
 import { FeedRecords, RECORD_JOBS, type RecordsDependencies } from "./feed-records.ts";
 import { type FeedOptions, FeedWriter } from "./feed-writer.ts";
 import { IdSearch, SEARCH_JOB } from "./id-search.ts";
-import { type IdSource, journalIds, tallyIds } from "./id-sources.ts";
+import { type IdSource, journalIds, recentIds, tallyIds } from "./id-sources.ts";
+import { type OmissionDependencies, OmissionSearch } from "./omission-search.ts";
 
 /** What a node needs to keep an outcome feed. */
-export interface FeedPorts extends Pick<ReviewPorts, "listDecided" | "isBehind"> {
+export interface FeedPorts extends Pick<ReviewPorts, "listDecided" | "isBehind" | "etcd"> {
   readonly file: FeedFile;
+  /** Set in BFT mode, where `listDecided` lists every id that the cluster has ever had. */
+  readonly listAborted?: ReviewPorts["listDecided"] | undefined;
   /** The sources of ids besides the node's journal and tally, in the order in which to read them. */
   readonly sources: readonly IdSource[];
 }
 
 export interface FeedDependencies
   extends FeedPorts,
-    Pick<RecordsDependencies, "chain">,
     NodeUses<"clock" | "logger" | "problems" | "view" | "metrics"> {
+  readonly chain: RecordsDependencies["chain"] & OmissionDependencies["chain"];
   readonly store: Pick<TallyFeed, "read"> & TransactionLists;
   readonly outcomes: OutcomeJournal;
   readonly confirmed: (txId: TxId) => Value | null;
@@ -59,14 +62,17 @@ const STUCK_MS = 30_000;
 /** How long a forged outcome is reported, in ms. Its entry keeps the flag for ever. */
 const FORGED_MS = 86_400_000;
 
+const joined = (texts: readonly (string | null)[]): string | null =>
+  texts.filter((text) => text !== null).join("; ") || null;
+
 /**
  * A node's durable list of final results and final aborts, each once, in an order that never
  * changes. It only listens to the rest of the node, so no vote or signature waits for it, and the
  * node runs on if its file fails.
  *
- *     final records ──→ FeedRecords ──┐
- *     claims, IdSearch ── their ids ──┼─→ FeedWriter ─→ file ─→ read
- *     outcome journal ─→ FeedAborts ──┘
+ *     logs, OmissionSearch ─→ FeedRecords ──┐
+ *     claims, IdSearch ───── their ids ─────┼─→ FeedWriter ─→ file ─→ read
+ *     outcome journal ──────→ FeedAborts ───┘
  */
 export class OutcomeFeed implements Running {
   readonly #deps: FeedDependencies;
@@ -74,6 +80,7 @@ export class OutcomeFeed implements Running {
   readonly #records: FeedRecords;
   readonly #aborts: FeedAborts;
   readonly #search: IdSearch;
+  readonly #omissions: OmissionSearch;
   #state: "new" | "open" | "stopped" = "new";
   #forged: readonly FeedEntry[] = [];
   /** When the present problem began, by the monotonic clock. */
@@ -88,11 +95,15 @@ export class OutcomeFeed implements Running {
     const onStored = (): void => this.#search.wake();
     const records = new FeedRecords(options, { ...dependencies, writer, onStored });
     const parts = { ...dependencies, writer, records, isBehind };
-    const nearSources = [journalIds(outcomes), tallyIds(store, listDecided)];
+    const { listAborted } = dependencies;
+    const tally = tallyIds(store, listDecided);
+    const recent = listAborted && recentIds(store);
+    const nearSources = [journalIds(outcomes), recent ?? [], tally].flat();
     this.#writer = writer;
     this.#records = records;
-    this.#aborts = new FeedAborts(parts);
+    this.#aborts = new FeedAborts({ ...parts, listAborted: listAborted ?? listDecided });
     this.#search = new IdSearch({ ...parts, nearSources, farSources: sources });
+    this.#omissions = new OmissionSearch({ ...parts, tally, recent, farSources: sources });
   }
 
   async run(options: Options): Promise<void> {
@@ -117,8 +128,8 @@ export class OutcomeFeed implements Running {
     await new Job(opening, this.#deps).run(untilOpen);
     if (options.signal.aborted) return;
     this.#state = "open";
-    const parts = [this.#records, this.#aborts, this.#search, new Job(keeping, this.#deps)];
-    await runTogether(parts, options);
+    const parts = [this.#records, this.#aborts, this.#search, this.#omissions];
+    await runTogether([...parts, new Job(keeping, this.#deps)], options);
   }
 
   /** Call after `run` has ended. It answers the readers that wait. */
@@ -146,6 +157,7 @@ export class OutcomeFeed implements Running {
   /** Call when the node has missed changes of the tally, as in a snapshot or a compaction. */
   onGap(): void {
     this.#aborts.scanAgain();
+    this.#omissions.onGap();
   }
 
   onRecorded(span: RecordedSpan): void {
@@ -197,13 +209,17 @@ export class OutcomeFeed implements Running {
     return this.#ownProblem ?? (isStuck ? stuck : null);
   }
 
+  /** Which outcomes the feed may lack although it advances, or null if there is no such doubt. */
+  get lacking(): string | null {
+    return joined([this.#aborts.lacking, this.#omissions.problem]);
+  }
+
   /** Leaves out a stuck log, which has a check and an alert of its own. */
   get #ownProblem(): string | null {
     const { problems, readerJob } = this.#deps;
     const stale = this.#state === "open" ? this.#records.problem : null;
     const failures = problems.ofTasks(stale === null ? ALL_JOBS : [...ALL_JOBS, readerJob]);
-    const texts = [stale, ...failures.map(({ text }) => text), this.#search.problem];
-    return texts.filter((text) => text !== null).join("; ") || null;
+    return joined([stale, ...failures.map(({ text }) => text), this.#search.problem]);
   }
 
   /**
@@ -212,7 +228,7 @@ export class OutcomeFeed implements Running {
    */
   checks(): readonly Check[] {
     const { clock, metrics } = this.#deps;
-    const problem = this.#ownProblem;
+    const problem = joined([this.#ownProblem, this.lacking]);
     const nowMs = clock.monotonicMs();
     this.#problemSinceMs = problem === null ? null : (this.#problemSinceMs ?? nowMs);
     const isLasting = nowMs - (this.#problemSinceMs ?? nowMs) >= LASTING_MS;
@@ -229,7 +245,8 @@ export class OutcomeFeed implements Running {
   get #isComplete(): boolean {
     const { file, isBehind } = this.#deps;
     const isWritten = file.lastUnnamed() === null && file.size() === this.#writer.size;
-    return isWritten && this.#records.isComplete && this.#aborts.isComplete && !isBehind?.();
+    const parts = [this.#records, this.#aborts, this.#omissions];
+    return isWritten && parts.every(({ isComplete }) => isComplete) && !isBehind?.();
   }
 
   #whyClosed(): string {
