@@ -12,6 +12,7 @@ export async function openCharterWorld({
   version = 2,
   chainOf,
   endpoints,
+  feedOf,
   ...more
 } = {}) {
   const keys = testCluster({
@@ -26,6 +27,7 @@ export async function openCharterWorld({
     cluster,
     chainOf,
     endpoints,
+    feedOf,
   });
   const { seats, chain, clock } = world;
 

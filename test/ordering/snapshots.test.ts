@@ -1,9 +1,10 @@
 import { emptyJournal } from "@quorate/consensus";
-import { changeRules, restartLog, unwrap, utf8 } from "@quorate/core";
+import { changeRules, LIMITS, restartLog, unwrap, utf8 } from "@quorate/core";
 import { audit } from "@quorate/ledger";
 import { planRestart, StateStore, writeHalt } from "@quorate/ordering";
-import { txIdOf } from "@quorate/testkit";
-import { beforeEach, expect, test } from "vitest";
+import { scratchFile, txIdOf } from "@quorate/testkit";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { createFeedFile } from "../../packages/files/src/journals/feed-file.ts";
 import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 import { crashStorage, memoryStorage } from "./memory-storage.ts";
@@ -74,6 +75,35 @@ test("a running node that falls behind the pruned blocks updates its view, and s
   await start(3);
   await working(1, [3]);
   expect(logged(3, "rejoins")).toEqual([]);
+});
+
+test("a node's outcome feed learns of an archived abort in a snapshot", async () => {
+  const { loneTransactionMs } = LIMITS;
+  Object.assign(LIMITS, { loneTransactionMs: 3_000 });
+  onTestFinished(() => void Object.assign(LIMITS, { loneTransactionMs }));
+  const opened = createFeedFile(scratchFile("feed"), { cluster: "0x" });
+  // The simulated clock does not wait for real I/O.
+  await opened.open();
+  onTestFinished(() => opened.close());
+  const file = { ...opened, close: async () => {} };
+  const feedOf = ({ listDecided, listAborted }, index: number) =>
+    index === 3 ? { file, listDecided, listAborted, sources: [] } : undefined;
+  const { cast, prune, order, peerOf, seats, until, logged, clock, agreed } = await begin({
+    feedOf,
+  });
+  const waitingAborts = () => seats[3].metrics.value("outcome_feed_waiting", { kind: "abort" });
+  // The search that follows the start ends first.
+  await clock.advance(40_000);
+  order.links.isLost = (to) => to === peerOf(3);
+  for (const index of [0, 1, 2]) await cast("split", index, [index]);
+  await clock.advance(1_000);
+  expect((await agreed("split", [0, 1, 2])).status).toBe("ABORTED_BYZANTINE");
+  // The id is archived, so installing the snapshot publishes no change for it.
+  await clock.advance(10_000);
+  await prune();
+  order.links.isLost = () => false;
+  await until("it installs", () => logged(3, "snapshot is installed").length > 0);
+  await until("the feed waits for the abort's signatures", () => waitingAborts() === 1);
 });
 
 test("an installation that is stopped leaves the old state, and needs no second download", async () => {

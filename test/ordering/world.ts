@@ -90,10 +90,16 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
  * Real nodes over one ordering, under a simulated clock. They stop with the test.
  * @param cluster may have further nodes after the founders, which `start` starts
  * @param chainOf what a node's endpoint shows of the chain
+ * @param feedOf the ports of a node's outcome feed, if it keeps one
  */
 export async function openWorld(
   makeOrder,
-  { cluster = CLUSTER, endpoints = 1, chainOf = (chain, _index) => chain } = {},
+  {
+    cluster = CLUSTER,
+    endpoints = 1,
+    chainOf = (chain, _index) => chain,
+    feedOf = (_store, _index) => undefined,
+  } = {},
 ) {
   const founders = [...cluster.set.trustees.keys()];
   const clock = new SimClock();
@@ -150,6 +156,7 @@ export async function openWorld(
         ...ports,
         charters,
         certifier,
+        feed: feedOf(ports.store, index),
         gossip: new MemoryGossip(cluster.nodes[index], network),
         journal: memoryVoteJournal(),
         outcomes: memoryOutcomeJournal(),
