@@ -1,6 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { glob, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { promisify } from "node:util";
@@ -122,6 +122,17 @@ async function prepareBackends() {
   ];
 }
 
+async function forgetIdInFeeds(txId: string) {
+  for (const trustee of ["trustee-1", "trustee-2"]) {
+    await dev("stop", trustee);
+    for await (const path of glob(`${project}/.quorate/dev/*/cluster/${trustee}/**/*.feed`)) {
+      using feed = new DatabaseSync(path);
+      feed.prepare("UPDATE entry SET tx_id = NULL WHERE tx_id = ?").run(txId);
+    }
+    await dev("restart", trustee);
+  }
+}
+
 test("the two recipes agree on each retry, and store each outcome once across crashes and refused cursors", {
   timeout: 300_000,
 }, async ({ skip }) => {
@@ -174,8 +185,12 @@ test("the two recipes agree on each retry, and store each outcome once across cr
     ...["early:1", "split:1", "split:2", "split:3"].map((txId) => `${txId} abort -`),
   );
 
-  // Each backend gets the other node's cursor, and loses a row that it must read again.
+  // Each backend gets the other node's cursor, and loses a row that it must read again. The feeds
+  // now list that result without its id, and its job still waits, behind one with a malformed name.
   await crash(async () => {
+    await forgetIdInFeeds("job-0:1");
+    await inBoth(`INSERT INTO job (name, value, answer)
+      VALUES ('bad name', '42', 'TX_ID_INVALID'), ('job-0', '42', 'RECORDED')`);
     const cursors = (await linesIn("SELECT cursor FROM feed")).flat().toReversed();
     for (const [i, { query }] of backends.entries())
       await query(`UPDATE feed SET cursor = '${cursors[i]}'`);
@@ -183,9 +198,18 @@ test("the two recipes agree on each retry, and store each outcome once across cr
   });
   await expectOutcomes();
   for (const { printed } of running) expect(printed()).toContain("another node's feed");
+  await inBoth("DELETE FROM job WHERE name = 'bad name'");
   await soon(() => linesIn("SELECT tx_id FROM job")).toEqual([["split:3"], ["split:3"]]);
+
+  // The node refuses these values. With "split", the first 1,024 jobs end before "z".
+  const refused = Array.from({ length: 1_022 }, (_, i) => `('a-${i}', '', 'VALUE_INVALID')`);
+  await inBoth(`INSERT INTO job (name, value, answer)
+    VALUES ${refused.join()}, ('y', '', NULL), ('z', '', NULL)`);
+  const unanswered = () => linesIn("SELECT name FROM job WHERE answer IS NULL AND name > 'x'");
+  await soon(unanswered).toEqual([["z"], ["z"]]);
 
   const { stdout } = await quorate("outcomes", "--json", "--node", urls[0]!);
   const listed = stdout.trim().split("\n");
+  expect(listed.filter((line) => JSON.parse(line).txId === null)).toHaveLength(1);
   expect(listed).toHaveLength((await backends[0].query("SELECT 1 FROM outcome")).length);
 });

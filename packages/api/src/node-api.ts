@@ -22,7 +22,7 @@ import {
   installationLook,
   routesReport,
 } from "./observers/observed-routes.ts";
-import { OUTCOMES_ROUTE } from "./outcomes.ts";
+import { OUTCOMES_ROUTE, RECORD_KEY_ROUTE } from "./outcomes.ts";
 import { BAN_QUERY, LIFT_ROUTE } from "./precharter.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
@@ -244,6 +244,7 @@ export const NODE_API = {
       refusals: ["NO_SUBMITTER", "NEVER_QUEUED", "SUBMITTER_UNAVAILABLE"],
     },
     outcomes: OUTCOMES_ROUTE,
+    recordKey: RECORD_KEY_ROUTE,
     events: {
       ...READ,
       path: "/v1/events",

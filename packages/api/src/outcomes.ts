@@ -84,3 +84,15 @@ export const OUTCOMES_ROUTE = {
   answer: outcomePage,
   refusals: ["CURSOR_INVALID", "CURSOR_FOREIGN", "CURSOR_OUTDATED", "FEED_UNAVAILABLE"],
 } as const satisfies Route;
+
+export const RECORD_KEY_ROUTE = {
+  method: "GET",
+  access: "read",
+  path: "/v1/transactions/:txId/key",
+  summary: "An id's key in the contract",
+  description:
+    "It is computed from the id and the cluster's name, so the node need not know the id. Use it to recognize an outcome whose `txId` is null.",
+  params: z.object({ txId }),
+  answer: z.object({ key: outcomeEntry.shape.key }),
+  refusals: [],
+} as const satisfies Route;

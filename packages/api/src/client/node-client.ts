@@ -48,7 +48,8 @@ type LaterMethod =
   | "reportBridge"
   | "checkDeposits"
   | "deposits"
-  | "outcomes";
+  | "outcomes"
+  | "recordKey";
 
 interface WaitOptions extends CallOptions {
   /**
@@ -173,6 +174,18 @@ export function createNodeClient(access: ApiAccess) {
      */
     outcomes: (options: OutcomeOptions = {}): AsyncGenerator<OutcomeEntry, void> =>
       readOutcomes(server, options),
+    /**
+     * An id's key in the contract, by which you can recognize an outcome whose `txId` is null.
+     * @example
+     * ```ts
+     * import { createNodeClient } from "quorate/client";
+     *
+     * const node = createNodeClient({ url: "http://127.0.0.1:7701", token: process.env.TOKEN });
+     * console.log(await node.recordKey("invoice-17"));
+     * ```
+     */
+    recordKey: async (txId: string, options: CallOptions = {}): Promise<string> =>
+      (await ask(routes.recordKey, { ...options, params: { txId } })).key,
     /**
      * Yields each committed change once and in order, and reconnects as needed. A `hello` message
      * means that earlier changes are not replayed, so read the current state when you get one.
