@@ -117,7 +117,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
     file.exec(`UPDATE deposit SET ${times.map(back).join()}`);
   }
   await kept(startObserver(0));
-  await verdict("warn", /no relay is working.*"dollars" has 3 deposits .* for (19|2\d) min/);
+  await verdict("warn", /have not been paid.*"dollars" has 3 deposits .* for (19|2\d) min/);
   await rowOf(unpaid[0])
     .getByText(/(19|2\d) min/)
     .waitFor();

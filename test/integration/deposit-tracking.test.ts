@@ -86,7 +86,7 @@ async function setUp(guard, { hasWatch = true } = {}) {
   const bridges = () => {
     const fresh = new BridgeBoard(clock);
     fresh.close();
-    const bridge = bridgeReportOf(route, run.runner.book, run.runner.failure);
+    const bridge = bridgeReportOf(run.runner);
     void fresh.exchange({ bridge, answers: [] });
     return fresh.view();
   };
@@ -96,6 +96,8 @@ async function setUp(guard, { hasWatch = true } = {}) {
     state,
     settings,
     keyOf,
+    clock,
+    bridges,
     runner: () => run.runner,
     metric: (name, labels) => run.environment.metrics.value(`observer_deposits_${name}`, labels),
     problems: () => problemsOfBridges({ bridges: bridges() }, clock.nowMs()),
@@ -149,7 +151,7 @@ test.each([true, false])(
     world.restart();
     await world.work(19 * MINUTE);
     const cause =
-      'no relay pays the deposits of bridge "dollars": 1 unpaid, oldest 19 min (1 waiting for a relay)';
+      'a deposit of bridge "dollars" looks payable, but no relay has paid it: 1 unpaid, oldest 19 min (1 waiting for a relay)';
     expect(world.problems()).toMatchObject([{ alert: "DepositsUnpaid", cause }]);
     expect(world.metric("unpaid", { stage: "payable" })).toBe(1);
     expect(world.metric("payable_seconds")).toBeGreaterThan(19 * 60);
@@ -165,22 +167,69 @@ test.each([true, false])(
   },
 );
 
-test("a hold, a recipient that reverts and one that fools a simulation raise no alert", async () => {
-  const world = await setUp({});
+test("a hold and a recipient that reverts raise no alert, however old they are", async () => {
+  const world = await setUp({ delaySeconds: 86_400 });
   const held = await world.deposit(500n);
   await world.present(held);
   const reverting = await world.deposit(1n, { code: REVERTS });
-  const fooling = await world.deposit(1n, { code: BURNS_ON_CHAIN });
   await world.work();
-  await world.work(6 * MINUTE);
-  expect(world.problems()).toHaveLength(1);
-  await world.present(await world.deposit(1n));
-  await world.work();
-  await world.work(6 * MINUTE);
+  await world.work(600 * MINUTE);
   expect(world.entryOf(held).stage).toBe("held");
   expect(world.entryOf(reverting).detail.reason).toContain("TransferFailed");
-  expect(world.entryOf(fooling).stage).toBe("skipped");
   expect(world.problems()).toEqual([]);
+});
+
+test("a deposit that is not recorded is overdue after an hour, until it is", async () => {
+  const world = await setUp({});
+  const deposit = await world.deposit(1n, { attempt: null });
+  await world.work();
+  await world.work(59 * MINUTE);
+  expect(world.problems()).toEqual([]);
+  await world.work(2 * MINUTE);
+  const cause = expect.stringMatching(/1 being recorded\. The oldest was seen 61 min ago/);
+  expect(world.problems()).toMatchObject([{ alert: "DepositsOverdue", cause }]);
+  expect(world.bridges()).toMatchObject([{ isOverdue: true }]);
+  await world.record(deposit.log);
+  await world.work(5 * MINUTE);
+  expect(world.problems()).toEqual([]);
+});
+
+test("a transaction whose receipt is never verified is overdue, although no deposit is listed", async () => {
+  const world = await setUp({});
+  const lead = { block: 1, transactionHash: `0x${"5e".repeat(32)}`, listings: {}, dueMs: 0 };
+  const seenMs = Math.floor(world.clock.nowMs());
+  world.state.scan.addLeads([{ ...lead, seenMs, isRecovered: false, failures: 0, problem: null }]);
+  await world.work(59 * MINUTE);
+  expect(world.problems()).toEqual([]);
+  await world.work(2 * MINUTE);
+  const cause = expect.stringContaining("a source transaction whose receipt");
+  expect(world.problems()).toMatchObject([{ alert: "DepositsOverdue", cause }]);
+});
+
+test.each([
+  ["a guard", {}],
+  ["a consumer without a guard", null],
+])("a deposit that a forgery has displaced at %s is reported at once", async (_, guard) => {
+  const world = await setUp(guard, { hasWatch: guard !== null });
+  const deposit = await world.deposit(5n, { attempt: null });
+  const forged = { ...deposit.log, data: `0x${"1".padStart(64, "0")}` };
+  await world.record(forged);
+  await (world.bridge.present ?? world.bridge.pay)(forged, 1);
+  world.state.closeEvent(world.keyOf(deposit));
+  await world.work();
+  expect(world.entryOf(deposit).stage).toBe("displaced");
+  const cause = expect.stringContaining("1 displaced by a forged payment");
+  expect(world.problems()).toMatchObject([{ alert: "DepositsOverdue", cause }]);
+});
+
+test("a held deposit stays listed when the start block is raised past it", async () => {
+  const world = await setUp({});
+  const held = await world.deposit(500n);
+  await world.present(held);
+  await world.work();
+  world.state.followStartBlock(SILENT, 1_000_000);
+  await world.work(MINUTE);
+  expect(world.entryOf(held)?.stage).toBe("held");
 });
 
 test("payments that all revert are reported, until a later deposit is paid", async () => {
@@ -211,16 +260,24 @@ test("payments that all revert are reported, until a later deposit is paid", asy
   expect([world.problems(), world.metric("reverting_seconds")]).toEqual([[], 0]);
 });
 
-test("a user who pays their own deposit does not hide a missing relay", async () => {
-  const world = await setUp({});
-  await world.deposit(1n);
-  await world.work();
-  await world.work(6 * MINUTE);
-  await world.present(await world.deposit(1n));
-  await world.work();
-  await world.work(6 * MINUTE);
-  expect(world.problems()).toMatchObject([{ alert: "DepositsUnpaid" }]);
-});
+test.each([
+  ["an account", null, "payable"],
+  ["a contract", BURNS_ON_CHAIN, "skipped"],
+])(
+  "a user who pays their own deposit does not hide an unpaid one to %s",
+  async (_, code, stage) => {
+    const world = await setUp({});
+    const unpaid = await world.deposit(1n, { code });
+    await world.work();
+    await world.work(6 * MINUTE);
+    await world.present(await world.deposit(1n));
+    await world.work();
+    await world.work(3 * MINUTE);
+    expect(world.entryOf(unpaid).stage).toBe(stage);
+    expect(world.problems()).toMatchObject([{ alert: "DepositsUnpaid" }]);
+    expect(world.metric("payable_seconds")).toBeGreaterThan(9 * 60 - 1);
+  },
+);
 
 test("a hold names the guardians that have not approved it, and a pause is reported", async () => {
   const guardians = [3, 4].map((at) => chains.destination.account(at));

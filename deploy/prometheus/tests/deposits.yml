@@ -22,6 +22,21 @@ tests:
     promql_expr_test:
       - { expr: 'ALERTS{alertname="DepositsUnpaid"}', eval_time: 30m, exp_samples: [] }
       - { expr: 'ALERTS{alertname="DepositsUntracked"}', eval_time: 30m, exp_samples: [] }
+      - { expr: 'ALERTS{alertname="DepositsOverdue"}', eval_time: 30m, exp_samples: [] }
+  - name: 'fires for a displaced deposit at once, and for an unrecorded one after an hour, until the figures are outdated'
+    interval: 1m
+    input_series:
+      - { series: 'observer_deposits_oldest_unpaid_seconds{instance="a", stage="voting"}', values: '3000+60x30' }
+      - { series: 'observer_deposits_oldest_unpaid_seconds{instance="a", stage="displaced"}', values: '0+60x30' }
+      - { series: 'observer_deposits_failing_seconds{instance="a"}', values: '0x20 60+60x9' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="DepositsOverdue", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count(ALERTS{alertname="DepositsOverdue", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{}', value: 2 }]
+      - { expr: 'ALERTS{alertname="DepositsOverdue"}', eval_time: 28m, exp_samples: [] }
   - name: 'fires while every payment reverts, and ends when a later deposit is paid'
     interval: 1m
     input_series:

@@ -31,6 +31,8 @@ export const REMEDIES = {
   ClockSkew: "Check the time service on both machines.",
   DangerousGuardChange:
     "Call the guard's owner now. If it did not announce this call, its keys are stolen, and all funds are at risk once the call is ready.",
+  DepositsOverdue:
+    "Find each one on the web page, and ask quorate deposit TXHASH for its next step. A displaced deposit is a sign of theft: call the consumer's owner. If none is listed, read the observer's /ready.",
   DepositsUnpaid:
     "First make sure that none was paid by hand, because a relay would pay it again. Then start a relay, or check it with quorate doctor --config relay.json. Any funded account can pay a deposit: quorate relay TXHASH",
   DepositsUntracked:

@@ -56,9 +56,10 @@ const STAGES: Readonly<Record<string, Stage>> = {
     meaning: "A simulation of its payment reverts. A relay pays it once that changes.",
   },
   skipped: {
-    label: "Skipped by relays",
+    label: "Overtaken",
     tone: "warn",
-    meaning: "Relays have paid a later deposit. Its recipient may refuse a real payment.",
+    meaning:
+      "It looks payable, but a later deposit was paid first. Either no relay pays it, or its recipient refuses a real payment.",
   },
   displaced: {
     label: "Displaced",
@@ -109,8 +110,9 @@ export function standingOf(row: BridgeRow, problems: readonly Problem[]): Standi
   if (isCritical("QuorumLost")) return { label: "No quorum", tone: "bad" };
   if (isCritical("SubmissionsStuck") || isCritical("EtcdClusterUnhealthy"))
     return { label: "Not recording", tone: "bad" };
+  if (tracked?.isOverdue) return { label: "Deposits overdue", tone: "warn" };
   if (tracked?.isReverting) return { label: "Payments revert", tone: "warn" };
-  if (tracked?.isLate) return { label: "No relay", tone: "warn" };
+  if (tracked?.isLate) return { label: "Payments late", tone: "warn" };
   if (missing !== "") return { label: "Needs approvals", tone: "warn", note: `from ${missing}` };
   if (guard?.funds?.assets.some(({ isLow }) => isLow)) return { label: "Low funds", tone: "warn" };
   if (tracked === undefined)

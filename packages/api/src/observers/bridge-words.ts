@@ -14,9 +14,12 @@ const UNPAID_WORDS: Readonly<Record<string, string>> = {
   unapproved: "waiting for approvals",
   paused: "stopped by the pause",
   reverts: "reverting",
-  skipped: "skipped by relays",
+  skipped: "overtaken by a later deposit",
   displaced: "displaced by a forged payment",
 };
+
+/** A source transaction is usually verified within seconds. It is mentioned after this many ms. */
+const UNVERIFIED_MS = 300_000;
 
 /** A bridge's name, or its consumer's address if its route has no name. */
 export const bridgeName = ({ name, consumer }: Pick<TrackedBridge, "name" | "consumer">): string =>
@@ -69,7 +72,14 @@ export function describeUnpaid(bridge: TrackedBridge, nowMs: number): string {
   const unpaid = unpaidOf([bridge], nowMs);
   if (unpaid !== null)
     return `${unpaid.count} unpaid, oldest ${unpaid.oldest} (${describeStages(bridge)})`;
-  return `none waiting, ${bridge.paid.toLocaleString("en-US")} paid`;
+  const none = describeUnverified(bridge, nowMs) === null ? "none waiting" : "none listed";
+  return `${none}, ${bridge.paid.toLocaleString("en-US")} paid`;
+}
+
+function describeUnverified({ unverifiedSince }: TrackedBridge, nowMs: number): string | null {
+  const ageMs = unverifiedSince ? nowMs - Date.parse(unverifiedSince) : 0;
+  if (ageMs < UNVERIFIED_MS) return null;
+  return `a source transaction has been unverified for ${ageInWords(ageMs)}, and its deposits are not counted`;
 }
 
 /** Why a bridge's deposit counts may be incomplete or outdated. Null if they are current. */
@@ -79,6 +89,8 @@ export function describeDoubt(bridge: TrackedBridge, nowMs: number): string | nu
     return `this trustee's observer has not reported for ${age(bridge.silentSince)}`;
   if (bridge.failingSince !== null)
     return `this trustee's observer has failed to check deposits for ${age(bridge.failingSince)}`;
+  const unverified = describeUnverified(bridge, nowMs);
+  if (unverified !== null) return unverified;
   if (bridge.untracked > 0)
     return `deposits whose payment the consumer does not report: ${bridge.untracked}`;
   return bridge.unchecked > 0 ? `old deposits not checked yet: ${bridge.unchecked}` : null;

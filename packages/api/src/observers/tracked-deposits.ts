@@ -42,7 +42,13 @@ const bridgeReport = route.extend({
     .describe("One entry for each stage that has unpaid deposits."),
   payableSince: reportedTime
     .nullable()
-    .describe("Since when the longest-waiting payable deposit could have been paid."),
+    .describe("Since when the longest-waiting payable or skipped deposit could have been paid."),
+  unverifiedSince: reportedTime
+    .nullable()
+    .optional()
+    .describe(
+      "Since when a source transaction has waited for a quorum of receipts. Its deposits are not counted yet. Since 0.6.0.",
+    ),
   reverting: z
     .object({ since: reportedTime, reason: plainText(300).nullable() })
     .nullable()
@@ -58,6 +64,11 @@ export const trackedBridge = bridgeReport.extend({
   silentSince: time.nullable().describe("Null while the observer keeps reporting."),
   isLate: flag.describe("A deposit has been payable for five minutes, and no relay has paid it."),
   isReverting: flag.describe("`reverting` has lasted for five minutes."),
+  isOverdue: flag
+    .optional()
+    .describe(
+      "A deposit is displaced, or has been unverified or unrecorded for an hour. Since 0.6.0.",
+    ),
 });
 export type TrackedBridge = Json<typeof trackedBridge>;
 

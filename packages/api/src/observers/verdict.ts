@@ -42,15 +42,16 @@ const HEADLINES: Readonly<Record<string, string>> = {
   ChainEndpointDown: "A chain endpoint does not work",
   SubmitterLowBalance: "The account that pays for gas is out of funds",
   SubmissionsStuck: "Results do not reach the chain",
-  DepositsUnpaid: "Deposits are not being paid: no relay is working",
-  PaymentsReverting: "Deposits are not being paid: their payments revert",
+  DepositsOverdue: "Deposits are overdue",
+  DepositsUnpaid: "Deposits look payable, but have not been paid",
+  PaymentsReverting: "The payments of the newest deposits revert",
   ApprovalsMissing: "A held payment lacks approvals",
   DepositsUntracked: "It is unknown whether deposits are paid",
   GuardLowBalance: "A bridge is low on funds",
   TransactionAborted: "Working, but ids were aborted",
 };
 
-const FAILING_STAGES = new Set(["reverts", "skipped", "displaced"]);
+const FAILING_STAGES = new Set(["reverts", "displaced"]);
 
 const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
 const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
@@ -157,7 +158,7 @@ function detailOf(
   if (alert === "DepositsUnpaid")
     return about(({ name, tracked }) => {
       const payable = tracked?.isLate
-        ? tracked.unpaid.filter(({ stage }) => stage === "payable")
+        ? tracked.unpaid.filter(({ stage }) => stage === "payable" || stage === "skipped")
         : [];
       const unpaid = unpaidOf([{ unpaid: payable }], nowMs);
       if (unpaid === null) return null;

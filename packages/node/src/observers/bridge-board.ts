@@ -8,6 +8,7 @@ import type {
 } from "@quorate/api/internal";
 import { isoTime } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
+import { overdueOf } from "./overdue-deposits.ts";
 import { FORGET_MS, SILENT_MS } from "./route-board.ts";
 
 /** Limits and timeouts for tracking bridges. Times are in ms. */
@@ -32,7 +33,7 @@ const LIMITS = {
   atOnce: 8,
   /**
    * A relay checks each deposit at least this often, so a deposit that stays payable for longer
-   * means that no relay is working.
+   * is late.
    */
   lateMs: 300_000,
 } as const;
@@ -111,7 +112,9 @@ export class BridgeBoard {
       const hasLasted = (since: string | null): boolean =>
         isCurrent && since !== null && nowMs - Date.parse(since) >= LIMITS.lateMs;
       const isReverting = hasLasted(report.reverting?.since ?? null);
-      return { ...report, silentSince, isLate: hasLasted(report.payableSince), isReverting };
+      const isLate = hasLasted(report.payableSince);
+      const isOverdue = isCurrent && overdueOf(report, nowMs) !== null;
+      return { ...report, silentSince, isLate, isReverting, isOverdue };
     });
     return bridges.sort((a, b) => (a.name ?? a.id).localeCompare(b.name ?? b.id));
   }

@@ -1,11 +1,14 @@
 import { type NodeStatus, type Problem, problemOf } from "@quorate/api";
 import {
+  ageInWords,
   bridgeName,
+  describeStages,
   describeUnpaid,
   guardOfBridge,
   type ObservedGuard,
   type TrackedBridge,
 } from "@quorate/api/internal";
+import { type Overdue, overdueOf } from "./overdue-deposits.ts";
 
 /** How long an observer must fail to check deposits before that is reported as a problem, in ms. */
 const FAILING_MS = 300_000;
@@ -40,8 +43,13 @@ function problemsOfBridge(
   const figures = describeUnpaid(bridge, nowMs);
   const has = (stage: string): boolean => bridge.unpaid.some((one) => one.stage === stage);
   const problems: Problem[] = [];
+  const overdue = overdueOf(bridge, nowMs);
+  if (overdue !== null) {
+    const cause = `${name} has overdue deposits: ${describeOverdue(overdue, nowMs)}`;
+    problems.push(problemOf("warning", "DepositsOverdue", cause, overdue.since));
+  }
   if (bridge.isLate) {
-    const cause = `no relay pays the deposits of ${name}: ${figures}`;
+    const cause = `a deposit of ${name} looks payable, but no relay has paid it: ${figures}`;
     problems.push(problemOf("warning", "DepositsUnpaid", cause, bridge.payableSince));
   }
   if (bridge.isReverting && bridge.reverting !== null) {
@@ -59,4 +67,10 @@ function problemsOfBridge(
     problems.push(problemOf("warning", "ApprovalsMissing", cause));
   }
   return problems;
+}
+
+function describeOverdue({ unpaid, hasUnverified, since }: Overdue, nowMs: number): string {
+  const parts = unpaid.length > 0 ? [describeStages({ unpaid })] : [];
+  if (hasUnverified) parts.push("a source transaction whose receipt the observer cannot verify");
+  return `${parts.join(", ")}. The oldest was seen ${ageInWords(nowMs - Date.parse(since))} ago`;
 }

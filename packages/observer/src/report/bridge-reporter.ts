@@ -20,10 +20,7 @@ const OLD_NODE_MS = 30_000;
  * delays each response until it has a search, for up to 10 s. The node therefore stores no
  * deposits, and never has to connect to the observer.
  */
-export function bridgeReporter(
-  tracking: Pick<TrackerRunner, "route" | "book" | "failure">,
-  environment: Environment,
-): Task {
+export function bridgeReporter(tracking: TrackerRunner, environment: Environment): Task {
   const { route } = tracking;
   const { url, tokenFile } = route.settings.node;
   const id = bridgeIdOf(route);
@@ -31,7 +28,7 @@ export function bridgeReporter(
   let answers: BridgeExchange["answers"] = [];
   const exchange = async (signal: AbortSignal): Promise<void> => {
     const node = createNodeClient({ url, token: readSecret(tokenFile, "token file") });
-    const body = { answers, bridge: bridgeReportOf(route, tracking.book, tracking.failure) };
+    const body = { answers, bridge: bridgeReportOf(tracking) };
     answers = [];
     const { queries } = await node.reportBridge(body, { signal });
     const { book } = tracking;

@@ -12,7 +12,7 @@ import {
   type Selection,
   UNPAID_STAGES,
 } from "../tracker/deposit-book.ts";
-import type { Failure } from "../tracker/tracker-runner.ts";
+import type { TrackerRunner } from "../tracker/tracker-runner.ts";
 import { plainMessage } from "./plain-text.ts";
 
 const NO_UNIT: AssetUnit = { decimals: null, symbol: null };
@@ -44,12 +44,12 @@ function revertingOf(book: DepositBook): BridgeReport["reverting"] {
   return deposit && { since: isoOf(deposit.stageSinceMs), reason: reasonOf(deposit, book) };
 }
 
-/** @param book null if the file is not open */
-export function bridgeReportOf(
-  route: RouteSettings,
-  book: DepositBook | null,
-  failure: Failure | null,
-): BridgeReport {
+export function bridgeReportOf({
+  route,
+  book,
+  failure,
+  unverifiedSinceMs,
+}: TrackerRunner): BridgeReport {
   const unpaid = UNPAID_STAGES.flatMap((stage) => {
     const oldestMs = book?.oldestSeenMs(stage) ?? null;
     if (book === null || oldestMs === null) return [];
@@ -64,6 +64,7 @@ export function bridgeReportOf(
     untracked: book?.count("untracked") ?? 0,
     unpaid,
     payableSince: isoOrNull(book?.payableSinceMs()),
+    unverifiedSince: isoOrNull(unverifiedSinceMs),
     reverting: book && revertingOf(book),
     failingSince: isoOrNull(failure?.sinceMs),
     failure: failure && plainMessage(failure.cause, 500),

@@ -65,10 +65,7 @@ interface Notes {
   readonly route: string;
   /** The last event that was copied from the voter's state file, and that file's `rewinds` then. */
   readonly copied: { readonly position: number; readonly key: Hex; readonly rewinds: number };
-  /**
-   * When this observer first saw the newest deposit that a relay has submitted to the consumer. It
-   * is used to detect deposits that relays skip.
-   */
+  /** When this observer first saw the newest deposit that was submitted to the consumer. */
   readonly presentedSeenMs: number;
   readonly assets: CheckedDeposits["assets"];
 }
@@ -220,9 +217,17 @@ export class DepositBook {
     return this.#figure(select, stage);
   }
 
+  /**
+   * Since when a deposit has waited for a relay. Of the skipped deposits only the first is read, so
+   * that the query stays cheap. Each of them has already waited too long.
+   */
   payableSinceMs(): number | null {
     return this.#figure(
-      "SELECT min(stage_since_ms) FROM deposit INDEXED BY payable WHERE stage = 'payable'",
+      `SELECT min(since_ms) FROM (
+         SELECT min(stage_since_ms) AS since_ms FROM deposit INDEXED BY payable WHERE stage = 'payable'
+         UNION ALL
+         SELECT (SELECT stage_since_ms FROM deposit INDEXED BY by_stage
+                 WHERE stage = 'skipped' AND stage <> 'paid' ORDER BY seen_ms LIMIT 1))`,
     );
   }
 

@@ -59,6 +59,14 @@ export class TrackerRunner {
     return this.#failure;
   }
 
+  /**
+   * When the voter found the oldest source transaction that no quorum of receipts has verified yet.
+   * Its deposits are not in the book.
+   */
+  get unverifiedSinceMs(): number | null {
+    return this.#feeds.voterState()?.scan.oldestLeadMs() ?? null;
+  }
+
   async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { clock } = this.#environment;
     const { min, max } = TRACKER_LIMITS.retryMs;

@@ -5,7 +5,7 @@ import { loggedTransferOf } from "@quorate/chain-evm/internal/bridge";
 import type { DepositFinding } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { StoredEvent } from "../state.ts";
-import type { Deposit, Payment } from "./deposit-book.ts";
+import type { Deposit, Payment, Stage } from "./deposit-book.ts";
 import { TRACKER_LIMITS } from "./limits.ts";
 
 /**
@@ -68,6 +68,9 @@ export function withOldPayment(deposit: Deposit, payment: Payment, nowMs: number
   return { ...withPayment(deposit, payment, nowMs), stage: "paid", stageSinceMs: nowMs, dueMs };
 }
 
+/** A skipped deposit is still payable, so the time that it has waited for a relay keeps counting. */
+const isPayable = (stage: Stage): boolean => stage === "payable" || stage === "skipped";
+
 /** @param pauseMsMax the longest time until the next check of an unpaid deposit */
 export function withFinding(
   deposit: Deposit,
@@ -77,7 +80,8 @@ export function withFinding(
 ): Deposit {
   const { checkMs, paidRecheckMs } = TRACKER_LIMITS;
   const wasUnchecked = deposit.stage === "unchecked";
-  const stageSinceMs = stage === deposit.stage ? Math.min(deposit.stageSinceMs, nowMs) : nowMs;
+  const isUnchanged = stage === deposit.stage || (isPayable(stage) && isPayable(deposit.stage));
+  const stageSinceMs = isUnchanged ? Math.min(deposit.stageSinceMs, nowMs) : nowMs;
   // An old deposit was held or paid at an unknown time, so don't record the current time.
   const noticedMs = wasUnchecked ? null : nowMs;
   const changed: Deposit = {
@@ -106,8 +110,8 @@ export function withFinding(
 }
 
 /**
- * Whether relays seem to skip this deposit: it has been payable for a long time, and a relay has
- * submitted a deposit that was made after this one became payable.
+ * Whether a deposit has been payable for a long time, and a later one has been submitted. That does
+ * not show that a relay runs, because anyone can submit a deposit.
  */
 export function isOvertaken(deposit: Deposit, presentedSeenMs: number, nowMs: number): boolean {
   if (deposit.stage === "skipped") return true;

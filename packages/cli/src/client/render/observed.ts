@@ -36,12 +36,13 @@ export function renderBridge(row: BridgeRow, nowMs: number, style: Style): strin
   const untracked = "not tracked, because no observer of 0.5.0 or later reports them to this node";
   const deposits = tracked === undefined ? style.dim(untracked) : describeUnpaid(tracked, nowMs);
   const doubt = tracked === undefined ? null : describeDoubt(tracked, nowMs);
+  const isDelayed = tracked?.isLate || tracked?.isReverting || tracked?.isOverdue;
   const funds = guard?.funds;
   const ageMs = funds === undefined ? 0 : nowMs - 1_000 * funds.readAt;
   const age = ageMs > FUNDS_OLD_MS ? style.warn(`, read ${ageInWords(ageMs)} ago`) : "";
   return fields([
     ["bridge", `${style.bold(name)}: ${summary.filter(Boolean).join(", ")}`],
-    ["  deposits", tracked?.isLate || tracked?.isReverting ? style.warn(deposits) : deposits],
+    ["  deposits", isDelayed ? style.warn(deposits) : deposits],
     ["  warning", doubt && style.warn(doubt)],
     ...(funds?.assets ?? []).map((asset): Line => ["  funds", describeAsset(asset, style) + age]),
   ]);

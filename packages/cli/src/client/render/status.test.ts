@@ -80,7 +80,7 @@ test("the verdict names the bridge, and who is missing or has paused", () => {
   const noRelay = problemOf("warning", "DepositsUnpaid", "x");
   const minor = problemOf("warning", "ClockSkew", "x");
   expect(verdictOf({ ...late, problems: [minor, noRelay] })).toMatch(
-    /no relay is working\nBridge "euros" has 3 deposits waiting for a relay, the oldest for 19 min/,
+    /^Deposits look payable, but have not been paid\nBridge "euros" has 3 deposits waiting for a relay, the oldest for 19 min/,
   );
   const awaitingApproval = { first: [{ isLate: true, missing: [addressOf(2), addressOf(9)] }] };
   const waiting = [problemOf("warning", "ApprovalsMissing", "x")];
@@ -104,6 +104,20 @@ test("a deposit that reverts is named in the verdict, although it raises no aler
   expect(verdictOf({ bridges: [bridgeOf("euros", "b", { unpaid })] })).toMatch(
     /^Working, but 1 deposit cannot be paid\n1 deposit not paid yet: 1 reverting/,
   );
+});
+
+test("a source transaction that stays unverified ends the claim that no deposit is waiting", () => {
+  const renderSince = (unverifiedSince) =>
+    render({ bridges: [bridgeOf("dollars", "a", { unverifiedSince })], guards: [guardOf("a")] });
+  expect(renderSince("2030-01-01T11:59:50Z")).toMatch(/Everything is working[^]*none waiting/);
+  const text = renderSince("2030-01-01T11:41:00Z");
+  expect(text).toContain("a source transaction has been unverified for 19 min");
+  expect(text).not.toMatch(/Everything is working|none waiting|No deposit is waiting/);
+});
+
+test("deposits that revert are not called an outage, because any depositor can make them", () => {
+  const problems = [problemOf("warning", "PaymentsReverting", "x")];
+  expect(verdictOf({ problems })).toBe("The payments of the newest deposits revert");
 });
 
 test("outdated figures never say that no deposit is waiting", () => {
