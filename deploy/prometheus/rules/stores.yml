@@ -78,6 +78,6 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The tally holds a {{ $labels.cause }} that does not verify"
-          description: "In BFT mode: Check this node's chain endpoints. If they are current, audit the ledger with --rpc. In etcd mode: A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They name the id."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ if eq $labels.cause \"history\" }}etcd went back to an older copy of its data, was restored, or was compacted too early{{ else }}The tally holds a {{ $labels.cause }} that does not verify{{ end }}"
+          description: "{{ if eq $labels.cause \"history\" }}This follows a repair or maintenance of etcd, and is not a sign of forged data. History continues, but votes may have been lost. After a rollback, quorate status names the lost ids.{{ else }}In BFT mode: Check this node's chain endpoints. If they are current, audit the ledger with --rpc. In etcd mode: A writer of etcd forged or removed it, or a store was restored.{{ end }} Read the logs of a node and of the submitter. They say what was found."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#StoreTampered"

@@ -179,6 +179,30 @@ tests:
           - { labels: '{cause="claim", severity="critical"}', value: 1 }
           - { labels: '{cause="confirmation", severity="critical"}', value: 1 }
           - { labels: '{cause="history", severity="critical"}', value: 1 }
+  - name: 'a rollback is not described as a forgery'
+    interval: 15s
+    external_labels: { quorate_url: 'https://node.example' }
+    input_series:
+      - { series: 'bans_tampered_total', values: '0x10 1x30' }
+      - { series: 'history_restarts_total', values: '0x10 1x30' }
+    alert_rule_test:
+      - alertname: StoreTampered
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { cause: history, severity: critical }
+            exp_annotations:
+              summary: etcd went back to an older copy of its data, was restored, or was compacted too early
+              description: This follows a repair or maintenance of etcd, and is not a sign of forged data. History continues, but votes may have been lost. After a rollback, quorate status names the lost ids. Read the logs of a node and of the submitter. They say what was found.
+              runbook_url: https://node.example/runbooks#StoreTampered
+          - exp_labels: { cause: ban, severity: critical }
+            exp_annotations:
+              summary: The tally holds a ban that does not verify
+              description: "In BFT mode: Check this node's chain endpoints. If they are current, audit the ledger with --rpc. In etcd mode: A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They say what was found."
+              runbook_url: https://node.example/runbooks#StoreTampered
+    promql_expr_test:
+      - expr: min by (cause) (ALERTS{alertname="StoreTampered", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: []
   - name: 'dissent, a lost race and an endpoint that lags for a moment are no tampering'
     interval: 15s
     input_series:

@@ -61,7 +61,7 @@ export const REMEDIES = {
   QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
   QuorumLost: "Bring back the trustees that are offline, absent or banned.",
   RecordsUnjudged: "Remove the cause, or look into the records: quorate records list",
-  StoreTampered: "Read the logs of a node and of the submitter. They name the id.",
+  StoreTampered: "Read the logs of a node and of the submitter. They say what was found.",
   SubmissionsQuarantined: "See why: quorate submissions list --state QUARANTINED",
   SubmissionsStuck: "Start or unfreeze the submitter, or check it: quorate doctor --config FILE",
   SubmitterLowBalance: "Fund the account. Decided results wait.",
