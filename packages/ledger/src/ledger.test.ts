@@ -535,11 +535,11 @@ describe("the audit", () => {
     const DAY = 86_400_000;
     const keyOf = (day) => recordKeyOf(set.clusterId, txIdOf(`unexplained-${day}`));
     /** @param history "gap", or the days of four trustees' votes @param days of the records */
-    const reportOn = async (history, days) => {
+    const reportOn = async (history, days, reason = "lost") => {
       const { store, copy, offer } = await begin();
       offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
       for (const [n, step] of history.entries()) {
-        if (step === "gap") offer({ type: "gap", lineage: "1", reason: "lost" });
+        if (step === "gap") offer({ type: "gap", lineage: "1", reason });
         else
           for (const [i, day] of step.entries()) {
             const own = { ...vote(cluster, i, `tx-${n}`, 7).vote, issuedAtMs: day * DAY };
@@ -575,6 +575,12 @@ describe("the audit", () => {
       const days = [9, 10, 15, 22, 23, 300];
       expect(await reportOn(history, days)).toEqual({ verdict: "FAIL", excused: [10, 15, 22] });
       expect(await reportOn(history, [15])).toEqual({ verdict: "PASS", excused: [15] });
+    });
+
+    test("excuses nothing if the writer has lost nothing, as after a trustee's flood", async () => {
+      const reason = "etcd has compacted revision 12 before trustees compared what follows";
+      const report = await reportOn([on(10), "gap", on(20)], [15], reason);
+      expect(report).toEqual({ verdict: "FAIL", excused: [] });
     });
 
     test("has no start without earlier votes, and lasts to the checkpoint without later ones", async () => {

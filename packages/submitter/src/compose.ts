@@ -227,6 +227,7 @@ export async function composeSubmitter(
       retirer,
       verify: verifyEd25519,
       audit,
+      ledger: writing?.files,
       random: { next: Math.random },
     },
   );

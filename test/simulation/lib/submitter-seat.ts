@@ -51,6 +51,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
     const retirer = overriding(real, {
       sweep: async (options) => (world.isSweepHeld ? 0 : real.sweep(options)),
     });
+    const ledger = world.ledger?.ofWriter(`${this.name}.${this.run}`, this.ledgerLinks(process));
     const collector = new GarbageCollector(
       {
         retention: RETENTION,
@@ -61,6 +62,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
       {
         ...collecting,
         retirer,
+        ledger: ledger?.files,
         election: store,
         verify: simVerify,
         random: world.stream("collector"),
@@ -88,7 +90,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
         ...ports,
         ...common,
         ...((world.plan.mishaps || world.plan.storage) && { retirer, collector }),
-        ledger: world.ledger?.ofWriter(`${this.name}.${this.run}`, this.ledgerLinks(process)),
+        ledger,
         election: store,
         audit: withProjectorFaultPoints(spoilt.audit, fault),
         verify: simVerify,

@@ -19,9 +19,19 @@ interface OpenGap {
 }
 
 /**
- * Dates each gap. A gap begins at the last votes before it. It ends at the first new votes of t
- * trustees, or at a later anchor or shard, or else at the checkpoint. Vote times are the median
- * over the trustees.
+ * The reason of a gap at which the writer has lost nothing: the trustees could only not compare the
+ * entries. Stored ledgers hold this text, so it must not change.
+ */
+export const uncomparedReason = (revision: number): string =>
+  `etcd has compacted revision ${revision} before trustees compared what follows`;
+
+const isUncompared = (reason: string): boolean =>
+  reason === uncomparedReason(Number(/\d+/.exec(reason)?.[0]));
+
+/**
+ * Dates each gap that may have lost commits. A gap begins at the last votes before it. It ends at
+ * the first new votes of t trustees, or at a later anchor or shard, or else at the checkpoint. Vote
+ * times are the median over the trustees.
  * @param shards already replayed shards, which are read once more
  */
 export async function periodsOfGaps(
@@ -44,7 +54,7 @@ export async function periodsOfGaps(
       const { claim, placed } = entry;
       position++;
       if (claim.type === "charter") threshold = claim.charter.charter.threshold;
-      else if (claim.type === "gap") {
+      else if (claim.type === "gap" && !isUncompared(claim.reason)) {
         const recent = [...lastVotes.values()].slice(-threshold);
         // A gap with no earlier votes has no lower bound: a ledger that was enabled late lacks all
         // earlier history.

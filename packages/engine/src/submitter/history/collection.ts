@@ -2,6 +2,7 @@ import { compactionTarget, type RetentionOptions, type TxId } from "@quorate/cor
 import type {
   AbortOptions,
   AuditLog,
+  LedgerStore,
   PurgeLevel,
   TallyFeed,
   TallyMaintenance,
@@ -22,6 +23,8 @@ export interface CollectionDependencies extends DropDependencies, Uses<"clock" |
   readonly store: TallyMaintenance &
     Pick<TallyFeed, "read" | "revision" | "lineage" | "findRollback">;
   readonly audit: Pick<AuditLog, "position" | "lineage" | "continuity">;
+  /** Omitted if the ledger is off. */
+  readonly ledger?: Pick<LedgerStore, "head"> | undefined;
   /** If omitted, results stay in etcd. */
   readonly retirer?: Pick<Retirer, "retire" | "sweep" | "beginPass">;
 }
@@ -42,6 +45,12 @@ const PAGES_PER_PASS = 16;
  */
 const PROJECTION_WAIT_MS = 10_000;
 const PROJECTION_POLL_MS = 100;
+/**
+ * How long a compaction waits for a ledger that does not advance, in ms. One read of etcd's past
+ * may take the writer 10 s or more.
+ */
+const LEDGER_STALL_MS = 30_000;
+const LEDGER_POLL_MS = 500;
 /**
  * How long watchers get to catch up before an early compaction, in ms. A node whose watch is still
  * behind must then read the tally again.
@@ -120,6 +129,7 @@ export class Collection {
    */
   #purgeUntilMs = Number.NEGATIVE_INFINITY;
   #hasRetiringFailed = false;
+  #isLedgerStalled = false;
   #history: HistoryProgress = "complete";
 
   constructor(
@@ -332,12 +342,36 @@ export class Collection {
 
   async #compactTo(target: bigint | null, inBackground = false): Promise<void> {
     if (target === null || target <= (this.done.compactedRevision ?? 0n)) return;
+    const hasWaited = await this.#awaitLedger(target);
+    if (hasWaited && ((await this.#copiedRevision()) ?? 0n) < target) return;
     const { store, clock } = this.#deps;
     const beganMs = clock.monotonicMs();
     if (await store.compact(target, { signal: this.#abort.signal, inBackground }))
       this.done.compactedRevision = target;
     const endedMs = clock.monotonicMs();
     this.#purgeUntilMs = endedMs + (endedMs - beganMs);
+  }
+
+  /**
+   * Waits until the ledger has the commits up to a revision, for as long as it advances. Otherwise
+   * a trustee could write faster than the ledger does, and so cause a gap that loses commits.
+   * @returns whether it has waited
+   */
+  async #awaitLedger(revision: bigint): Promise<boolean> {
+    const { ledger, clock } = this.#deps;
+    let last: { readonly revision: number; readonly atMs: number } | null = null;
+    while (ledger !== undefined && !this.#isLedgerStalled) {
+      // A ledger that can't be read must not keep etcd from being compacted.
+      const head = await ledger.head(this.#abort).catch(() => null);
+      const next = head?.next.revision;
+      if (next === undefined || next > revision) break;
+      const nowMs = clock.monotonicMs();
+      if (last === null || last.revision !== next) last = { revision: next, atMs: nowMs };
+      this.#isLedgerStalled = nowMs - last.atMs >= LEDGER_STALL_MS;
+      await clock.sleep(LEDGER_POLL_MS, this.#abort);
+    }
+    this.#abort.signal?.throwIfAborted();
+    return last !== null;
   }
 
   /**

@@ -26,6 +26,8 @@ class GarbageWorld extends Tally {
   readonly logger = memoryLogger();
   /** Of the projector; follows the store when it is "now". */
   position: bigint | null | "now" = "now";
+  /** The first revision that the ledger lacks. Null while the ledger is empty. */
+  ledgerNext: number | null = null;
   lineageId = this.shared.lineage;
   /** Called after each durable step of a collection. */
   afterStep: (name: string) => void = () => {};
@@ -70,6 +72,7 @@ class GarbageWorld extends Tally {
           archiveSubmissions: (...call) => step("archived", retention.archiveSubmissions(...call)),
           retireVotes: (...call) => step("retired", retention.retireVotes(...call)),
         }),
+        ledger: { head: async () => this.ledgerNext && { next: { revision: this.ledgerNext } } },
         audit: {
           position: async () => (this.position === "now" ? this.shared.revision : this.position),
           lineage: async () => ({ id: this.lineageId, restarts: 0 }),
@@ -211,6 +214,20 @@ test("compaction stays behind the projector and leaves the newest revisions", as
   world.position = "now";
   for (const expected of [world.shared.revision - 7n, null])
     expect((await world.collect(0, 7)).compactedRevision).toBe(expected);
+});
+
+test("compaction waits for a ledger that advances, and not for one that has stalled", async () => {
+  await world.settle(3);
+  world.ledgerNext = 1;
+  const collecting = world.collector().runOnce();
+  for (; world.ledgerNext <= world.shared.revision; world.ledgerNext++) {
+    await world.pass(20_000);
+    expect(world.compactions).toEqual([]);
+  }
+  expect((await world.until(collecting)).compactedRevision).toBe(world.shared.revision);
+  world.shared.publish([]);
+  const { compactedRevision, durationMs } = await world.collect();
+  expect([compactedRevision, durationMs < MINUTE_MS]).toEqual([world.shared.revision, true]);
 });
 
 test.each([

@@ -9,6 +9,7 @@ import {
   shardClaim,
   voteClaims,
 } from "@quorate/ledger";
+import { uncomparedReason } from "@quorate/ledger/internal";
 import type {
   Chain,
   Change,
@@ -139,7 +140,7 @@ export class Appender {
   async excuseIfLost(revision: number, options: Options): Promise<boolean> {
     if (this.#present !== null || !(await this.#deps.past.isCompacted(revision, options)))
       return false;
-    this.#unverifiable = `etcd has compacted revision ${revision} before trustees compared what follows`;
+    this.#unverifiable = uncomparedReason(revision);
     return true;
   }
 
