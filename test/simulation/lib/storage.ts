@@ -32,6 +32,12 @@ const askingForQuota = ({ submitters }: World) =>
     service?.checks().some(({ ok, detail }) => !ok && detail.includes("raise the quota")),
   );
 
+async function expectNoGap(world: World): Promise<void> {
+  await world.clock.advance(30_000);
+  for (const reason of await certifiedGaps(world))
+    world.witness.accuse("settles", `the ledger has a needless gap: ${reason}`);
+}
+
 export const STORAGE_TROUBLES = {
   /** Most of the space is old revisions that history lacks, so the submitters recover alone. */
   async "full of history"(world: World, random: SeededRandom) {
@@ -43,6 +49,7 @@ export const STORAGE_TROUBLES = {
         world.witness.accuse("settles", `${name} asks for a quota that it does not need`);
       return unsettled(world);
     });
+    await expectNoGap(world);
   },
 
   /** The space is open ids. The submitters must say so, and recover once the quota is raised. */
@@ -62,7 +69,7 @@ export const STORAGE_TROUBLES = {
 
   /** A trustee fills etcd just as the writer asks for cosignatures. That must not cause a gap. */
   async "filled by a trustee"(world: World) {
-    const { tally, clock, witness } = world;
+    const { tally, clock } = world;
     tally.quota.leave(40 * ROOM_BYTES);
     let isFilled = false;
     tally.observe(({ changes }) => {
@@ -74,9 +81,7 @@ export const STORAGE_TROUBLES = {
     });
     await vote(world, world.nodes, newIds(world, 3));
     await until(world, () => unsettled(world));
-    await clock.advance(30_000);
-    for (const reason of await certifiedGaps(world))
-      witness.accuse("settles", `the ledger has a needless gap: ${reason}`);
+    await expectNoGap(world);
   },
 
   /** A node and a standby are cut off while etcd is compacted. Neither may need a restart. */

@@ -149,6 +149,34 @@ export class ClaimFeed {
     this.#goOnWith(live);
   }
 
+  /**
+   * Fetches the candidate ledger entries from a position on, so that they survive a compaction. It
+   * ends when aborted or when a read's limit is reached. Consume nothing until it has ended.
+   */
+  async readAhead(position: LedgerPosition, options: Options): Promise<void> {
+    const stop = new AbortController();
+    const signal = AbortSignal.any([options.signal, stop.signal]);
+    const read = { through: position.revision - 1, claims: [] as OwnClaim[], weight: 0 };
+    this.#read = { position, through: read.through, claims: [] };
+    const take = (set: ChangeSet): void => {
+      if (signal.aborted) return;
+      this.#addTo(read, set);
+      if (read.weight >= CLAIMS_PER_READ) stop.abort();
+    };
+    try {
+      await this.#source.watch(BigInt(read.through), take, { signal });
+    } finally {
+      this.#goOnWith(read);
+    }
+  }
+
+  #addTo(read: { through: number; claims: OwnClaim[]; weight: number }, set: ChangeSet): void {
+    const claims = this.#claimsIn(set);
+    read.through = Number(set.revision);
+    read.claims.push(...claims);
+    read.weight += weightOf(claims);
+  }
+
   #goOnWith(more: { readonly through: number; readonly claims: readonly OwnClaim[] }): void {
     const { position } = this;
     const claims = more.claims.filter((own) => !isBefore(own, position)).reverse();
@@ -188,10 +216,7 @@ export class ClaimFeed {
           BigInt(after),
           (set) => {
             if (signal.aborted) return;
-            read.through = Number(set.revision);
-            const claims = this.#claimsIn(set);
-            read.claims.push(...claims);
-            read.weight += weightOf(claims);
+            this.#addTo(read, set);
             // Continue until the revisions that the shared watch has buffered, even beyond
             // `through`. Another catch-up read would cost 100 ms, which etcd needs to start a watch
             // at a past revision.

@@ -85,7 +85,7 @@ const GATHER_MS = 400;
  * - `standby`: it copies nothing. Every process begins here.
  * - `no leader`: no process is elected, as when a full etcd grants no lease. Space can be freed only
  *   behind history, so every process copies it until one is elected. The ledger waits, because its
- *   writer must write to etcd.
+ *   writer must write to etcd. Every process keeps the commits that it lacks in memory.
  * - `elected`: it copies history, and writes the ledger.
  * - `between leases`: it lost the lease while catching up, and works on while it campaigns again.
  *   The process ends if another one is elected.
@@ -98,6 +98,8 @@ export class HistoryService implements History {
   #copying: Tasks;
   /** Resolves when the replaced tasks have ended. */
   #replaced: Promise<void> = Promise.resolve();
+  /** The writer's `readAhead`, which runs in the mode `no leader`. */
+  #readingAhead: Tasks | null = null;
   readonly #sharedWatch: SharedWatch;
   readonly #projector: Projector;
   readonly #writer: LedgerWriter | undefined;
@@ -154,7 +156,11 @@ export class HistoryService implements History {
 
   async stop(): Promise<void> {
     const reason = new Error("the submitter is stopping");
-    await Promise.all([this.#tasks.stop(reason), this.#copying.stop(reason)]);
+    await Promise.all([
+      this.#tasks.stop(reason),
+      this.#copying.stop(reason),
+      this.#stopReadingAhead(),
+    ]);
   }
 
   onConfig(config: ClusterConfig): void {
@@ -209,15 +215,25 @@ export class HistoryService implements History {
   /** Resolves when the lease ends. The tasks that it has started keep running. */
   async #lead(signal: AbortSignal): Promise<void> {
     await this.#replaced;
+    // Let the other processes see the election first. If one still copied history, it could make
+    // the writer discard the entries whose commits were only in its memory.
+    if (this.#mode === "no leader" && this.#writer !== undefined)
+      await this.#deps.clock.sleep(2 * LEADER_POLL_MS, { signal });
     if (this.#mode === "standby") this.#startProjector();
-    if (!this.#hasBeenElected) this.#startLeaderTasks();
+    const isFirstTerm = !this.#hasBeenElected;
     this.#mode = "elected";
+    await this.#stopReadingAhead();
+    if (isFirstTerm) this.#startLeaderTasks();
     await untilAborted({ signal });
     this.#mode = "between leases";
   }
 
   #startProjector(): void {
     this.#copying.start("projector", (until) => this.#projector.run(until));
+  }
+
+  async #stopReadingAhead(): Promise<void> {
+    await this.#readingAhead?.stop(new Error("a submitter is elected, or this one is stopping"));
   }
 
   #startLeaderTasks(): void {
@@ -248,6 +264,13 @@ export class HistoryService implements History {
     this.#deps.logger.warn("no submitter is elected to copy history; copying it without a lease");
     this.#mode = "no leader";
     this.#startProjector();
+    const writer = this.#writer;
+    if (writer === undefined) return;
+    this.#readingAhead = new Tasks(this.#deps);
+    this.#readingAhead.start("reading ahead", async (until) => {
+      await writer.readAhead(until);
+      await untilAborted(until);
+    });
   }
 
   async #onOtherLeader(): Promise<void> {
@@ -258,7 +281,7 @@ export class HistoryService implements History {
     this.#mode = "standby";
     this.#replaced = this.#copying.stop(new Error("the projector is stopping"));
     this.#copying = new Tasks(this.#deps);
-    await this.#replaced;
+    await Promise.all([this.#replaced, this.#stopReadingAhead()]);
     // A standby would otherwise report the stopped projector's last state for ever.
     problems.noteTask(PROJECTING, null);
     submitterMetrics.projectorRevision.set({}, 0);
