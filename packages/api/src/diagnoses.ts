@@ -25,7 +25,7 @@ export const DIAGNOSED_REMEDIES = {
   "etcd-permission":
     "etcd runs, but this user lacks a permission. Run: quorate cluster secure-etcd DIR",
   "etcd-quota":
-    "Raise the quota: restart each etcd member with a higher --quota-backend-bytes, and update etcd.quotaBytes. See docs/operate/recovery.md#when-etcd-is-full",
+    "Raise the quota: restart each etcd member with a higher quota-backend-bytes in its configuration file or flags, and update etcd.quotaBytes. See docs/operate/recovery.md#when-etcd-is-full",
   "etcd-rollback":
     "The cluster continues without a repair. Cast lost votes again, with the same values, and put a new charter in force soon. See docs/operate/recovery.md#etcd-went-back",
   "etcd-stray":

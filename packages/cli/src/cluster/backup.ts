@@ -244,6 +244,7 @@ async function restoreEtcd(
   out.note(
     `start each with --initial-cluster-state new --initial-cluster-token ${token} --initial-cluster ${cluster}`,
   );
+  out.note("with etcd --config-file, only put the restored directory where data-dir says");
   return { token, restored: tool === null ? null : member.name, commands };
 }
 

@@ -47,7 +47,11 @@ export async function writeFirstCharter(
 ): Promise<"created" | "exists"> {
   const outcome = await initCluster(charter, etcd.hosts, { security: securityOf(etcd) });
   if (outcome !== "another") return outcome;
-  throw new CliError(
-    `etcd at ${etcd.hosts.map(hostOf).join(", ")} holds another cluster ${charter.clusterId}, which did not begin with the charter in ${directory}; it was not changed`,
+  throw anotherCluster(directory, charter, etcd.hosts);
+}
+
+export function anotherCluster(directory: string, charter: Charter, hosts: readonly string[]) {
+  return new CliError(
+    `etcd at ${hosts.map(hostOf).join(", ")} holds another cluster ${charter.clusterId}, which did not begin with the charter in ${directory}; it was not changed`,
   );
 }

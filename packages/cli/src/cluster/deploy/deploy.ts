@@ -5,7 +5,7 @@ import { Option } from "commander";
 import { command, flag, option, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { EXIT, usageError } from "../../shell/failure.ts";
-import { wholeNumber } from "../../shell/options.ts";
+import { httpUrls, wholeNumber } from "../../shell/options.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { DIRECTORY, openClusterDirectory } from "../create/cluster-directory.ts";
@@ -16,7 +16,7 @@ import { publishClusterFile } from "../join/publish.ts";
 import { ensureContract } from "./contract.ts";
 import { openEtcdDeployment } from "./deployment.ts";
 import { ensureCharter, ensureUsers } from "./etcd-data.ts";
-import { ensureCertificates, readMembers, writeMemberConfigs } from "./etcd-files.ts";
+import { ensureCertificates, nameMembers, readMembers, writeMemberConfigs } from "./etcd-files.ts";
 import { checkPayingAccount } from "./paying-account.ts";
 import { isWaiting, outcomesOf, type Step, stepLine } from "./step.ts";
 import {
@@ -49,6 +49,11 @@ const INPUTS = {
     "--node-urls <urls>",
     "etcd mode: the nodes' APIs, separated by commas, from which a restored submitter fetches the ledger",
     publicUrlsFrom,
+  ),
+  etcdHosts: flag(
+    "--etcd <urls>",
+    "etcd mode: all of etcd's members, separated by commas, if they have changed since `cluster create`",
+    httpUrls,
   ),
   quotaBytes: flag(
     "--etcd-quota <bytes>",
@@ -91,13 +96,15 @@ async function run(inputs: Inputs, out: Output): Promise<number> {
   }
   const { settings } = await openClusterDirectory(directory, "chain");
   const hasSubmitter = !("nodeId" in settings);
-  const [submitterUrl] = hasSubmitter
+  const [submitterUrl, ...standbyUrls] = hasSubmitter
     ? submitterUrlsOf(await openEtcdDeployment(directory), inputs)
     : [];
-  const { path, fingerprint } = await publishClusterFile(directory, { submitterUrl });
+  const published = await publishClusterFile(directory, { submitterUrl, standbyUrls });
+  const { path, fingerprint, isChanged } = published;
+  const lastStep = outcomesOf("cluster file").done(isChanged ? path : `${path} is unchanged`);
   out.answer(
     { directory, state: "done", steps, clusterFile: path, fingerprint },
-    `${stepLine(outcomesOf("cluster file").done(path))}\nfingerprint: ${fingerprint}`,
+    `${stepLine(lastStep)}\nfingerprint: ${fingerprint}`,
   );
   if (!out.json) out.note(nextSteps(directory, path, hasSubmitter));
   return EXIT.ok;
@@ -125,6 +132,7 @@ async function* stepsOf(inputs: Inputs, out: Output): AsyncGenerator<Step> {
 
 async function* etcdSteps(inputs: Inputs, out: Output): AsyncGenerator<Step> {
   const open = () => openEtcdDeployment(inputs.directory);
+  if (inputs.etcdHosts !== undefined) await nameMembers(await open(), inputs.etcdHosts);
   yield await placeSubmitter(await open(), inputs, out);
   yield await ensureLedger(await open(), inputs, out);
   yield await ensureCertificates(await open(), out);
@@ -142,12 +150,13 @@ async function* etcdSteps(inputs: Inputs, out: Output): AsyncGenerator<Step> {
 async function checkEtcdMode(inputs: Inputs): Promise<void> {
   const cluster = await openEtcdDeployment(inputs.directory);
   refuseUnfitNames(cluster.charter.trustees.map(({ nodeId }) => nodeId));
-  readMembers(cluster);
+  readMembers(cluster, inputs.etcdHosts);
   checkChoices(cluster, inputs);
 }
 
-function refuseEtcdFlags({ submitterUrls, listen, nodeUrls, quotaBytes, ledger }: Inputs): void {
-  const hasFlag = (submitterUrls ?? listen ?? nodeUrls ?? quotaBytes) !== undefined;
+function refuseEtcdFlags(inputs: Inputs): void {
+  const { submitterUrls, listen, nodeUrls, etcdHosts, quotaBytes, ledger } = inputs;
+  const hasFlag = (submitterUrls ?? listen ?? nodeUrls ?? etcdHosts ?? quotaBytes) !== undefined;
   if (hasFlag || ledger === false)
     throw usageError(
       "this cluster is in BFT mode, which has no etcd or submitter, and always keeps a ledger: give no flag but --pay-with",

@@ -13,7 +13,7 @@ import { COMMAND } from "../../shell/command-name.ts";
 import { CliError } from "../../shell/failure.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { writeFirstCharter } from "../create/init.ts";
+import { anotherCluster, writeFirstCharter } from "../create/init.ts";
 import { createUsers, ROLES_NOT_ENFORCED } from "../create/secure-etcd.ts";
 import type { EtcdDeployment } from "./deployment.ts";
 import { folderOf, readMembers } from "./etcd-files.ts";
@@ -43,8 +43,8 @@ export async function ensureCharter(cluster: EtcdDeployment, out: Output): Promi
   const { done, waiting } = outcomesOf("charter");
   const { directory, charter, settings } = cluster;
   try {
-    if (cluster.mayBeInUse) await requireData(cluster);
-    await writeFirstCharter(directory, charter, settings.etcd);
+    if (cluster.mayBeInUse) await requireCharter(cluster);
+    else await writeFirstCharter(directory, charter, settings.etcd);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     if (error.diagnosis === "etcd-no-users") throw lostData(cluster);
@@ -55,12 +55,16 @@ export async function ensureCharter(cluster: EtcdDeployment, out: Output): Promi
 }
 
 /** Writing the charter into an etcd that has lost its data would make the nodes accept the loss. */
-async function requireData(cluster: EtcdDeployment): Promise<void> {
+async function requireCharter(cluster: EtcdDeployment): Promise<void> {
   const { clusterId, etcd } = cluster.settings;
   const place = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
-  await withClusterStore(place, (store) => store.readConfig()).catch((error: unknown) => {
-    throw error instanceof StoreError && error.code === "REFUSED" ? lostData(cluster) : error;
-  });
+  const { signed } = await withClusterStore(place, (store) => store.readConfig()).catch(
+    (error: unknown) => {
+      throw error instanceof StoreError && error.code === "REFUSED" ? lostData(cluster) : error;
+    },
+  );
+  if (signed[0]?.charter.fingerprint !== cluster.charter.fingerprint)
+    throw anotherCluster(cluster.directory, cluster.charter, etcd.hosts);
 }
 
 function lostData({ directory }: EtcdDeployment): CliError {

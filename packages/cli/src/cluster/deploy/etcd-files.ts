@@ -5,13 +5,14 @@ import { chmod, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { replaceFile } from "@quorate/settings";
 import { isLoopback } from "../../doctor/network.ts";
-import { CliError } from "../../shell/failure.ts";
+import { usageError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { updateConfig } from "../create/cluster-directory.ts";
 import { AUTHORITIES, MEMBERS, writeCertificates } from "../create/etcd-credentials.ts";
 import type { EtcdDeployment } from "./deployment.ts";
 import {
+  isForOtherUrl,
   type Member,
   memberConfig,
   type MemberSettings,
@@ -24,12 +25,18 @@ import { outcomesOf, type Step } from "./step.ts";
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
 
 /** @throws CliError if the members can't run at the configured URLs */
-export function readMembers({ settings, submitterFile }: EtcdDeployment): readonly Member[] {
-  const members = membersOf(settings.etcd.hosts);
+export function readMembers(
+  { settings }: EtcdDeployment,
+  hosts: readonly string[] = settings.etcd.hosts,
+): readonly Member[] {
+  const members = membersOf(hosts);
   if (members.ok) return members.value;
-  throw new CliError(
-    `etcd.hosts in ${submitterFile} can't be used: ${members.error}. Create the cluster again with other URLs in --etcd`,
-  );
+  throw usageError(`etcd's URLs can't be used, because ${members.error}. Give others with --etcd`);
+}
+
+/** Replaces `etcd.hosts` in all configurations. */
+export async function nameMembers({ configs }: EtcdDeployment, hosts: readonly string[]) {
+  for (const file of configs.values()) await updateConfig(file, "etcd", { hosts });
 }
 
 export const folderOf = ({ directory }: EtcdDeployment, member: Member): string =>
@@ -43,7 +50,7 @@ export async function ensureCertificates(cluster: EtcdDeployment, out: Output): 
   if (members.some(({ hasTls }) => !hasTls)) {
     if (members.some(({ host }) => !isLoopback(host)))
       out.warn(
-        "etcd is reached by plain HTTP, so anyone on the network can read its passwords and write to its peer port. For a real cluster, give `cluster create` https:// URLs in --etcd",
+        "etcd is reached by plain HTTP, so anyone on the network can read its passwords and write to its peer port. For a real cluster, give https:// URLs with --etcd",
       );
     return skipped("etcd's URLs begin with http://");
   }
@@ -70,15 +77,14 @@ export async function writeMemberConfigs(
   const hasRun = settings.etcd.userName !== undefined || cluster.mayBeInUse;
   const state = hasRun ? "existing" : "new";
   const shared: MemberSettings = { members, charter, state, quotaBytes: quota };
-  const files: string[] = [];
-  for (const member of members) {
+  const configured = members.filter(
+    (member) => !member.hasTls || existsSync(join(folderOf(cluster, member), "server.pem")),
+  );
+  for (const member of configured) {
     const file = join(folderOf(cluster, member), member.configFile);
-    const hasCertificate = existsSync(join(dirname(file), "server.pem"));
-    if (member.hasTls && !hasCertificate) continue;
-    files.push(file);
     const present = existsSync(file) ? readSavedText("the file", file) : null;
     const text =
-      present === null
+      present === null || isForOtherUrl(present, member)
         ? memberConfig(member, shared)
         : updatedMemberConfig(present, shared, quotaBytes);
     if (text === present) continue;
@@ -87,8 +93,11 @@ export async function writeMemberConfigs(
     if (present === null) await chmod(file, 0o644);
   }
   // An etcd that is already in use may have been started with another quota than these files have.
-  const knowsQuota = quotaBytes !== undefined || (files.length > 0 && !hasRun);
+  const knowsQuota = quotaBytes !== undefined || (configured.length > 0 && !hasRun);
   if (knowsQuota) await updateConfig(submitterFile, "etcd", { quotaBytes: quota });
-  if (files.length === 0) return skipped(`${MEMBERS} has no certificates of the members`);
-  return done(files.join(", "));
+  const names = (some: readonly Member[]): string => some.map(({ name }) => name).join(", ");
+  const without = members.filter((member) => !configured.includes(member));
+  if (without.length > 0)
+    return skipped(`no file for ${names(without)}, whose certificates need ${AUTHORITIES}`);
+  return done(`${names(members)}: their files are in ${join(cluster.directory, MEMBERS)}`);
 }

@@ -30,6 +30,7 @@ export interface MemberSettings {
 const PORT_OFFSET = { client: 0, peer: 1, metrics: 2 } as const;
 type Service = keyof typeof PORT_OFFSET;
 const PORT_MAX = 65_535;
+const TITLE = "# The etcd member at ";
 
 /** Derives the members from `etcd.hosts`, or says why they can't run at those URLs. */
 export function membersOf(urls: readonly string[]): Result<readonly Member[], string> {
@@ -44,7 +45,7 @@ export function membersOf(urls: readonly string[]): Result<readonly Member[], st
     return { name: `${host}${suffix}`, host, hasTls, clientPort, ...files };
   });
   if (new Set(members.map(({ hasTls }) => hasTls)).size > 1)
-    return err("some URLs begin with https:// and others with http://");
+    return err("some begin with https:// and others with http://");
   const needs = "a member also needs the two ports after its own";
   for (const member of members) {
     const isInTheWay = (other: Member): boolean =>
@@ -64,7 +65,8 @@ export function memberConfig(member: Member, settings: MemberSettings): string {
   const { charter, quotaBytes, members, state } = settings;
   const listenOn = (service: Service): string => urlOf(member, service, listenHostOf(member.host));
   return [
-    `# A member of the etcd of the Quorate cluster ${charter.clusterId}. Start it in this folder:`,
+    `${TITLE}${urlOf(member, "client")}`,
+    `# It belongs to the Quorate cluster ${charter.clusterId}. Start it in this folder:`,
     `#   etcd --config-file ${member.configFile}`,
     "# etcd then ignores its flags and ETCD_ variables, so make every change in this file.",
     "# Leave auto-compaction off: it destroys history that is not yet in PostgreSQL.",
@@ -91,6 +93,12 @@ export function memberConfig(member: Member, settings: MemberSettings): string {
     ...(member.hasTls ? [...tlsLines("client", "server"), ...tlsLines("peer", "peer")] : []),
     "",
   ].join("\n");
+}
+
+/** Whether a file was written for another URL, such as one with another port. */
+export function isForOtherUrl(text: string, member: Member): boolean {
+  const [title = ""] = text.split(/\r?\n/);
+  return title.startsWith(TITLE) && title.slice(TITLE.length).trim() !== urlOf(member, "client");
 }
 
 /**

@@ -35,6 +35,8 @@ export interface PublishOptions {
    * submitter's configuration has a ledger key. Default: the URL in the existing file.
    */
   readonly submitterUrl?: string | undefined;
+  /** The URLs of further submitters, which serve the ledger too. Default: those in the file. */
+  readonly standbyUrls?: readonly string[] | undefined;
 }
 
 export interface PublishedFile {
@@ -75,7 +77,11 @@ export async function publishClusterFile(
     const box = earlier?.members.find((member) => member.nodeId === nodeId)?.box;
     return { ...memberOf(card), box: sealCredentials(credentials, publicKey, box) };
   });
-  const servers = serversOf(settings, options.submitterUrl ?? earlier?.servers?.submitterUrl);
+  const servers = serversOf(
+    settings,
+    options.submitterUrl ?? earlier?.servers?.submitterUrl,
+    options.standbyUrls ?? earlier?.servers?.ledgerSources.slice(1),
+  );
   return await writeClusterFile(path, { charter, chain, servers, members });
 }
 
@@ -159,13 +165,15 @@ export function chainOf(
 function serversOf(
   { etcd, ledger }: SubmitterSettings,
   submitterUrl: string | null = null,
+  standbyUrls: readonly string[] = [],
 ): ClusterServers {
   return {
     // The origin omits a password in the URL.
     etcdHosts: etcd.hosts.map((host) => new URL(host).origin),
     etcdAuthorities: etcd.caFile === undefined ? [] : readCertificates(etcd.caFile),
     submitterUrl,
-    ledgerSources: ledger.keyFile === undefined || submitterUrl === null ? [] : [submitterUrl],
+    ledgerSources:
+      ledger.keyFile === undefined || submitterUrl === null ? [] : [submitterUrl, ...standbyUrls],
   };
 }
 
