@@ -2,7 +2,7 @@
 // source, each release's fixtures and the formats page.
 
 import { writeBridgeFile } from "./lib/bridge-file.ts";
-import { writeClusterFile } from "./lib/cluster-file.ts";
+import { writeClusterFile, writeUnusedMarker } from "./lib/cluster-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
 import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { writeFeedFile } from "./lib/feed-file.ts";
@@ -294,6 +294,16 @@ export const STORED: readonly StoredFormat[] = [
     declaredAs: ["quorate-cluster/1"],
     note: "The version also covers the content of its boxes",
     write: writeClusterFile,
+  },
+  {
+    name: "[`keys.unused`, `journals.unused`](../operate/trustee.md#copies-of-the-directory)",
+    versions: { "0.6.0": 1 },
+    file: "made/keys.unused",
+    mark: readOnly(after("quorate-unused/", "the start of line 1")),
+    reader: "keys.unused",
+    declaredAs: ["quorate-unused/1"],
+    note: "Older releases ignore them. Another version counts as no marker",
+    write: writeUnusedMarker,
   },
   {
     name: "charter",

@@ -4,6 +4,7 @@ export { ACCUSATIONS_REMEDY, readAccusations } from "./journals/accusations.ts";
 export {
   bansPathOf,
   hasRunBefore,
+  hasStarted,
   type NodeFiles,
   verifyOutcomeJournal,
 } from "./journals/outcome-check.ts";
@@ -18,3 +19,12 @@ export {
   verifyDatabase,
 } from "./journals/databases.ts";
 export { VOTE_JOURNAL } from "./journals/vote-journal.ts";
+export {
+  journalsMarker,
+  keysMarker,
+  keysMarkerPath,
+  markerState,
+  refuseCopiedJournals,
+  removeMarker,
+  writeMarker,
+} from "./journals/unused-marker.ts";

@@ -2,9 +2,13 @@ import { NewerFormatError } from "@quorate/core";
 import {
   bansPathOf,
   hasRunBefore,
+  journalsMarker,
+  keysMarkerPath,
   OutcomeReader,
   readAccusations,
+  refuseCopiedJournals,
   refusePrecharterJournal,
+  removeMarker,
 } from "@quorate/files/journals";
 import { findLedgerDamage } from "@quorate/ledger-io";
 import type { Logger } from "@quorate/ports";
@@ -19,14 +23,29 @@ import { beginJournal } from "./journals/outcome-journal.ts";
 export async function prepareKeptFiles(settings: NodeSettings, logger: Logger): Promise<void> {
   const { outcomesFile, accusationsFile, charter: cluster } = settings;
   refusePrecharterJournal(settings.journalFile);
+  refuseCopiedJournals(settings);
   if (!hasRunBefore(settings)) await beginJournal(outcomesFile, { cluster });
   // Check the journal first: if it is lost, the remedies for the other files would not help.
   await using _journal = await OutcomeReader.open(outcomesFile, cluster);
+  await removeMarkers(settings, logger);
   await createCharterFile(settings.chartersFile).load();
   readAccusations(accusationsFile);
   readAccusations(bansPathOf(accusationsFile));
   if (settings.order === "etcd" && settings.ledger.sources.length > 0)
     await repairLedger(settings.ledger.directory, logger);
+}
+
+/** Removes the markers that say that nothing has been signed yet. */
+async function removeMarkers(settings: NodeSettings, logger: Logger): Promise<void> {
+  await removeMarker(journalsMarker(settings).path);
+  const file = keysMarkerPath(settings.keyFile);
+  // The keys may be mounted read-only, which must not prevent the start.
+  await removeMarker(file).catch((error: unknown) =>
+    logger.warn("a file says that the keys are unused, and can't be removed; delete it", {
+      file,
+      error,
+    }),
+  );
 }
 
 /**

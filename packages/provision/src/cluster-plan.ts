@@ -172,7 +172,10 @@ export function planCluster(
  * A marker file that says that this key has signed no consensus block yet. A node with neither this
  * marker nor a journal has lost its disk.
  */
-const NEW_LOG = secretFile("blocks/new", "This key has signed no block. Never restore this file.");
+export const NEW_LOG = secretFile(
+  "blocks/new",
+  "This key has signed no block. Never restore this file.",
+);
 
 const below = (folder: string, files: readonly PlannedFile[]) =>
   files.map((file) => ({ ...file, path: `${folder}/${file.path}` }));

@@ -7,3 +7,4 @@ export { type RelaySettings, relaySchema } from "./relay/schema.ts";
 export { guardianKeySourceOf, type WatchSettings } from "./observer/schema.ts";
 export { FIELDS, IDLE_POLL_MS, rpcHeadersSchema } from "./schemas.ts";
 export { rotatingSecurityOf } from "./server-security.ts";
+export { settleTree } from "./load-settings.ts";

@@ -6,6 +6,7 @@ import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
 const MODULE = "files/src/cluster-file.ts";
+const MARKER = "files/src/journals/unused-marker.ts";
 const BOX = "cli/src/cluster/join/box.ts";
 
 const seedIn = (root: string): Uint8Array =>
@@ -50,7 +51,18 @@ export async function writeClusterFile({ load }: Release, file: string): Promise
   writeFileSync(file, text);
 }
 
+export async function writeUnusedMarker({ load }: Release, path: string): Promise<void> {
+  const { writeMarker } = await load(MARKER);
+  await writeMarker({ path, subject: "key" });
+}
+
 export const CLUSTER_FILE_READERS: Readonly<Record<string, Reader>> = {
+  // An unpacked marker is a copy, and a new one is not.
+  "keys.unused": async ({ load }, path) => {
+    const { markerState } = await load(MARKER);
+    return markerState({ path: path("made/keys.unused"), subject: "key" }) !== "absent";
+  },
+
   "cluster.json": async ({ load }, path) => {
     const { clusterFingerprint, loadClusterFile } = await load(MODULE);
     const { openCredentials } = await load(BOX);

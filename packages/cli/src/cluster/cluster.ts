@@ -5,9 +5,11 @@ import { init } from "./create/init.ts";
 import { secure } from "./create/secure-etcd.ts";
 import { upgradeCluster } from "./create/upgrade.ts";
 import { deployCluster } from "./deploy/deploy.ts";
+import { admit } from "./join/admit.ts";
 
 export const COMMANDS = {
   cluster: group({
+    admit,
     create: createCluster,
     deploy: deployCluster,
     "deploy-contract": deployContract,

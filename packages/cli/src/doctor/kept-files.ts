@@ -6,6 +6,7 @@ import {
   bansPathOf,
   hasRunBefore,
   readAccusations,
+  refuseCopiedJournals,
   SENDER_FILE,
   SPENT_INDEX,
   spentIndexPathOf,
@@ -42,6 +43,7 @@ export async function checkKeptFiles(
       verifyDatabase(feedPathOf(journalFile), FEED_FILE);
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
+      refuseCopiedJournals(settings);
       if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);
     }),
     await checkAccusations("accusation journal", accusationsFile),

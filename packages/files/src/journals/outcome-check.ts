@@ -19,8 +19,15 @@ export const bansPathOf = (accusationsFile: string): string => `${accusationsFil
  * other files. So if any of them exists, even empty, the node must not start a new outcome journal.
  */
 export function hasRunBefore(files: NodeFiles): boolean {
+  return existsSync(files.outcomesFile) || hasStarted(files);
+}
+
+/**
+ * Whether a node has started on these files. The outcome journal does not show that, because
+ * `trustee join` creates it too.
+ */
+export function hasStarted(files: NodeFiles): boolean {
   return [
-    files.outcomesFile,
     indexPathOf(files.outcomesFile),
     files.journalFile,
     files.accusationsFile,

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
-import { chmod } from "node:fs/promises";
+import { chmod, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes32, type Card, type Charter, isRecord, type NodeId } from "@quorate/core";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
@@ -117,6 +117,12 @@ export function memberOf({ trustee, address }: Card): ClusterMember {
   return { nodeId, publicKey, evmAddress, address, box: null };
 }
 
+/** Makes a card count for every later `cluster.json` of the operator's directory. */
+export async function keepAdmittedCard(folder: string, cardFile: string): Promise<void> {
+  await mkdir(folder, { recursive: true });
+  await replaceFile(join(folder, ADMITTED_CARD), readSavedText("the card", cardFile));
+}
+
 /**
  * The founders, and then the later trustees. An admitted card overrides the first charter, so a
  * replaced key gets no box even if cluster.json was deleted.
@@ -193,7 +199,7 @@ function readCredentials(folder: string, { charter, etcd }: SubmitterSettings): 
     const text = readText(file, { bytesMax: FILE_BYTES_MAX.secret });
     if (text.ok && text.value.trim() !== "") return text.value.trim().replaceAll("\r\n", "\n");
     throw new CliError(
-      `${file} ${text.ok ? "is empty" : text.error.why}. ${CLUSTER_FILE} needs it for that trustee's box: put it back`,
+      `${file} ${text.ok ? "is empty" : text.error.why}. ${CLUSTER_FILE} needs it for that trustee's box: put it back, or run \`cluster admit\` with that trustee's card`,
     );
   };
   const hasCertificates = etcd.certFile !== undefined;

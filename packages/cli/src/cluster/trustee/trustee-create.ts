@@ -4,6 +4,7 @@ import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
 import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/files";
+import { keysMarker, writeMarker } from "@quorate/files/journals";
 import { listenAddressFor } from "@quorate/ports";
 import { LIST_FILE } from "@quorate/precharter/old-ids";
 import { type ClusterPlace, type Member, makeMember, writeCluster } from "@quorate/provision";
@@ -22,6 +23,7 @@ import {
   signerFlags,
   signerFrom,
   signerSettings,
+  signerUrlWord,
 } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
 import { shellWord } from "../../shell/shell-word.ts";
@@ -126,6 +128,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
           evmSigner,
         );
   await writeCluster({ files }, out);
+  await writeMarker(keysMarker(join(out, "node.key"), trustee.peerId));
   if (joined !== null) await copyHeaders(out, terminal.note);
   // A node of a migrated cluster needs the list of old ids, and verifies it against the charter.
   if (joined !== null && existsSync(joined.oldIdsFile))
@@ -155,7 +158,8 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     joined === null
       ? [
           `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
-          `copy all files and folders that you get back into ${out}, without overwriting any of yours`,
+          `once you have cluster.json and its fingerprint: ${joinCommand(out, signer)}`,
+          `if you get a directory instead, copy all of it into ${out}, without overwriting any of your files`,
           ...(signer === null ? [] : [setSignerStep(signer, out)]),
           `for a bridge, make a guardian's key outside the node's directory, and also send its address: ${COMMAND} bridge key ${shellWord(join(observerDirectoryOf(out), "guardian.key"))}`,
         ]
@@ -203,13 +207,19 @@ async function memberOfSigner(
   return { trustee, files: [...files, ...copies] };
 }
 
+/** `join` finds the signer's account and files in the directory, so it needs only the URL. */
+function joinCommand(out: string, signer: RemoteSource | null): string {
+  const ofSigner = signer === null ? "" : ` --signer ${signerUrlWord(signer)}`;
+  return `${COMMAND} trustee join cluster.json --dir ${shellWord(out)} --fingerprint HASH --rpc URLS${ofSigner}`;
+}
+
 /**
  * The step that adds the signer to node.json. A new cluster's creator writes that file, and does
  * not know about a trustee's signer.
  */
 function setSignerStep(signer: RemoteSource, out: string): string {
   const flags = signerFlags(signer, (_, { copy }) => join(out, copy));
-  return `then name your signer in it: ${COMMAND} trustee set-signer --config ${shellWord(join(out, "node.json"))} ${flags}`;
+  return `in that case, name your signer in it: ${COMMAND} trustee set-signer --config ${shellWord(join(out, "node.json"))} ${flags}`;
 }
 
 /**

@@ -14,6 +14,7 @@ import { durationIn } from "../../shell/duration-flags.ts";
 import { usageError } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, parsedBy, RULES, rulesFrom } from "../../shell/options.ts";
 import { readCard } from "../access/card-file.ts";
+import { joinCluster } from "../join/join.ts";
 import { approveAction } from "./approval.ts";
 import {
   drainAction,
@@ -222,6 +223,7 @@ export const COMMANDS = {
   trustee: group({
     list,
     create: createTrustee,
+    join: joinCluster,
     "set-signer": setSigner,
     add,
     remove,

@@ -87,14 +87,16 @@ export function signerSettings(source: RemoteSource, rename: Rename): Record<str
   return { kind, url, address, ...filesOf(source, rename) };
 }
 
-/**
- * The signer's flags for a printed command. A URL that may hold a secret becomes the placeholder
- * `URL`.
- */
-export function signerFlags(source: RemoteSource, rename: Rename): string {
+/** The signer's URL for a printed command, or the placeholder `URL` if it may hold a secret. */
+export function signerUrlWord(source: RemoteSource): string {
   const { origin, href } = new URL(source.url);
+  return href === `${origin}/` ? shellWord(origin) : "URL";
+}
+
+/** The signer's flags for a printed command. */
+export function signerFlags(source: RemoteSource, rename: Rename): string {
   const files = filesOf(source, (path, file) => `${file.option} ${shellWord(rename(path, file))}`);
-  const url = href === `${origin}/` ? shellWord(origin) : "URL";
+  const url = signerUrlWord(source);
   return [`--signer ${url} --signer-address ${source.address}`, ...Object.values(files)].join(" ");
 }
 

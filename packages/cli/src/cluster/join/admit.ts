@@ -1,0 +1,124 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { type Card, peerIdOf } from "@quorate/core";
+import type { ClusterMember } from "@quorate/files/internal";
+import { readFirstCharter } from "@quorate/settings";
+import { argument, command, flag, type ValuesOf } from "../../shell/command.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { settingsIn } from "../../shell/config/process-config.ts";
+import { CliError, usageError } from "../../shell/failure.ts";
+import { httpUrl } from "../../shell/options.ts";
+import { shellWord } from "../../shell/shell-word.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { readCard } from "../access/card-file.ts";
+import { directoryOf, openClusterDirectory } from "../create/cluster-directory.ts";
+import { grantAccess } from "./grant-access.ts";
+import {
+  CLUSTER_FILE,
+  chainOf,
+  keepAdmittedCard,
+  memberOf,
+  type PublishedFile,
+  publishClusterFile,
+  readEarlierFile,
+  writeClusterFile,
+} from "./publish.ts";
+
+const INPUTS = {
+  directory: argument(
+    "<dir>",
+    "the directory that `cluster create` made, or in BFT mode also a member's node directory",
+    directoryOf,
+  ),
+  cardFile: argument("<card>", "the card.json of a new trustee, or of a trustee's new keys"),
+  submitterUrl: flag(
+    "--submitter-url <url>",
+    "etcd mode: where the nodes reach the submitter (default: the URL in cluster.json)",
+    httpUrl,
+  ),
+};
+type AdmitOptions = ValuesOf<typeof INPUTS>;
+
+export const admit = command({
+  about: "add a later trustee, or a trustee's new keys, to cluster.json",
+  inputs: INPUTS,
+  examples: [
+    "quorate cluster admit my-cluster frida.card.json",
+    "quorate cluster admit node frida.card.json            in BFT mode, at any member",
+  ],
+  notes: `In etcd mode, the charter in force must list the card, because access to etcd lets a trustee stop the
+cluster. The command creates the trustee's etcd user and submitter token, and needs etcd-authorities
+and etcd-root.password for that. A new node key gets new credentials, which ends the old node's access.
+The command is idempotent. The other trustees need not join again.`,
+  run,
+});
+
+async function run(given: AdmitOptions, out: Output): Promise<void> {
+  const card = await readCard(given.cardFile);
+  const { nodeId } = card.trustee;
+  if (card.address === null)
+    throw usageError(
+      `the card of ${nodeId} has no address for its node: create the card with --address`,
+    );
+  const isMember = existsSync(join(given.directory, "node.json"));
+  const { path, fingerprint, isChanged, members } = isMember
+    ? await admitAtMember(given.directory, card)
+    : await admitAtOperator(given, card, out);
+  out.answer(
+    { nodeId, file: path, fingerprint, isChanged, members },
+    `${path} ${isChanged ? "now lists" : "already lists"} ${nodeId}\nfingerprint: ${fingerprint}`,
+  );
+  const steps = [
+    `send ${shellWord(path)} to ${nodeId}, and the fingerprint by another channel`,
+    `${nodeId} runs: ${COMMAND} trustee join ${CLUSTER_FILE} --dir DIR --fingerprint HASH --rpc URLS`,
+  ];
+  out.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
+}
+
+async function admitAtOperator(
+  { directory, cardFile, submitterUrl }: AdmitOptions,
+  card: Card,
+  out: Output,
+): Promise<PublishedFile> {
+  const cluster = await openClusterDirectory(directory, "chain");
+  // Fail before anything changes, if the file could not be written in the end.
+  const earlier = readEarlierFile(join(directory, CLUSTER_FILE), cluster.charter);
+  if (cluster.configs.has("submitter")) {
+    await grantAccess(directory, cluster, cardFile, out);
+    if ((submitterUrl ?? earlier?.servers?.submitterUrl ?? null) === null)
+      out.warn("the file has no URL of the submitter: repeat this with --submitter-url");
+  } else {
+    await keepAdmittedCard(join(directory, card.trustee.nodeId), cardFile);
+  }
+  return await publishClusterFile(directory, { submitterUrl });
+}
+
+/**
+ * Writes the file from a member's own configuration, so it also works in a cluster that began
+ * without one. The card grants nothing in BFT mode, where a newcomer starts before it is approved.
+ */
+async function admitAtMember(directory: string, card: Card): Promise<PublishedFile> {
+  const configFile = join(directory, "node.json");
+  const settings = settingsIn(configFile);
+  if (!("order" in settings) || settings.order !== "trustees")
+    throw new CliError(
+      "in etcd mode only etcd's operator can admit a trustee, in the directory that `cluster create` made",
+    );
+  const charter = readFirstCharter(settings);
+  const path = join(directory, CLUSTER_FILE);
+  const founders = charter.trustees.map((trustee) => memberOf({ trustee, address: null }));
+  const withKnownAddress = (member: ClusterMember): ClusterMember => {
+    const suffix = `/p2p/${peerIdOf(member.publicKey)}`;
+    const peer = settings.consensus.peers.findLast((address) => address.endsWith(suffix));
+    return { ...member, address: peer?.slice(0, -suffix.length) ?? member.address };
+  };
+  const known = (readEarlierFile(path, charter)?.members ?? founders).map(withKnownAddress);
+  const members = new Map(known.map((member) => [member.nodeId, member]));
+  members.set(card.trustee.nodeId, memberOf(card));
+  return await writeClusterFile(path, {
+    charter,
+    chain: chainOf(settings, configFile),
+    servers: null,
+    members: [...members.values()],
+  });
+}

@@ -1,0 +1,260 @@
+import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
+import * as fs from "node:fs";
+import { peerIdOf, unwrap } from "@quorate/core";
+import { freePort, startAnvil, stopAll } from "@quorate/devkit";
+import { clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
+import { composeNode } from "@quorate/node";
+import { loadSettings, nodeSchema } from "@quorate/settings";
+import { beforeAll, describe, expect, it } from "vitest";
+import { done, failure, quorate, readJson, useScratch } from "../../testing/fixtures.ts";
+import { startSigner } from "../../testing/web3signer.ts";
+import { publishClusterFile } from "./publish.ts";
+
+// A cluster in BFT mode. admit.integration.test.ts has etcd mode.
+
+const FOUNDERS = ["anna", "ben", "cleo", "dora"] as const;
+const at = useScratch();
+let rpcUrl = "";
+let fingerprint = "";
+
+async function create(name: string, directory = name, ...more: readonly string[]): Promise<void> {
+  const address = `/ip4/127.0.0.1/tcp/${await freePort()}`;
+  await done("trustee", "create", name, "--out", at(directory), "--address", address, ...more);
+}
+
+async function found(directory: string): Promise<string> {
+  const cards = FOUNDERS.map((name) => at(name, "card.json"));
+  const flags = ["-t", "3", "--order", "trustees", "--rpc", `${rpcUrl}/?key=operators-key`];
+  await done("cluster", "create", ...cards, ...flags, "--out", at(directory));
+  return (await publishClusterFile(at(directory))).fingerprint;
+}
+
+/** Later flags override these defaults. */
+async function join(directory: string, file = "ours/cluster.json", ...more: readonly string[]) {
+  const flags = ["--fingerprint", fingerprint, "--rpc", rpcUrl, "--api-port", `${apiPort}`];
+  return await quorate("trustee", "join", at(file), "--dir", at(directory), ...flags, ...more);
+}
+const apiPort = await freePort();
+
+/** Admits a new trustee with the operator's directory. */
+async function admitted(name: string, ...more: readonly string[]): Promise<void> {
+  await create(name, name, ...more);
+  const said = await done("cluster", "admit", at("ours"), at(name, "card.json"), "--json");
+  fingerprint = JSON.parse(said).fingerprint;
+}
+
+function contentOf(directory: string): Record<string, string> {
+  const names = fs.readdirSync(at(directory), { recursive: true, encoding: "utf8" });
+  const files = names.filter((name) => fs.statSync(at(directory, name)).isFile());
+  return Object.fromEntries(
+    files.map((name) => [name, hash("sha256", fs.readFileSync(at(directory, name)))]),
+  );
+}
+
+async function expectRefusal(directory: string, cause: string, ...more: readonly string[]) {
+  const before = contentOf(directory);
+  expect(await join(directory, ...more)).toEqual(failure(1, cause));
+  expect(contentOf(directory)).toEqual(before);
+}
+
+const copy = (from: string, to: string, flags = "-a") =>
+  execFileSync("cp", [flags, at(from), at(to)]);
+
+async function startAndStop(directory: string): Promise<void> {
+  const file = at(directory, "node.json");
+  const env = { QUORATE_LOG_LEVEL: "error" };
+  const node = composeNode(unwrap(loadSettings({ schema: nodeSchema, file, env })), "test");
+  await node.start().finally(() => node.stop());
+}
+
+/** Saves a changed file. @returns its name, and the flag with its own fingerprint */
+function changed(change: (json: any) => void): readonly string[] {
+  const json = readJson(at("ours/cluster.json"));
+  change(json);
+  fs.writeFileSync(at("changed.json"), JSON.stringify(json));
+  const read = loadClusterFile(at("changed.json"));
+  return ["changed.json", "--fingerprint", read.ok ? clusterFingerprint(read.value) : fingerprint];
+}
+
+beforeAll(async () => {
+  const anvil = await startAnvil({ logFile: at("anvil.log") });
+  rpcUrl = anvil.rpcUrl.replace(/\/$/, "");
+  fs.writeFileSync(at("funded.key"), anvil.accounts[0]?.privateKey ?? "", { mode: 0o600 });
+  for (const name of FOUNDERS) await create(name);
+  await found("ours");
+  await done("cluster", "deploy-contract", at("ours"), "--pay-with", at("funded.key"));
+  fingerprint = (await publishClusterFile(at("ours"))).fingerprint;
+  return () => stopAll();
+});
+
+describe("join writes nothing, and names the cause", () => {
+  it("for a file with another fingerprint, whose own it does not show", async () => {
+    const [file = "", , own = ""] = changed((json) => (json.members[1].address = "/dns4/x/tcp/1"));
+    await expectRefusal("anna", "has another fingerprint", file);
+    expect((await join("anna", file)).stderr).not.toContain(own);
+    const { charter } = readJson(at("ours/anna/node.json"));
+    await expectRefusal("anna", "that of the first charter", file, "--fingerprint", charter);
+  });
+
+  it.each<[string, (json: any) => void]>([
+    ["does not list this trustee's node key", (json) => json.members.shift()],
+    ["but its charter calls it anna", (json) => (json.members[0].nodeId = "eve")],
+    ["format version 2, and this release", (json) => (json.format = "quorate-cluster/2")],
+    ["but has quorate-card/1", (json) => (json.format = "quorate-card/1")],
+    ['unknown key "rpcUrls"', (json) => (json.chain.rpcUrls = [])],
+    ["but the contract of its charter is", (json) => (json.charter.threshold = 4)],
+    ["but the file lists", (json) => (json.members[0].evmAddress = json.members[1].evmAddress)],
+  ])("for a file that makes it say: %s", (cause, change) =>
+    expectRefusal("anna", cause, ...changed(change)),
+  );
+
+  it("for another chain, a missing contract and silent endpoints", async () => {
+    const other = await startAnvil({ chainId: 1_337, logFile: at("other.log") });
+    const withRpc = (urls: string) => ["ours/cluster.json", "--rpc", urls];
+    await expectRefusal("anna", "is on chain 1337", ...withRpc(`${rpcUrl},${other.rpcUrl}`));
+    await other.stop();
+    await expectRefusal("anna", "no endpoint answers", ...withRpc(other.rpcUrl));
+    const flag = ["--fingerprint", await found("undeployed")];
+    await expectRefusal("anna", "has no contract at", "undeployed/cluster.json", ...flag);
+  });
+});
+
+it("a founder joins with its own endpoints, and a repeat keeps its settings", async () => {
+  expect(fs.readFileSync(at("ours/cluster.json"), "utf8")).not.toMatch(/operators-key|http/);
+  const first = await join("anna");
+  expect(first.code, first.stdout + first.stderr).toBe(0);
+  expect(first.stdout).toMatch(/^membership +ok/m);
+  expect(first.stderr).toContain(` node --config ${at("anna/node.json")}`);
+  const load = (file: string) => unwrap(loadSettings({ schema: nodeSchema, file, env: {} }));
+  const [own, planned] = [load(at("anna/node.json")), load(at("ours/anna/node.json"))];
+  expect(own.chain).toEqual({ ...planned.chain, rpcUrls: [expect.stringContaining(rpcUrl)] });
+  expect(own.chain.rpcUrls.join()).not.toContain("operators-key");
+  expect([own.consensus.peers, own.sender]).toEqual([planned.consensus.peers, planned.sender]);
+
+  const edited = { ...readJson(at("anna/node.json")), log: { level: "debug" } };
+  fs.writeFileSync(at("anna/node.json"), `${JSON.stringify(edited, null, 2)}\n`);
+  expect((await join("anna")).code).toBe(0);
+  expect(readJson(at("anna/node.json"))).toEqual(edited);
+  expect((await join("anna")).stdout).toContain("no file has changed");
+  const flag = ["--fingerprint", (await publishClusterFile(at("undeployed"))).fingerprint];
+  await expectRefusal("anna", "its own keys and directory", "undeployed/cluster.json", ...flag);
+});
+
+it("a file that Windows or a mail program has saved again keeps its fingerprint", () => {
+  const text = fs.readFileSync(at("ours/cluster.json"), "utf8");
+  const reversed = (_key: string, value: unknown) =>
+    value?.constructor === Object ? Object.fromEntries(Object.entries(value).reverse()) : value;
+  const saved = [
+    Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le"),
+    text.replaceAll("  ", "\u00a0 ").replaceAll("/", "\\/"),
+    JSON.stringify(JSON.parse(text), reversed).replace(/[0-9a-f]{40,}/g, (x) => x.toUpperCase()),
+  ];
+  for (const content of saved) {
+    fs.writeFileSync(at("saved.json"), content);
+    expect(clusterFingerprint(unwrap(loadClusterFile(at("saved.json"))))).toBe(fingerprint);
+  }
+});
+
+it("a run that ends at any step is completed by the next one", async () => {
+  await admitted("halted");
+  // A folder in the place of a file ends the run at that write.
+  const writes = ["charter.json.new", "blocks/new.new", "journals.unused", "outcomes.journal.new"];
+  for (const name of [...writes, "node.json.new", "cluster.json.new"]) {
+    fs.mkdirSync(at("halted", name), { recursive: true });
+    expect(await join("halted"), name).toEqual(failure(1, "EISDIR"));
+    fs.rmdirSync(at("halted", name));
+  }
+  expect((await join("halted")).code).toBe(0);
+  expect(Object.keys(contentOf("halted"))).toContain("blocks/new");
+  expect(Object.keys(contentOf("halted"))).not.toContain("keys.unused");
+});
+
+describe("keys that have run", () => {
+  beforeAll(async () => {
+    copy("ben", "before-join");
+    copy("ben", "linked", "-al");
+    await join("ben");
+    copy("ben", "before-start");
+    await startAndStop("ben");
+    copy("ben", "after-start");
+  });
+
+  it("get no journals in a copy from before join", async () => {
+    await expectRefusal("before-join", "may have signed in another copy");
+    await expectRefusal("linked", "create new keys");
+  });
+
+  it("neither join nor start in a copy from before the first start", async () => {
+    await expectRefusal("before-start", "was copied before the node's first start");
+    await expect(startAndStop("before-start")).rejects.toThrow("was copied before");
+  });
+
+  it("get no journals in a new directory, even with --moved", async () => {
+    await create("ben", "restored");
+    for (const name of ["node.key", "evm.key", "card.json"]) copy(`ben/${name}`, "restored");
+    await expectRefusal("restored", "create new keys", "ours/cluster.json", "--moved");
+    fs.rmSync(at("restored/keys.unused"));
+    await expectRefusal("restored", "create new keys", "ours/cluster.json", "--moved");
+  });
+
+  it("keep their journals, and a restored marker replaces no lost one", async () => {
+    const restoreMarker = () => copy("before-join/keys.unused", "after-start");
+    const before = contentOf("after-start");
+    restoreMarker();
+    const again = await join("after-start", "ours/cluster.json", "--moved");
+    expect(again.stderr).toContain("its journals were kept");
+    expect(contentOf("after-start")).toMatchObject(before);
+
+    restoreMarker();
+    fs.rmSync(at("after-start/blocks"), { recursive: true });
+    await join("after-start", "ours/cluster.json", "--moved");
+    expect(fs.existsSync(at("after-start/blocks/new"))).toBe(false);
+    restoreMarker();
+    fs.rmSync(at("after-start/outcomes.journal"));
+    await expectRefusal("after-start", "has run before", "ours/cluster.json", "--moved");
+  });
+
+  it("lose their marker also at a first start without join", async () => {
+    fs.cpSync(at("ours/cleo"), at("cleo"), { recursive: true });
+    const config = readJson(at("cleo/node.json"));
+    fs.writeFileSync(at("cleo/node.json"), JSON.stringify({ ...config, api: { port: 0 } }));
+    await startAndStop("cleo");
+    expect(fs.existsSync(at("cleo/keys.unused"))).toBe(false);
+  });
+});
+
+it("unused keys join on another machine with --moved", async () => {
+  copy("dora", "server");
+  fs.rmSync(at("dora/keys.unused"));
+  expect((await join("server", "ours/cluster.json", "--moved")).code).toBe(0);
+  await expectRefusal("dora", "create new keys");
+});
+
+it("any member admits a later trustee, whose remote signer needs only its URL", async () => {
+  const { url, address, flags, state } = await startSigner(31_337);
+  state.authorization = "Bearer token";
+  fs.writeFileSync(at("token"), state.authorization, { mode: 0o600 });
+  await create("frida", "frida", ...flags, "--signer-authorization", at("token"));
+  const admit = async () =>
+    JSON.parse(await done("cluster", "admit", at("anna"), at("frida/card.json"), "--json"));
+  const made = await admit();
+  expect(await admit()).toEqual({ ...made, isChanged: false });
+  const file = ["anna/cluster.json", "--fingerprint", made.fingerprint];
+  await expectRefusal("frida", "give its URL with --signer", ...file);
+  const joined = await join("frida", ...file, "--signer", url);
+  expect(joined.stdout).toMatch(new RegExp(`^EVM signer +ok +signs for ${address}`, "m"));
+  const { members } = unwrap(loadClusterFile(at("anna/cluster.json")));
+  expect(readJson(at("frida/node.json")).consensus.peers).toEqual(
+    members.map((member) => `${member.address}/p2p/${peerIdOf(member.publicKey)}`),
+  );
+  expect(members.map(({ nodeId }) => nodeId)).toEqual([...FOUNDERS, "frida"]);
+  expect((await join("frida", ...file)).code).toBe(0);
+});
+
+it("a new node key does not make a founder's EVM key look unused", async () => {
+  await admitted("successor");
+  copy("ben/evm.key", "successor");
+  const file = changed((json) => (json.members.at(-1).evmAddress = json.members[1].evmAddress));
+  await expectRefusal("successor", "may have signed for ben", ...file);
+});

@@ -1,0 +1,270 @@
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { type Bytes32, type Charter, parseBytes32, type PeerId, peerIdOf } from "@quorate/core";
+import { createVoteSigner } from "@quorate/crypto-sodium";
+import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { type ClusterFile, type ClusterMember, loadClusterFile } from "@quorate/files/internal";
+import { configFile, type PlannedFile } from "@quorate/provision";
+import {
+  describeProblems,
+  type NodeSettings,
+  nodeSchema,
+  readSeed,
+  replaceFile,
+} from "@quorate/settings";
+import { settleTree } from "@quorate/settings/internal";
+import { systemClock } from "@quorate/telemetry";
+import { InvalidArgumentError } from "commander";
+import { check, type DoctorCheck } from "../../doctor/check.ts";
+import { diagnose } from "../../doctor/diagnose.ts";
+import { reportChecks } from "../../doctor/report.ts";
+import { withFormerNames } from "../../doctor/versions/former-names.ts";
+import { argument, command, flag, required, toggle, type ValuesOf } from "../../shell/command.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { configFileOf } from "../../shell/config/process-config.ts";
+import { EXIT, usageError } from "../../shell/failure.ts";
+import { nameFrom } from "../../shell/keys/directories.ts";
+import { SIGNER, signerSettings } from "../../shell/keys/remote-signer.ts";
+import { httpUrls, wholeNumber } from "../../shell/options.ts";
+import { copyHeaders, headersSetting, useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
+import { shellWord } from "../../shell/shell-word.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { readConfig } from "../create/cluster-directory.ts";
+import { type Credentials, openCredentials } from "./box.ts";
+import { signerOfMember, verifyEvmKey } from "./evm-key.ts";
+import { beginJournals, findKeyUse, type KeyUse, NEW_KEYS } from "./journals.ts";
+import { type Config, companionFiles, type Joining, nodeConfigOf } from "./node-files.ts";
+import { CLUSTER_FILE, writeClusterFile } from "./publish.ts";
+import { findMember, readTrustedFile, refusal, verifyContract } from "./verify.ts";
+
+const INPUTS = {
+  path: argument("<file>", "the cluster's cluster.json"),
+  fingerprint: required(
+    "--fingerprint <hash>",
+    "the file's fingerprint; get it from the operator by another channel than the file",
+    fingerprintFrom,
+  ),
+  rpc: flag(
+    "--rpc <urls>",
+    "your own EVM endpoints, separated by commas; a repeat keeps those of node.json",
+    httpUrls,
+  ),
+  directory: flag(
+    "--dir <dir>",
+    "the directory that `trustee create` made (default: that of QUORATE_CONFIG, or this one)",
+  ),
+  listen: flag("--listen <addr>", "the multiaddr to listen on (default: all interfaces)"),
+  apiPort: flag(
+    "--api-port <port>",
+    "the port of the node's API (default: 7701)",
+    wholeNumber(1, 65_535),
+  ),
+  isMoved: toggle(
+    "--moved",
+    "the directory was copied here, no node has ever run with its keys, and no other copy has keys.unused",
+  ),
+  ...SIGNER,
+};
+type JoinOptions = ValuesOf<typeof INPUTS>;
+
+export const joinCluster = command({
+  about: "write this trustee's configuration from the cluster's public file, and check it",
+  inputs: INPUTS,
+  examples: [
+    "quorate trustee join cluster.json --dir anna --fingerprint 0x5d3c… \\",
+    "  --rpc https://one.example,https://two.example,https://three.example",
+    "quorate trustee join cluster.json --dir gus --fingerprint 0x5d3c… --rpc https://one.example \\",
+    "  --signer https://signer.gus.example",
+  ],
+  notes: `It writes nothing unless the file has that fingerprint, lists this trustee, and matches the contract.
+It refuses keys that may have signed but lack their journals, and never overwrites a journal.
+Repeat it with a newer file to update credentials and addresses: your other settings are kept.
+With --signer, the account and the signer's files default to those of \`trustee create\`.
+It ends with the checks of \`quorate doctor\`, and exits with 1 if one of them fails.`,
+  run,
+});
+
+function fingerprintFrom(text: string): Bytes32 {
+  // A fingerprint that was read aloud or sent in a chat may be in groups, or lack its prefix.
+  const digits = text.replaceAll(/[\s:-]/g, "").replace(/^0x/i, "");
+  const parsed = parseBytes32(`0x${digits.toLowerCase()}`);
+  if (parsed.ok) return parsed.value;
+  throw new InvalidArgumentError("It must be the whole fingerprint: 0x and 64 hexadecimal digits.");
+}
+
+/** Everything that `join` has verified, and is about to write. */
+interface Plan extends Joining {
+  readonly peerId: PeerId;
+  readonly config: Config;
+  readonly settings: NodeSettings;
+  readonly use: KeyUse;
+}
+
+async function run(given: JoinOptions, out: Output): Promise<number> {
+  const configPath =
+    given.directory === undefined ? configFileOf(undefined) : join(given.directory, "node.json");
+  const directory = dirname(configPath);
+  const plan = await planJoin(given, configPath);
+
+  const written: string[] = [];
+  const write = async ({ path, content }: PlannedFile): Promise<void> => {
+    const present = readText(path, { bytesMax: FILE_BYTES_MAX.document });
+    if (present.ok && present.value === content) return;
+    await replaceFile(path, content);
+    written.push(path);
+  };
+  for (const file of companionFiles(plan))
+    await write({ ...file, path: join(directory, file.path) });
+  await copyHeaders(directory, out.note);
+  await beginJournals(plan.settings, plan.use);
+  // The configuration comes after the journals, so that no node starts on half of them.
+  await write(configFile(configPath, plan.config));
+  const copy = await writeClusterFile(join(directory, CLUSTER_FILE), plan.file);
+  if (copy.isChanged) written.push(copy.path);
+
+  return await report(plan, configPath, written, out);
+}
+
+/**
+ * Verifies the file, the keys and the contract. Changes nothing.
+ * @throws CliError
+ */
+async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
+  const directory = dirname(configPath);
+  const file = readTrustedFile(given.path, given.fingerprint);
+  const existing = existsSync(configPath) ? readConfig(configPath) : {};
+  const seed = readNodeKey(directory, existing);
+  const peerId = peerIdOf(createVoteSigner(seed).publicKey);
+  const member = findMember(file, given.path, peerId);
+  const joining = {
+    file,
+    earlierFile: readKeptFile(directory, file.charter),
+    member,
+    credentials: credentialsOf(file, member, seed),
+  };
+  if (given.rpc === undefined && existing["chain"] === undefined)
+    throw usageError(
+      "--rpc is missing: give your own EVM endpoints, ideally of three providers. The file has none",
+    );
+  const signer = signerOfMember(given, member, directory);
+  const own = {
+    rpcUrls: given.rpc,
+    rpcHeadersFile: headersSetting(directory).rpcHeadersFile,
+    listen: given.listen,
+    apiPort: given.apiPort,
+    evmSigner: signer ? signerSettings(signer, (path) => nameFrom(directory, path)) : undefined,
+  };
+  const config = nodeConfigOf(joining, own, existing);
+  const settings = settingsOf(config, configPath);
+  if (settings.charter !== file.charter.fingerprint || settings.nodeId !== member.nodeId)
+    throw refusal(
+      `${configPath} is for ${settings.nodeId} in the cluster of charter ${settings.charter}, but the file is for ${member.nodeId} and charter ${file.charter.fingerprint}. Each cluster needs its own keys and directory`,
+    );
+  const use = await findKeyUse(settings, peerId, given.isMoved === true);
+  await verifyEvmKey(settings, member);
+  if (use === "unused") refuseUsedAccount(file.charter, member, peerId);
+  useRpcHeaders(settings);
+  await verifyContract(file, settings, systemClock());
+  return { ...joining, peerId, config, settings, use };
+}
+
+function readNodeKey(directory: string, { keyFile }: Config): Uint8Array {
+  const path = resolve(directory, typeof keyFile === "string" ? keyFile : "node.key");
+  if (existsSync(path)) return readSeed(path);
+  throw usageError(
+    `${path} does not exist: name the directory that \`trustee create\` made with --dir`,
+  );
+}
+
+function readKeptFile(directory: string, { fingerprint }: Charter): ClusterFile | null {
+  const kept = loadClusterFile(join(directory, CLUSTER_FILE));
+  return kept.ok && kept.value.charter.fingerprint === fingerprint ? kept.value : null;
+}
+
+function credentialsOf(
+  { charter }: ClusterFile,
+  { box, nodeId }: ClusterMember,
+  seed: Uint8Array,
+): Credentials | null {
+  if (box === null) return null;
+  const opened = openCredentials(box, seed, charter.fingerprint);
+  if (opened.ok) return opened.value;
+  throw refusal(
+    `the credentials of ${nodeId} can't be read: ${opened.error}. Ask the operator for a new file`,
+  );
+}
+
+/** The settings that a node would load from this configuration, before it is written. */
+function settingsOf(config: Config, file: string): NodeSettings {
+  const loaded = settleTree(structuredClone(config), {
+    schema: nodeSchema,
+    file,
+    env: process.env,
+  });
+  if (loaded.ok) return loaded.value;
+  throw refusal(describeProblems(loaded.error));
+}
+
+/** A remote signer keeps its key when the node's disk is lost, so a new card may name it again. */
+function refuseUsedAccount(first: Charter, { evmAddress }: ClusterMember, peerId: PeerId): void {
+  const founder = first.trustees.find((trustee) => trustee.evmAddress === evmAddress);
+  if (founder === undefined || founder.peerId === peerId) return;
+  throw refusal(
+    `the node key is new, but the account ${evmAddress} may have signed for ${founder.nodeId}, and that node's journals are not here. With a new EVM account, ${NEW_KEYS}`,
+  );
+}
+
+/** Prints what was joined, the checks of `doctor`, and the next steps. Returns the exit code. */
+async function report(
+  plan: Plan,
+  config: string,
+  written: readonly string[],
+  out: Output,
+): Promise<number> {
+  const { file, member, settings } = plan;
+  const { clusterId, chainId, threshold, trustees, fingerprint: charter } = file.charter;
+  const { contractAddress } = file.chain;
+  const isFounder = file.charter.byPeerId.has(plan.peerId);
+  const found = await diagnose({ file: config, set: [], env: process.env }, systemClock());
+  const checks = found.map((one) => (isFounder ? one : forLaterTrustee(one, plan)));
+  const start = `${COMMAND} node --config ${shellWord(config)}`;
+  const summary = { clusterId, nodeId: member.nodeId, charter, isFounder, config, written, start };
+  const head = [
+    `${config}: ${member.nodeId}, ${isFounder ? "a founder" : "a later trustee"} of cluster ${clusterId}`,
+    `first charter ${charter}: ${threshold} of ${trustees.map(({ nodeId }) => nodeId).join(", ")}`,
+    `contract ${contractAddress} on chain ${chainId} began with that charter`,
+    written.length === 0 ? "no file has changed" : `written: ${written.join(", ")}`,
+  ].join("\n");
+  const answer: Output["answer"] = (document, table) =>
+    out.answer({ ...summary, ...Object(document) }, `${head}\n\n${table}`);
+  const code = reportChecks(checks, { ...out, answer }, withFormerNames(checks));
+
+  if (plan.use === "started")
+    out.warn(
+      "a node has run in this directory, and its journals were kept. If they come from a backup, do not start it: replace the keys",
+    );
+  const pays = settings.order === "trustees" && plan.use !== "started";
+  const steps = [
+    ...(code === EXIT.ok
+      ? []
+      : [
+          `fix each failed check, and repeat them: ${COMMAND} doctor --config ${shellWord(config)}`,
+        ]),
+    ...(pays ? [`fund ${member.evmAddress}, which pays for deliveries`] : []),
+    plan.use === "started" && written.length > 0 ? `restart the node: ${start}` : start,
+  ];
+  out.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
+  return code;
+}
+
+/** Until its first start, a node in BFT mode knows only the first charter. */
+function forLaterTrustee(found: DoctorCheck, { settings, use }: Plan): DoctorCheck {
+  if (found.name !== "membership" || settings.order !== "trustees" || use === "started")
+    return found;
+  return check(
+    found.name,
+    "warn",
+    "the first charter lacks this key, and the node learns later charters once it runs",
+    "start it. If no trustee has proposed your card yet, send it to one",
+  );
+}
