@@ -12,6 +12,7 @@ import { bridgeReporter } from "./report/bridge-reporter.ts";
 import { guardTasks } from "./report/guard-tasks.ts";
 import { RouteAdmission } from "./routes/route-admission.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
+import { WatchAdmission } from "./routes/watch-admission.ts";
 import { RouteRunner } from "./route-runner.ts";
 import type { Runner } from "./runner.ts";
 import { Inbox } from "./tracker/inbox.ts";
@@ -59,6 +60,10 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     (options.route ?? name) === name ? options : {};
   for (const route of routes) refuseExcludedBlock(route, flagsOf(route).fromBlock);
   const admission = new RouteAdmission(routes.map(({ settings }) => settings.stateFile));
+  const approvals = new WatchAdmission(
+    routes.map(({ settings }) => settings),
+    admission,
+  );
   const reports: Record<string, Task> = {};
   const runners = routes.flatMap((route): Runner[] => {
     const { name, settings } = route;
@@ -75,7 +80,9 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     const { watch } = settings;
     countRpcCalls({ source: settings.source, watch }, environment);
     const openWatch = (watched: WatchedSettings): WatchRunner => {
-      const runner = new WatchRunner(name, watched, environment);
+      const objectionToRoute = (firstSourceBlock: number): string | null =>
+        approvals.objectionTo(watched, firstSourceBlock);
+      const runner = new WatchRunner(name, watched, { ...environment, objectionToRoute });
       runner.open();
       Object.assign(reports, guardTasks(watched, runner, environment));
       return runner;

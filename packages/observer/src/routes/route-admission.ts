@@ -20,7 +20,7 @@ export interface OverlapProblem {
  * Decides which routes of a process may vote, so that two consumers don't pay the same source
  * event. A route to a guard may keep voting on the events that it covered before, but may not
  * expand into another route's events. If two new routes overlap, only the first in the
- * configuration votes.
+ * configuration votes. `WatchAdmission` applies these decisions to approvals.
  */
 export class RouteAdmission {
   readonly #stateFiles: readonly string[];
@@ -90,8 +90,10 @@ export class RouteAdmission {
     return { consumer: other.consumer, isRefused: isNew, detail };
   }
 
+  /** A route that has failed to open is not enrolled, and comes after all others. */
   #routesAheadOf(key: string): readonly Coverage[] {
-    const listed = this.#configured.entries().take([...this.#configured.keys()].indexOf(key));
+    const place = [...this.#configured.keys()].indexOf(key);
+    const listed = this.#configured.entries().take(place === -1 ? Infinity : place);
     const served = this.#served.entries().filter(([other]) => !this.#newUnguarded.has(other));
     return [...new Map([...listed, ...served]).values()];
   }

@@ -57,6 +57,8 @@ export class WatchStage {
   approvalProblem: string | null = null;
   /** Replaces the guardian's usual way to approve a batch. */
   approveInstead: ((logHashes: readonly Hex[]) => ApprovalOutcome) | null = null;
+  /** Why the route gets no approvals. Null while it does. */
+  routeProblem: string | null = null;
   readonly settings: WatchedSettings;
   #run: ReturnType<WatchStage["open"]> | null = null;
 
@@ -134,7 +136,13 @@ export class WatchStage {
       openWatchFile(watchFileOf(this.settings.stateFile, chain), {});
     const files = { source: fileOf("source"), guard: fileOf("guard") };
     const { firstSourceBlock } = guard;
-    const watch = new Watch(this.settings, { ...connections, firstSourceBlock, files });
+    const objectionToRoute = (): string | null => this.routeProblem;
+    const watch = new Watch(this.settings, {
+      ...connections,
+      firstSourceBlock,
+      files,
+      objectionToRoute,
+    });
     return { ...connections, files, watch };
   }
 

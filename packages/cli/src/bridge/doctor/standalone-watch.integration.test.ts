@@ -2,6 +2,7 @@ import { DatabaseSync } from "node:sqlite";
 import { logHashOf } from "@quorate/chain-evm";
 import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
 import { runObserver } from "@quorate/observer";
+import { runRoutes } from "@quorate/observer/internal";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
@@ -45,6 +46,35 @@ test("watches without a node approve a hold, also one that release 0.4.0 has rea
   file.close();
   await watchUntilApproved(bridge, guardians[1], log);
   expect((await bridge.present(log, 1)).events).toMatchObject([{ kind: "paid", amount: 500n }]);
+});
+
+test("a watch without a node approves nothing while another of its routes covers the same deposits", async () => {
+  const bridge = await stage(deployGuardedBridge, { approvalsRequired: 2 });
+  const log = await bridge.finalDeposit(500n);
+  await bridge.recordAndPresent(log);
+  const config = configOf(bridge, guardians[0]);
+  const routeOf = (name, consumer) => ({
+    name,
+    written: { source: config.source.address, consumer },
+    settings: observerSchema.parse({
+      ...config,
+      destination: { ...config.destination, consumer },
+      stateFile: scratch(`observer-${name}.db`),
+    }),
+  });
+  const routes = [routeOf("own", bridge.route.consumer), routeOf("other", `0x${"dd".repeat(20)}`)];
+  const stop = new AbortController();
+  const logger = memoryLogger();
+  const running = runRoutes(routes, { logger, signal: stop.signal });
+  try {
+    await expect
+      .poll(() => JSON.stringify(logger.records), { timeout: 30_000 })
+      .toMatch(/approves no hold.*paid twice/);
+  } finally {
+    stop.abort();
+    await running;
+  }
+  expect(await bridge.guard.approversOf(logHashOf(bridge.route, log))).toEqual([]);
 });
 
 test.each([

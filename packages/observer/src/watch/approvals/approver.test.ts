@@ -75,6 +75,21 @@ test.each([
   expect(stage.check("approvals")).toContain("does not approve the hold");
 });
 
+test("a refused route gets no approvals and says why, but its watch still pauses", async () => {
+  const { stage, hold, approvals } = setUp();
+  stage.routeProblem = "it overlaps another";
+  hold();
+  hold(claimOn({ ...LOGS[1], data: word(1e9) }));
+  await stage.step(2);
+  expect([stage.batches, stage.pauses]).toEqual([[], 1]);
+  expect([approvals().obstacle, stage.check("approvals")]).toEqual(
+    Array(2).fill(stage.routeProblem),
+  );
+  stage.routeProblem = null;
+  await stage.step(2);
+  expect(stage.batches).toEqual([[TRUE.logHash]]);
+});
+
 test("a listing in place of a receipt spares a pause, but earns no approval", async () => {
   const { stage, hold } = setUp();
   for (const provider of stage.sourceProviders) provider.serveReceipt = refuse;

@@ -17,6 +17,8 @@ export interface ApproverDependencies extends WatchConnections {
   readonly database: DatabaseSync;
   readonly sourceBlockOf: VerifierDependencies["sourceBlockOf"];
   readonly onRefuted: VerifierDependencies["onRefuted"];
+  /** Why no hold of this route may be approved, such as an overlap with another route, or null. */
+  readonly objectionToRoute?: ((firstSourceBlock: number) => string | null) | undefined;
 }
 
 /** The guard's chain, as all checks of one round see it. */
@@ -132,11 +134,21 @@ export class Approver {
   /** @returns the wait before the next batch, in ms */
   async sendApprovals(signal: AbortSignal): Promise<number> {
     const isGuardian = isAmong(this.#rule?.guardians ?? [], this.#deps.guardian);
-    return isGuardian ? await this.#batches.sendBatch(signal) : this.#pollMs;
+    if (!isGuardian || this.#objectionToRoute() !== null) return this.#pollMs;
+    return await this.#batches.sendBatch(signal);
   }
 
   #obstacle(): string | null {
-    return this.#lastingOutage() ?? this.#guardianProblem ?? this.#batches.problem;
+    return (
+      this.#objectionToRoute() ??
+      this.#lastingOutage() ??
+      this.#guardianProblem ??
+      this.#batches.problem
+    );
+  }
+
+  #objectionToRoute(): string | null {
+    return this.#deps.objectionToRoute?.(this.#deps.firstSourceBlock) ?? null;
   }
 
   #lastingOutage(): string | null {

@@ -1,0 +1,80 @@
+import { writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { coverageOf } from "@quorate/deposits/internal";
+import { EVENT, VAULT } from "@quorate/deposits/internal/testing";
+import { scratchFile } from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { RouteAdmission } from "./route-admission.ts";
+import { RouteHistory } from "./route-history.ts";
+import { WatchAdmission } from "./watch-admission.ts";
+
+const [OLD, NEXT] = ["0a", "0b"].map((byte) => `0x${byte.repeat(20)}`);
+const TWICE = expect.stringMatching(/approves no hold.*paid twice/);
+
+/** The new route is listed first. The old one ends at block 100. */
+function setUp(standalone: boolean, changeOfNext = {}) {
+  const routeOf = (consumer, source) => ({
+    source: { chainId: 1, address: VAULT, event: EVENT, startBlock: 0, ...source },
+    destination: { chainId: 2, consumer },
+    watch: { standalone },
+  });
+  const next = routeOf(NEXT, changeOfNext);
+  const old = routeOf(OLD, { endBlock: 100 });
+  const stateFile = scratchFile("observer.db");
+  const voting = new RouteAdmission([stateFile]);
+  const watches = new WatchAdmission([next, old], voting);
+  const objections = (firstOfNext = 0) => [
+    watches.objectionTo(next, firstOfNext),
+    watches.objectionTo(old, 0),
+  ];
+  return { next, old, voting, objections, history: new RouteHistory(dirname(stateFile)) };
+}
+
+describe("beside an observer", () => {
+  test("only the route that may vote gets approvals", () => {
+    const { next, old, voting, history, objections } = setUp(false);
+    history.storeRoute("served", coverageOf(old));
+    for (const route of [next, old]) voting.enrol(coverageOf(route), history);
+    expect(objections()).toEqual([TWICE, null]);
+    expect(objections(101)).toEqual([null, null]);
+  });
+
+  test("routes that were both served keep their approvals", () => {
+    const { next, old, history, objections } = setUp(false);
+    for (const route of [next, old]) history.storeRoute("served", coverageOf(route));
+    expect(objections()).toEqual([null, null]);
+  });
+
+  test("a route that failed to open yields to the others", () => {
+    const { old, voting, history, objections } = setUp(false);
+    voting.enrol(coverageOf(old), history);
+    expect(objections()).toEqual([TWICE, null]);
+  });
+
+  test("a damaged history stops approvals, and throws nothing", () => {
+    const { history, objections } = setUp(false, { startBlock: 101 });
+    writeFileSync(history.path, "not a database".repeat(100));
+    expect(objections()).toEqual(Array(2).fill(expect.stringContaining("cannot rule out")));
+  });
+});
+
+describe("without a node", () => {
+  test("neither of two overlapping routes gets approvals", () => {
+    expect(setUp(true).objections()).toEqual([TWICE, TWICE]);
+  });
+
+  test.each([
+    ["starts after the old one", { startBlock: 101 }, 0],
+    ["has a guard that starts after the old one", {}, 101],
+    ["declares the overlap", { sharedWith: [OLD] }, 0],
+  ])("both get approvals if the new route %s", (_, change, firstSourceBlock) => {
+    expect(setUp(true, change).objections(firstSourceBlock)).toEqual([null, null]);
+  });
+
+  test("an invalid filter stops only its own route", () => {
+    expect(setUp(true, { where: { amount: 1 } }).objections()).toEqual([
+      expect.stringContaining("source.where"),
+      null,
+    ]);
+  });
+});

@@ -1,0 +1,64 @@
+import {
+  type Coverage,
+  coverageOf,
+  describeOverlap,
+  messageOf,
+  routeKeyOf,
+  SourceSettingError,
+  undeclaredOverlaps,
+} from "@quorate/deposits/internal";
+import type { ObserverSettings } from "@quorate/settings";
+import type { RouteAdmission } from "./route-admission.ts";
+
+/**
+ * Decides which watches of a process may approve holds. A deposit that two routes cover is genuine
+ * for both guards, so a thief could replay it at the second one, and get it approved.
+ *
+ * A watch beside an observer approves if the observer may vote on its route. A watch without a node
+ * has no history that shows which of two overlapping routes came first, so it approves on neither.
+ */
+export class WatchAdmission {
+  readonly #voting: RouteAdmission;
+  readonly #configured = new Map<string, Coverage>();
+
+  constructor(routes: readonly ObserverSettings[], voting: RouteAdmission) {
+    this.#voting = voting;
+    for (const settings of routes) {
+      try {
+        const route = coverageOf(settings);
+        this.#configured.set(routeKeyOf(route), route);
+      } catch (error) {
+        // A route with an invalid event or filter reports that itself, and accepts no deposit.
+        if (!(error instanceof SourceSettingError)) throw error;
+      }
+    }
+  }
+
+  /**
+   * Why the watch of this route must not approve, or null. It never throws, because a damaged route
+   * history must not stop the watch from pausing.
+   * @param firstSourceBlock the guard's, which may be later than `source.startBlock`
+   */
+  objectionTo(settings: ObserverSettings, firstSourceBlock: number): string | null {
+    try {
+      const startBlock = Math.max(settings.source.startBlock, firstSourceBlock);
+      const route = { ...coverageOf(settings), startBlock };
+      this.#configured.set(routeKeyOf(route), route);
+      const overlap =
+        settings.watch?.standalone === true ? this.#overlapOf(route) : this.#refusalOf(route);
+      return overlap && `the watch approves no hold, because ${overlap}`;
+    } catch (error) {
+      return `the watch approves no hold, because it cannot rule out an overlapping route: ${messageOf(error)}`;
+    }
+  }
+
+  #overlapOf(route: Coverage): string | null {
+    const [overlap] = undeclaredOverlaps(route, [...this.#configured.values()]);
+    return overlap ? describeOverlap(route, overlap.other, "another route of this watch") : null;
+  }
+
+  #refusalOf(route: Coverage): string | null {
+    const problem = this.#voting.problemOf(route);
+    return problem?.isRefused === true ? problem.detail : null;
+  }
+}
