@@ -57,6 +57,10 @@ const BRIDGE: Row[] = [
   ],
 ];
 
+const CONSUMERS: Row[] = [
+  ["must give away no more", "scaling in _pay", TABLE, "a guard that scales in _pay"],
+];
+
 const ADAPTERS: Row[] = [
   ["second verifier", "the adapter alone", FINDINGS, "no other verifier is required"],
   ["The threshold must be 2", "a threshold of 1", FINDINGS, "so the adapter stops no forgery"],
@@ -134,9 +138,12 @@ const ADAPTERS: Row[] = [
 
 const textOf = (page: string): string => read(page).replaceAll(/\s+/g, " ");
 
-test.each([...BRIDGE, ...ADAPTERS])("%s: something stops %s", (_warning, _mistake, file, stop) => {
-  expect(read(file)).toContain(stop);
-});
+test.each([...BRIDGE, ...CONSUMERS, ...ADAPTERS])(
+  "%s: something stops %s",
+  (_warning, _mistake, file, stop) => {
+    expect(read(file)).toContain(stop);
+  },
+);
 
 test("each bold warning in the steps of a bridge has a row", () => {
   const bold = Array.from(
@@ -148,3 +155,12 @@ test("each bold warning in the steps of a bridge has a row", () => {
   expect(warnings.length).toBeGreaterThan(0);
   expect(warnings.filter((text) => !BRIDGE.some(([words]) => text.includes(words)))).toEqual([]);
 });
+
+test.each(["docs/operate/bridge.md", "docs/build/adapters.md"])(
+  "each bridge file in %s is strict",
+  (page) => {
+    const examples = read(page).match(/```json\s+\{\s+"name"[^`]*/g) ?? [];
+    expect(examples.length).toBeGreaterThan(0);
+    expect(examples.filter((text) => !text.includes('"checks": "strict"'))).toEqual([]);
+  },
+);

@@ -119,11 +119,13 @@ export {
   type TokenEvent,
 } from "./bridge/setup/transaction-facts.ts";
 export {
+  type Overpayment,
+  type SimulatedPayment,
   simulateDelivery,
   simulateDeposit,
   simulatePayment,
   type TrialAsset,
-  type TrialOutcome,
+  type TrialHold,
   type TrialPayment,
 } from "./bridge/setup/trial-transfer.ts";
 export { openWallet } from "./bridge/setup/wallet.ts";

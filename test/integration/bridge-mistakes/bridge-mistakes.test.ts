@@ -13,6 +13,7 @@ import {
   MISMATCHED,
   REFUSED,
   type Row,
+  UNPROVEN,
   UNSENT,
   WARNED,
 } from "./mistakes.ts";
@@ -20,11 +21,14 @@ import {
   bridgedGateway,
   built,
   from,
+  ism,
   ownPayout,
   payout,
   prepare,
   proxyOf,
+  scaling,
   to,
+  unguarded,
   vault6,
   vault18,
   withKey,
@@ -38,7 +42,7 @@ const casesOf = (rows: readonly Row[]) =>
     (row.contracts ?? [undefined]).map((contract, index) => {
       const { field, key = field, words, what, setUp = () => payout() } = row;
       const keys = "value" in row ? { [field]: row.value } : {};
-      const start = () => prepare(setUp, { contract, keys });
+      const start = (more = {}) => prepare(setUp, { contract, keys: { ...keys, ...more } });
       const title = `${field}: ${what}${contract ? `, in ${contract}` : ""}`;
       return [title, { ...row, key, message: `${key}:? .*${words}`, start, isFirst: index === 0 }];
     }),
@@ -102,6 +106,7 @@ describe("the table has a row", () => {
   });
 });
 
+const STRICT = { checks: "strict" };
 const refusalWith = (message) => ({ code: 2, stdout: "", stderr: expect.stringMatching(message) });
 const checked = (code, message) => ({ code, lines: expect.stringMatching(message) });
 
@@ -137,12 +142,51 @@ const passesWith =
     expect(await check()).toEqual(checked(0, inCheck + message));
   };
 const TO_CONFIRM = "confirm each one:[^]*\\n";
-test.each(casesOf(WARNED))(
+test.each(casesOf([...WARNED, ...UNPROVEN]))(
   "deploy and check warn of %s",
   passesWith("warning: line \\d+, ", "warn "),
 );
 test.each(casesOf(CONFIRMED))("a person must confirm %s", passesWith(TO_CONFIRM, TO_CONFIRM));
 test.each(casesOf(CORRECT))("deploy and check accept %s", passesWith("\\n", "ok "));
+
+describe("in a strict file", () => {
+  test.each([
+    ["a token's guard", () => scaling()],
+    ["a consumer without a guard", () => unguarded()],
+    ["a linked gateway", bridgedGateway],
+    ["an adapter for messages", () => ism()],
+  ])("deploy accepts %s", async (_, setUp) => {
+    const { deploy } = await prepare(setUp, { keys: STRICT });
+    const { code, stderr } = await deploy("--dry-run");
+    expect(code, stderr).toBe(0);
+  });
+
+  test.each(casesOf(UNPROVEN))("deploy and check refuse %s", async (_, { start, words }) => {
+    const { deploy, check, expectUntouched } = await start(STRICT);
+    const refusal = `checks.deposit: .*${words}.* --allow-mismatch checks.deposit`;
+    expect(await deploy("--allow-mismatch", "arguments.token")).toEqual(refusalWith(refusal));
+    await expectUntouched();
+    expect((await deploy("--allow-mismatch", "checks.deposit")).code).toBe(0);
+    expect(await check()).toEqual(checked(1, `fail ${refusal}`));
+  });
+
+  test("deploy does not take sourceDecimals from a source that is a token itself", async () => {
+    const vault = await from.deploy("ReceiptVault");
+    const { deploy } = await prepare(() => scaling({ vault }), { keys: STRICT });
+    expect(await deploy()).toEqual(refusalWith("arguments.sourceDecimals: is missing"));
+  });
+
+  test("too few approvals fail both commands, also after the deployment", async () => {
+    const { deploy, check } = await prepare(() => scaling({ approvalsRequired: 1 }), {
+      keys: STRICT,
+    });
+    const override = ["--allow-mismatch", "arguments.approvalsRequired"];
+    expect((await deploy(...override)).code).toBe(0);
+    expect(await deploy()).toEqual(refusalWith("k = 1 .* t = 1"));
+    expect(await check()).toEqual(checked(1, "fail arguments.approvalsRequired: k = 1"));
+    expect(await check(...override)).toEqual(checked(0, "warn arguments.approvalsRequired"));
+  });
+});
 
 describe("after a correct deployment", () => {
   let bridge;
@@ -307,9 +351,9 @@ test("an override lasts for one command, and leaves a warning", async () => {
 });
 
 test.each([
-  ["eth_getStorageAt", "source.address: not checked"],
-  ["eth_simulateV1", "arguments.token: not checked: .*eth_simulateV1.*Confirm"],
-])("a value is not checked if the endpoint lacks %s", async (lacking, message) => {
+  ["eth_getStorageAt", "source.address: not checked", 0],
+  ["eth_simulateV1", "arguments.token: not checked: .*eth_simulateV1.*Confirm", 2],
+])("a value is not checked if the endpoint lacks %s", async (lacking, message, strictCode) => {
   const sourceRpc = await serve(async (request, response) => {
     const { id, method, params } = JSON.parse(await text(request));
     const answer =
@@ -324,6 +368,8 @@ test.each([
     code: 0,
     stderr: expect.stringMatching(message),
   });
+  const strict = await prepare(() => payout({ vault }), { sourceRpc, keys: STRICT });
+  expect((await strict.deploy("--dry-run")).code).toBe(strictCode);
 });
 
 test("deploy advises funding the guard only after the check", async () => {

@@ -11,6 +11,7 @@ import {
   guardians,
   ism,
   nativePayout,
+  ownGuard,
   ownPayout,
   payout,
   proxyOf,
@@ -73,6 +74,7 @@ export const REFUSED: Row[] = [
     key: "bridge.json",
   }),
   wrong("name", "US Dollars", "a title", "lower-case"),
+  wrong("checks", "Strict", "an unknown value", 'must be "strict"', { key: "line \\d+, checks" }),
   wrong("source.chainId", 102, "the destination's id", "--source-rpc.*101"),
   wrong(
     "source.address",
@@ -225,6 +227,30 @@ export const MISMATCHED: Row[] = [
     { key: "guard.allowances" },
   ),
   made(
+    "guard.allowances",
+    "a guard that scales in _pay",
+    () => ownGuard("scales late", { token: to.usd18 }),
+    "takes 1 USD, .* Paid event names 0.000000000001 USD",
+  ),
+  made(
+    "guard.allowances",
+    "a guard that scales what it mints",
+    () => ownGuard("mints scaled", { token: to.usd18 }),
+    "takes 1 USD, .* Paid event names 0.000000000001 USD",
+  ),
+  made(
+    "guard.allowances",
+    "a guard that pays a fee on top",
+    () => ownGuard("adds a fee"),
+    "takes 1.01 USD, .* Paid event names 1 USD",
+  ),
+  made(
+    "guard.allowances",
+    "a guard that also pays the native coin",
+    () => ownGuard("refunds gas"),
+    "takes 0.01 native, .* Paid event names 0 native",
+  ),
+  made(
     "source.address",
     "the token as the vault",
     () => payout({ vault: from.usd6 }),
@@ -326,7 +352,7 @@ export const MISMATCHED: Row[] = [
     "arguments.token",
     "gateways with different decimals",
     (at) => gateway(at, { other: { token: from.usd18 } }),
-    "pays 1,000,000,000,000 USD",
+    "does not scale amounts, .* has 18 decimals, and the paid asset has 6",
     { contracts: GATEWAYS },
   ),
   made(
@@ -392,6 +418,37 @@ export const MISMATCHED: Row[] = [
   ),
 ];
 
+/**
+ * No simulated deposit reaches its recipient. Both commands warn, and in a strict file they fail
+ * unless `--allow-mismatch` has `checks.deposit`.
+ */
+export const UNPROVEN: Row[] = [
+  made(
+    "arguments.token",
+    "a guard that pays its caller",
+    () => ownGuard("pays the caller"),
+    "did not reach its recipient",
+  ),
+  made(
+    "arguments.token",
+    "a guard that cannot pay its holds",
+    () => ownGuard("reverts"),
+    "did not pay it after the delay",
+  ),
+  made(
+    "arguments.token",
+    "a vault that logs the sender",
+    async () => scaling({ vault: await from.deploy("SenderVault", from.usd6) }),
+    "did not reach its recipient",
+  ),
+  made(
+    "arguments.token",
+    "a source that is a token itself",
+    async () => payout({ vault: await from.deploy("ReceiptVault") }),
+    "shows no token",
+  ),
+];
+
 /** These look wrong, but can be right. Both commands warn. */
 export const WARNED: Row[] = [
   made(
@@ -428,7 +485,7 @@ export const WARNED: Row[] = [
     "arguments.token",
     "other decimals at a source that can't be simulated",
     async () => payout({ vault: await from.views({ "token()": from.usd18 }) }),
-    "not checked.* Unless .* scales.* pays 1,000,000,000,000 USD.* Confirm",
+    "not checked.* Confirm .* has 18 decimals, and the paid asset has 6",
   ),
   made(
     "arguments.receiveLibrary",
@@ -585,6 +642,12 @@ export const UNSENT: Row[] = [
 
 export const CORRECT: Row[] = [
   made("arguments.token", "equal decimals", () => payout(), "a deposit of 1 USD pays 1 USD"),
+  made(
+    "arguments.token",
+    "an own guard that also approves a spender",
+    () => ownGuard("none"),
+    "a deposit of 1 USD pays 1 USD",
+  ),
   made("arguments.token", "scaling down", () => scaling(), "a deposit of 1 USD pays 1 USD"),
   made(
     "arguments.token",

@@ -95,6 +95,38 @@ export const built = compileWithKit(
     }
     function _pay(Payment memory payment, Quorate.Log calldata) internal override { token.crosschainMint(payment.to, payment.amount); }
   }
+  /// It makes the mistake that \`mistake\` selects, or none for zero.
+  contract OwnGuard is QuorateApprovalGuard {
+    IERC20 public immutable token;
+    uint256 public immutable mistake;
+    constructor(Settings memory settings, uint8 approvalsRequired_, IERC20 token_, uint256 mistake_)
+      QuorateGuard(settings, keccak256("Deposit(address,uint256)")) QuorateApprovalGuard(approvalsRequired_) { token = token_; mistake = mistake_; }
+    function _paymentOf(Quorate.Log calldata log) internal view override returns (Payment memory) {
+      return Payment(address(token), address(uint160(uint256(log.topics[1]))), abi.decode(log.data, (uint256)));
+    }
+    function _pay(Payment memory payment, Quorate.Log calldata) internal override {
+      (address to, uint256 amount) = (payment.to, payment.amount);
+      if (mistake == 0) { token.approve(owner, amount); token.transfer(to, amount); }
+      if (mistake == 1) token.transfer(to, amount * 1e12);
+      if (mistake == 2) MintedToken(address(token)).crosschainMint(to, amount * 1e12);
+      if (mistake == 3) { token.transfer(to, amount); token.transfer(msg.sender, amount / 100); }
+      if (mistake == 4) { token.transfer(to, amount); (bool isSent,) = msg.sender.call{value: 0.01 ether}(""); require(isSent); }
+      if (mistake == 5) token.transfer(msg.sender, amount);
+      if (mistake == 6) revert("closed");
+    }
+  }
+  /// Its event names the sender instead of the recipient.
+  contract SenderVault {
+    address public immutable token;
+    event Deposit(address indexed from, uint256 amount);
+    constructor(address token_) { token = token_; }
+    function deposit(address, uint256 amount) external { emit Deposit(msg.sender, amount); }
+  }
+  /// It has no token(), and its own decimals are those of its receipts.
+  contract ReceiptVault is Token("rUSD", 18) {
+    event Deposit(address indexed to, uint256 amount);
+    function deposit(address to, uint256 amount) external { emit Deposit(to, amount); }
+  }
   contract MintedToken is Token("USD", 6) {
     bool private immutable _mayMint;
     event Transfer(address indexed from, address indexed to, uint256 amount);
@@ -235,6 +267,21 @@ export const ownPayout = (divisor: number, vault = vault18) => ({
   source: { address: vault, event: DEPOSIT },
   arguments: { token: to.usd6, divisor },
 });
+
+/** In the order of `OwnGuard._pay`. */
+const GUARD_MISTAKES = [
+  "none",
+  "scales late",
+  "mints scaled",
+  "adds a fee",
+  "refunds gas",
+  "pays the caller",
+  "reverts",
+] as const;
+
+/** Its allowance is below one token, so it holds the simulated deposit. */
+export const ownGuard = (mistake: (typeof GUARD_MISTAKES)[number], change = {}) =>
+  payout({ contract: "OwnGuard", mistake: GUARD_MISTAKES.indexOf(mistake), ...change });
 
 export function ism({ mailbox = from.mailbox, ...change } = {}) {
   const path = { origin: 101, sender: from.app, destination: 102, recipient: to.app, ...change };

@@ -82,6 +82,8 @@ const bridgeSchema = z.strictObject({
   name: z
     .string()
     .regex(ROUTE_NAME, { message: "must be 1 to 32 lower-case letters, digits or hyphens" }),
+  /** With "strict", `bridge deploy` and `bridge check` fail for some risks that otherwise only warn. */
+  checks: z.literal("strict", { error: 'must be "strict", or be left out' }).optional(),
   source: z
     .strictObject(observerSchema.shape.source.shape)
     .omit({ rpcUrls: true, quorum: true, timeoutMs: true, rangeBlocksMax: true, recheckMs: true }),

@@ -23,7 +23,7 @@ import { readAgreed } from "../../client/agreement.ts";
 import { describeRevert } from "../../client/revert.ts";
 import { encodePresentation } from "../consumer/consumer-state.ts";
 import { FIRST_ATTEMPT, logHashOf, type ObservedLog, type Route } from "../consumer/ids.ts";
-import { NATIVE_ASSET } from "../guard/guard-calls.ts";
+import { guardCalls, NATIVE_ASSET } from "../guard/guard-calls.ts";
 import { readPayment } from "../guard/guard-events.ts";
 import { parseHex } from "../../rpc/hex.ts";
 import { malformed } from "../../rpc/json-rpc.ts";
@@ -47,6 +47,13 @@ export interface TrialPayment {
   readonly isFromBalance: boolean;
 }
 
+/** The guard held a payment for the recipient, and did not make it after the delay either. */
+export interface TrialHold {
+  readonly kind: "held";
+  readonly asset: string;
+  readonly amount: bigint;
+}
+
 export interface TrialRevert {
   readonly kind: "reverted";
   readonly reason: string;
@@ -59,6 +66,19 @@ export interface TrialRevert {
 
 /** Null if the call succeeds, but pays in an unknown way or not at all. */
 export type TrialOutcome = TrialPayment | TrialRevert | null;
+
+/** A payment that moved more of an asset than the guard has charged to its allowance. */
+export interface Overpayment {
+  readonly asset: string;
+  /** The amount of this asset in the guard's `Paid` event. Zero if the event names another asset. */
+  readonly named: bigint;
+  readonly moved: bigint;
+}
+
+export interface SimulatedPayment {
+  readonly outcome: TrialOutcome | TrialHold;
+  readonly overpayment: Overpayment | null;
+}
 
 export interface DeliveryTrial {
   readonly gateway: string;
@@ -80,6 +100,16 @@ export interface PaymentTrial {
   /** The assets that the consumer may pay. */
   readonly assets: readonly TrialAsset[];
   readonly delaySeconds: number;
+  /** They all approve the payment, in case a guard holds it. */
+  readonly guardians: readonly string[];
+}
+
+interface Transfer {
+  readonly asset: string;
+  /** Both accounts are padded to 32 bytes, as in a log's topics. */
+  readonly from: Hex;
+  readonly to: Hex;
+  readonly amount: bigint;
 }
 
 interface SimulatedLog {
@@ -157,36 +187,90 @@ export async function simulateDeposit(
 }
 
 /**
- * Simulates submitting the event log from `simulateDeposit` to the consumer, and returns what the
- * recipient gets.
+ * Simulates submitting the event log from `simulateDeposit` to the consumer. Returns what the
+ * recipient gets, and whether a guard gives away more than it counts.
  */
 export async function simulatePayment(
   chain: AgreedChain,
-  { route, consumer, recorder, functionName, assets, delaySeconds }: PaymentTrial,
+  { route, consumer, recorder, functionName, assets, delaySeconds, guardians }: PaymentTrial,
   log: ObservedLog,
-): Promise<TrialOutcome> {
+): Promise<SimulatedPayment> {
   const isPlanned = "creationData" in consumer;
   const address = isPlanned
     ? getContractAddress({ from: CREATOR, nonce: 1n }).toLowerCase()
     : consumer.address;
   const creation = isPlanned ? [creationBlock(consumer.creationData)] : [];
+  const logHash = logHashOf({ ...route, consumer: address }, log);
   const stateOverrides = {
     ...tokenOverrides(assets),
-    [recorder]: standIn(recorderStandInCode, [logHashOf({ ...route, consumer: address }, log)]),
+    [recorder]: standIn(recorderStandInCode, [logHash]),
     [address]: { balance: PLENTY },
   };
   const data = encodePresentation(functionName, log, FIRST_ATTEMPT);
-  const calls = [{ from: SENDER, to: address, data }];
-  // A guard may hold the payment, so the deposit is submitted again after the delay.
+  const presentation = { from: SENDER, to: address, data };
+  // A guard may hold the payment, so the deposit is approved, and submitted again after the delay.
+  const approval = { to: address, data: guardCalls.approveHolds([logHash]) };
+  const approvals = guardians.map((from) => ({ ...approval, from }));
   const now = Number((await chain.head({})).timestampSeconds);
   const blockOverrides = { time: numberToHex(now + delaySeconds + MARGIN_SECONDS) };
-  const blocks = [...creation, { stateOverrides, calls }, { blockOverrides, calls }];
-  return await simulate<TrialPayment | TrialRevert>(chain, blocks, (results) => {
-    const payment = paymentIn(logsOf(results), address);
-    const revertData = results[creation.length]?.revertData ?? null;
-    if (payment !== undefined || revertData === null) return payment;
-    return revertOf(revertData, isUnreadableLog(revertData, assets.length > 0));
+  const blocks = [
+    ...creation,
+    { stateOverrides, calls: [presentation] },
+    { blockOverrides, calls: [...approvals, presentation] },
+  ];
+  const simulated = await simulate<SimulatedPayment>(chain, blocks, (all) => {
+    const results = all.slice(creation.length);
+    return {
+      outcome: outcomeOf(results, address, assets.length > 0),
+      overpayment: overpaymentIn(logsOf(results), address, assets),
+    };
   });
+  return simulated ?? { outcome: null, overpayment: null };
+}
+
+/** @param results begin with the first submission of the deposit */
+function outcomeOf(
+  results: readonly SimulatedCall[],
+  consumer: string,
+  areTokensReplaced: boolean,
+): SimulatedPayment["outcome"] {
+  const logs = logsOf(results);
+  const payment = paymentIn(logs, consumer);
+  if (payment !== undefined) return payment;
+  const event = lastGuardEventIn(logs, consumer);
+  if (event?.kind === "held" && event.to === RECIPIENT)
+    return { kind: "held", asset: event.asset, amount: event.amount };
+  const revertData = results[0]?.revertData ?? null;
+  if (revertData === null) return null;
+  return revertOf(revertData, isUnreadableLog(revertData, areTokensReplaced));
+}
+
+/**
+ * Compares a guard's `Paid` event with the transfers. Tokens that are not mocked are left out, because
+ * they need not log what the guard receives: wrapping ether emits no `Transfer`.
+ */
+function overpaymentIn(
+  logs: readonly SimulatedLog[],
+  guard: string,
+  mocked: readonly TrialAsset[],
+): Overpayment | null {
+  const event = lastGuardEventIn(logs, guard);
+  if (event?.kind !== "paid") return null;
+  const transfers = transfersIn(logs);
+  const total = (asset: string, side: "from" | "to", account: string): bigint =>
+    transfers
+      .filter((one) => one.asset === asset && one[side] === encodeWords([account]))
+      .reduce((sum, { amount }) => sum + amount, 0n);
+
+  // A guard that mints sends nothing itself, so the recipient's gain counts too.
+  const gained = total(event.asset, "to", RECIPIENT);
+  if (gained > event.amount) return { asset: event.asset, named: event.amount, moved: gained };
+  for (const asset of [event.asset, NATIVE_ASSET, ...mocked.map(({ address }) => address)]) {
+    const named = asset === event.asset ? event.amount : 0n;
+    const moved = total(asset, "from", guard) - total(asset, "to", guard);
+    if (moved > named) return { asset, named, moved };
+  }
+  return null;
 }
 
 /**
@@ -252,20 +336,28 @@ function creationBlock(data: Hex): object {
 }
 
 function paymentIn(logs: readonly SimulatedLog[], consumer: string): TrialPayment | undefined {
-  const transfer = logs.find(
-    ({ topics, data }) =>
-      topics[0] === TRANSFER_TOPIC && topics[2] === encodeWords([RECIPIENT]) && data.length === 66,
-  );
-  if (transfer !== undefined) {
-    const asset = transfer.address === TRACED_EMITTER ? NATIVE_ASSET : transfer.address;
-    const isFromBalance = transfer.topics[1] === encodeWords([consumer]);
-    return { kind: "paid", asset, amount: BigInt(transfer.data), isFromBalance };
-  }
-  // A payment that is held until guardians approve it never completes in the simulation, so take
-  // its details from the `Held` event.
-  const last = logs.flatMap((one) => (one.address === consumer && readPayment(one)) || []).at(-1);
-  if (last?.kind !== "held") return undefined;
-  return { kind: "paid", asset: last.asset, amount: last.amount, isFromBalance: false };
+  const transfer = transfersIn(logs).find(({ to }) => to === encodeWords([RECIPIENT]));
+  if (transfer === undefined) return undefined;
+  const { asset, amount, from } = transfer;
+  return { kind: "paid", asset, amount, isFromBalance: from === encodeWords([consumer]) };
+}
+
+function transfersIn(logs: readonly SimulatedLog[]): readonly Transfer[] {
+  return logs.flatMap(({ address, topics: [topic, from, to], data }) => {
+    const isTransfer = topic === TRANSFER_TOPIC && data.length === 66;
+    if (!isTransfer || from === undefined || to === undefined) return [];
+    const asset = address === TRACED_EMITTER ? NATIVE_ASSET : address;
+    return [{ asset, from, to, amount: BigInt(data) }];
+  });
+}
+
+/** The guard's last `Paid` or `Held` event. */
+function lastGuardEventIn(
+  logs: readonly SimulatedLog[],
+  guard: string,
+): ReturnType<typeof readPayment> {
+  const own = logs.filter(({ address }) => address === guard);
+  return own.map(readPayment).findLast((event) => event !== null) ?? null;
 }
 
 function tokenOverrides(assets: readonly TrialAsset[]): object {

@@ -6,11 +6,11 @@ import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../shell/command-name.ts";
 import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
 import { OVERRIDE_ADVICE, spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
-import { type BridgeFile, withGroups } from "../bridge-file.ts";
+import { type BridgeFile, isStrict, withGroups } from "../bridge-file.ts";
 
 /** The name of both the constructor's parameter and the guard's view. */
 export const APPROVALS_ARGUMENT = "approvalsRequired";
-const KEY = `arguments.${APPROVALS_ARGUMENT}`;
+export const APPROVALS_KEY = `arguments.${APPROVALS_ARGUMENT}`;
 
 const UNKNOWN_THRESHOLD = `the cluster's present threshold is unknown, and k must exceed it. Give --threshold, as ${COMMAND} trustee list shows it`;
 
@@ -74,7 +74,7 @@ export function checkPlannedApprovals(
     return [
       check("guard.owner", "fail", "is also a guardian, but the owner must not approve holds"),
     ];
-  const { fail, warn } = verdicts(KEY);
+  const { fail, warn } = verdicts(APPROVALS_KEY);
   if (!takesApprovals(artifact))
     return [
       fail(
@@ -102,7 +102,7 @@ export function checkPlannedApprovals(
  * @param found the contract's number, or null for a basic guard, which has no approvals
  */
 export function compareApprovals(bridge: Bridge, found: number | null): readonly DoctorCheck[] {
-  const { ok, fail } = verdicts(KEY);
+  const { ok, fail } = verdicts(APPROVALS_KEY);
   const expected = approvalsOf(bridge);
   if (found === expected) return found === null ? [] : [ok(String(found))];
   const contract = found === null ? "is a basic guard without approvals" : `has ${found}`;
@@ -111,7 +111,8 @@ export function compareApprovals(bridge: Bridge, found: number | null): readonly
 
 /**
  * Warns about a deployed guard that matches the bridge file but is still risky: it requires no
- * approvals, too few, or those of all its guardians.
+ * approvals, too few, or those of all its guardians. In a strict file, the check fails unless the
+ * number is known to be enough.
  */
 export function adviseOnApprovals(
   bridge: Bridge,
@@ -120,15 +121,18 @@ export function adviseOnApprovals(
   if (bridge.guard === undefined) return [];
   const required = approvalsOf(bridge);
   if (required === null) return [BASIC_GUARD];
-  const { skip, warn } = verdicts(KEY);
+  const { skip, warn, fail } = verdicts(APPROVALS_KEY);
   const spare = checkSpareGuardian(bridge, required);
-  if (threshold === null) return [skip(UNKNOWN_THRESHOLD), ...spare];
+  if (threshold === null) {
+    const unknown = isStrict(bridge)
+      ? fail(UNKNOWN_THRESHOLD, "repeat the command with it")
+      : skip(UNKNOWN_THRESHOLD);
+    return [unknown, ...spare];
+  }
   const risk = whyTooFew(required, threshold);
   if (risk === null) return spare;
-  return [
-    warn(risk, `the owner raises it with ${COMMAND} guard set-approvals ${threshold + 1}`),
-    ...spare,
-  ];
+  const advice = `the owner raises it with ${COMMAND} guard set-approvals ${threshold + 1}`;
+  return [isStrict(bridge) ? fail(risk, advice) : warn(risk, advice), ...spare];
 }
 
 function checkSpareGuardian({ guard }: Bridge, required: number): readonly DoctorCheck[] {

@@ -652,6 +652,30 @@ describe("an approval guard", () => {
     expect(stdout).not.toContain("one more guardian");
   });
 
+  test("a strict file needs a known threshold, and an owner that is not a trustee", async () => {
+    const owner = /0x\w{40}\b/.exec(readFileSync(scratch("prod/trustee-2/card.json"), "utf8"))[0];
+    const usual = withGuardians(5);
+    const lax = { ...usual, guard: { ...usual.guard, owner } };
+    const strict = { ...lax, checks: "strict" };
+    const OWNER = "guard.owner:? .*account of the trustee trustee-2";
+    const { deploy, sent } = await newPayer();
+    const refused = await deploy(save("of-strict/strict.json", strict), ...artifact);
+    expect([refused.code, refused.stderr, await sent()]).toEqual([
+      2,
+      expect.stringMatching(OWNER),
+      0,
+    ]);
+
+    const allowing = (...keys) => ["--allow-mismatch", ["checks.deposit", ...keys].join()];
+    const file = await deployed("owned.json", strict, ...artifact, ...allowing("guard.owner"));
+    const cluster = ["--cluster", scratch("prod")];
+    const linesOf = async (...flags) => (await check(file, ...flags)).stdout;
+    expect(await linesOf(...cluster, ...allowing())).toMatch(/guard.owner +fail +is the account/);
+    expect(await linesOf(...allowing())).toMatch(/approvalsRequired +fail .*Give --threshold/);
+    save("of-owned.json/owned.json", { ...readJson(file), checks: undefined });
+    expect(await linesOf(...cluster)).toMatch(/guard.owner +warn +is the account/);
+  });
+
   test("gives a guardian a watch without a node, but not in a trustee's directory", async () => {
     const file = await deployed("spare.json", withGuardians(5), ...artifact);
     const words = ["bridge", "configure", "watch", file, ...ENDPOINTS, "--dir"];

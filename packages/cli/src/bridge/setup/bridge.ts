@@ -6,7 +6,7 @@ import { THRESHOLD } from "../payments/approval-count.ts";
 import { adviseOnApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { FILE, placeOf, readBridgeFile } from "../bridge-file.ts";
-import { CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
+import { CLUSTER, checkOwnerKey, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { checkDeployment, checkPlan } from "./compare.ts";
 import { configure } from "./configure.ts";
 import { tellConfirmations } from "./confirmations.ts";
@@ -45,6 +45,8 @@ const check = command({
 other half, and simulates one deposit. It looks for overlapping routes in the file's directory.
 With --artifact it compares the code, and with --cluster it checks the trustees' accounts.
 With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
+If the file has "checks": "strict", it fails for that, for an unknown threshold, for an owner that
+is a trustee's account, and unless the simulated deposit reaches its recipient.
 It does not ask the watches: see docs/operate/bridge.md before you fund a guard.
 Exit code 1 if anything differs, or an account can't pay for one call.`,
   run: async (given, out) => {
@@ -66,17 +68,22 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
     const funds = [...(await checkGuardFunds(access)), ...(await checkAccounts(access, accounts))];
     const isSame = [...compared, ...installation].every(({ level }) => level !== "fail");
     const threshold = await presentThreshold(chains, cluster, given.threshold);
-    const risks = isSame ? adviseOnApprovals(file.bridge, threshold) : [];
+    const found = [
+      ...checkOwnerKey(file.bridge, cluster?.trustees),
+      ...adviseOnApprovals(file.bridge, threshold),
+    ];
+    const risks = isSame ? applyOverrides(found, given.allowedMismatches) : [];
+    const isSound = isSame && risks.every(({ level }) => level !== "fail");
     const placed = [...compared, ...risks].map((one) =>
       out.json ? one : { ...one, name: placeOf(file, one.name) },
     );
     const exitCode = reportChecks([...placed, ...installation, ...funds], out);
-    if (isSame) tellConfirmations(access, { isClusterVerified: cluster !== null }, out);
+    if (isSound) tellConfirmations(access, { isClusterVerified: cluster !== null }, out);
     if (!out.json)
-      tellNext(out, isSame ? funds : [], [
-        isSame
+      tellNext(out, isSound ? funds : [], [
+        isSound
           ? "confirm each warning above. Then make a small deposit, and follow it: see docs/operate/bridge.md"
-          : "send no money to the contract until you know why it differs from the file. After an owner's change, update the file",
+          : "send no money to the contract while a check fails. After an owner's change, update the file",
       ]);
     return exitCode;
   },

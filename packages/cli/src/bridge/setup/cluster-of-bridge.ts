@@ -1,12 +1,13 @@
 import { readWords } from "@quorate/chain-evm/internal/bridge";
 import { type Charter, valueBitsOf } from "@quorate/core";
-import type { BridgeProblem } from "@quorate/settings/internal";
+import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
+import { check, type DoctorCheck } from "../../doctor/check.ts";
 import { flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError } from "../../shell/failure.ts";
 import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
 import type { BridgeChains } from "./bridge-chains.ts";
-import { type BridgeFile, refusal } from "../bridge-file.ts";
+import { type BridgeFile, isStrict, refusal } from "../bridge-file.ts";
 import type { Account } from "./funds.ts";
 
 export const CLUSTER = flag(
@@ -24,6 +25,8 @@ export interface ClusterFacts {
 export interface BridgeCluster extends ClusterFacts {
   /** The cluster's first charter. */
   readonly charter: Charter;
+  /** The accounts in that charter. */
+  readonly trustees: readonly Account[];
   /** The trustees' accounts in BFT mode, where trustees pay for deliveries. Empty in etcd mode. */
   readonly payers: readonly Account[];
 }
@@ -41,7 +44,7 @@ export async function openCluster(directory: string, file: BridgeFile): Promise<
   );
   refuseCharterKeys(file, trustees);
   const { clusterId, chain } = settings;
-  return { clusterId, chain, charter, payers: configs.has("submitter") ? [] : trustees };
+  return { clusterId, chain, charter, trustees, payers: configs.has("submitter") ? [] : trustees };
 }
 
 /**
@@ -104,4 +107,24 @@ export function refuseCharterKeys(file: BridgeFile, trustees: readonly Account[]
       }),
     );
   if (problems.length > 0) throw refusal(file, problems);
+}
+
+/**
+ * Finds an owner that is a trustee's charter account. That key is on a node, which faces the network,
+ * and the owner can take all funds. It fails in a strict file, and otherwise warns.
+ */
+export function checkOwnerKey(
+  bridge: Bridge,
+  trustees: readonly Account[] = [],
+): readonly DoctorCheck[] {
+  const trustee = trustees.find(({ address }) => address === bridge.guard?.owner);
+  if (trustee === undefined) return [];
+  return [
+    check(
+      "guard.owner",
+      isStrict(bridge) ? "fail" : "warn",
+      `is the account of the trustee ${trustee.name}, so a thief who takes that one key can take all funds`,
+      "name a multisig",
+    ),
+  ];
 }

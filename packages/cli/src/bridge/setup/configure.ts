@@ -22,7 +22,7 @@ import { readCard } from "../../cluster/access/card-file.ts";
 import { updateConfig } from "../../cluster/create/cluster-directory.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { type BridgeFile, FILE, readBridgeFile, refusal, type Tree } from "../bridge-file.ts";
-import { insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
+import { checkOwnerKey, insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { observerConfig, readExistingConfig, relayConfig, watchIn } from "./configurations.ts";
 import { writeConfig } from "../../shell/config/write-config.ts";
@@ -78,6 +78,8 @@ you have added stay.`,
     insistOnCluster(file, node, nodeFile);
     const trustee = await trusteeIn(given.directory);
     refuseCharterKeys(file, trustee);
+    for (const { name, detail } of checkOwnerKey(file.bridge, trustee))
+      out.warn(`${name} ${detail}`);
     const directory = chooseObserverDirectory(given, out);
     const config = join(directory, "observer.json");
     const before = readExistingConfig(config);

@@ -19,20 +19,39 @@ import type { Output } from "../../shell/terminal.ts";
 import { shortDeadlineWarning } from "../../cluster/create/bridge-needs.ts";
 import { ALLOW_FEW_APPROVALS, THRESHOLD } from "../payments/approval-count.ts";
 import { checkMailboxFilter, plannedPath } from "./adapter-path.ts";
-import { checkPlannedApprovals, withDefaultApprovals } from "./approvals.ts";
+import {
+  APPROVALS_KEY,
+  adviseOnApprovals,
+  checkPlannedApprovals,
+  withDefaultApprovals,
+} from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
   type BridgeFile,
   FILE,
+  isStrict,
   readBridgeFile,
   refusal,
   saveBridgeFile,
   withGroups,
 } from "../bridge-file.ts";
-import { type BridgeCluster, CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
+import {
+  type BridgeCluster,
+  CLUSTER,
+  checkOwnerKey,
+  openCluster,
+  presentThreshold,
+} from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { tellConfirmations } from "./confirmations.ts";
-import { ALLOW_MISMATCH, requireCounterparts } from "./counterparts/counterparts.ts";
+import {
+  ALLOW_MISMATCH,
+  applyOverrides,
+  checkCounterparts,
+  isAllowed,
+  requireCounterparts,
+  UNPROVEN_KEY,
+} from "./counterparts/counterparts.ts";
 import { withSourceDecimals } from "./counterparts/tokens.ts";
 import { describePlan, encodeCreation, prepareCreation } from "./creation-plan.ts";
 import {
@@ -105,6 +124,8 @@ async function run(given: Given, out: Output): Promise<void> {
     const warning = shortDeadlineWarning(cluster.charter);
     if (warning !== null) out.warn(warning);
   }
+  const owner = checkOwnerKey(file.bridge, cluster?.trustees);
+  insistOn(applyOverrides(owner, given.allowedMismatches), file, out);
   const privateKey = await loadKeyFile(given.payWith);
   const chains = await openChains(file, given, out);
   const planned = { file, chains, allowances: await allowancesOf(file, chains) };
@@ -115,7 +136,7 @@ async function run(given: Given, out: Output): Promise<void> {
   const access = isThere ? planned : await create(planned, cluster, creator, given, out);
   if (access === null) return;
   insistOn(await checkDeployment(access), access.file, out);
-  if (isThere) await requireCounterparts(access, given, out);
+  if (isThere) await checkAgain(access, cluster, given, out);
   const isUnsaved =
     JSON.stringify(access.file.tree) !== JSON.stringify(JSON.parse(access.file.text));
   if (isUnsaved && !given.dryRun) await saveBridgeFile(access.file);
@@ -136,6 +157,21 @@ async function run(given: Given, out: Output): Promise<void> {
   ];
   tellNext(out, [], steps);
   tellFunding(out, funds);
+}
+
+/** Repeats the checks of `create` that can also fail for an existing deployment. @throws CliError */
+async function checkAgain(
+  access: BridgeAccess,
+  cluster: BridgeCluster | null,
+  given: Given,
+  out: Output,
+): Promise<void> {
+  const { file, chains } = access;
+  requireCounterparts(await checkCounterparts(access, given), file, out);
+  if (!isStrict(file.bridge) || given.allowsFewApprovals === true) return;
+  const threshold = await presentThreshold(chains, cluster, given.threshold);
+  const risks = adviseOnApprovals(file.bridge, threshold);
+  insistOn(applyOverrides(risks, given.allowedMismatches), file, out);
 }
 
 async function isDeployed({ file, chains }: BridgeAccess): Promise<boolean> {
@@ -161,7 +197,9 @@ async function create(
   const scaled = await withSourceDecimals(planned.file, chains, artifact);
   const file = withDefaultApprovals(scaled, artifact, threshold);
   const access = { ...planned, file };
-  const allowsFew = given.allowsFewApprovals === true;
+  const allowsFew =
+    given.allowsFewApprovals === true ||
+    (isStrict(file.bridge) && isAllowed(APPROVALS_KEY, given.allowedMismatches));
   const approvals = checkPlannedApprovals(file.bridge, artifact, threshold, allowsFew);
   insistOn([...(await checkPlan(access, given.isSourceFuture)), ...approvals], file, out);
   const depth = await checkFinalityDepth(file, chains, given.allowsShallowFinality === true);
@@ -180,8 +218,20 @@ async function create(
   const address = withChecksum(addressOfCreation(creation));
   const encoded = encodeCreation(access, artifact);
   const plannedCode = encoded.ok ? encoded.value : undefined;
-  await requireCounterparts(access, { ...given, plannedAddress: address, plannedCode }, out);
+  const compared = await checkCounterparts(access, {
+    ...given,
+    plannedAddress: address,
+    plannedCode,
+  });
+  const unproven = compared.filter(({ name }) => name === UNPROVEN_KEY);
+  requireCounterparts(
+    compared.filter(({ name }) => name !== UNPROVEN_KEY),
+    file,
+    out,
+  );
+  // A wrong argument or a reverting constructor also prevents the simulation, so report those first.
   const { data, costWei } = await prepareCreation(access, artifact, creator);
+  insistOn(unproven, file, out);
   out.note(describePlan(access, artifact.name, address));
   tellConfirmations(access, { isClusterVerified: cluster !== null }, out);
 

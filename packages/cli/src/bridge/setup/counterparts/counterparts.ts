@@ -4,19 +4,23 @@
 import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/chain-evm/internal/bridge";
 import { ChainError, type Hex } from "@quorate/ports";
 import { flag } from "../../../shell/command.ts";
-import { check, type DoctorCheck, notChecked } from "../../../doctor/check.ts";
+import { check, type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import type { Output } from "../../../shell/terminal.ts";
+import { type BridgeFile, isStrict } from "../../bridge-file.ts";
 import { plannedPath, readPath } from "../adapter-path.ts";
 import { type BridgeAccess, insistOn } from "../compare.ts";
 import { compareGateways, compareHyperlane, compareLayerZero } from "./adapters.ts";
 import type { Consumer } from "./consumer.ts";
 import { compareSourceEvent } from "./source-event.ts";
-import { compareTokens } from "./tokens.ts";
+import { compareTokens, type TokenComparison } from "./tokens.ts";
 
 export const ALLOW_MISMATCH = flag(
   "--allow-mismatch <keys>",
-  "only warn if these keys of the file, separated by commas, do not match the other contracts",
+  "only warn if these checks fail: their keys, separated by commas",
 );
+
+/** The check that fails in a strict file unless a simulated deposit reaches its recipient. */
+export const UNPROVEN_KEY = "checks.deposit";
 
 export interface CounterpartOptions {
   /** The value of `--allow-mismatch`. */
@@ -50,16 +54,15 @@ export async function checkCounterparts(
 }
 
 /**
- * Runs `checkCounterparts` for `bridge deploy`, and prints each result.
+ * Prints each result of `checkCounterparts` for `bridge deploy`.
  * @throws CliError for a mismatch
  */
-export async function requireCounterparts(
-  access: BridgeAccess,
-  options: CounterpartOptions,
+export function requireCounterparts(
+  checks: readonly DoctorCheck[],
+  file: BridgeFile,
   out: Output,
-): Promise<void> {
-  const checks = await checkCounterparts(access, options);
-  insistOn(checks, access.file, out);
+): void {
+  insistOn(checks, file, out);
   for (const { name, level, detail } of checks) if (level === "ok") out.note(`${name}: ${detail}`);
 }
 
@@ -72,7 +75,7 @@ async function compareAll(consumer: Consumer): Promise<readonly DoctorCheck[]> {
   if (!isMessage)
     return [
       ...event,
-      ...(await orNotChecked("arguments", "the assets and decimals", compareTokens(consumer))),
+      ...(await checkTokens(consumer)),
       ...(await orNotChecked("arguments", "the other gateway", compareGateways(consumer))),
     ];
   const path = deployed === null ? plannedPath(file) : await readPath(deployed);
@@ -82,6 +85,23 @@ async function compareAll(consumer: Consumer): Promise<readonly DoctorCheck[]> {
     ...event,
     ...(await orNotChecked("arguments.path", "the bridge's contracts", compare(consumer, path))),
   ];
+}
+
+/** Compares the assets. In a strict file, a simulated deposit must also reach its recipient. */
+async function checkTokens(consumer: Consumer): Promise<readonly DoctorCheck[]> {
+  const { checks, whyUnpaid } = await compareTokens(consumer).catch(
+    (error: unknown): TokenComparison => {
+      if (!(error instanceof ChainError)) throw error;
+      const why = `the assets and decimals could not be read: ${error.message}`;
+      return { checks: [notChecked("arguments", why)], whyUnpaid: why };
+    },
+  );
+  if (whyUnpaid === null || !isStrict(consumer.file.bridge)) return checks;
+  const unproven = verdicts(UNPROVEN_KEY).fail(
+    `nothing shows that a deposit reaches its recipient: ${whyUnpaid}`,
+    "docs/operate/bridge.md says what the simulation needs",
+  );
+  return [...checks, unproven];
 }
 
 export async function orNotChecked(
@@ -103,16 +123,19 @@ export async function orNotChecked(
  */
 export function applyOverrides(
   checks: readonly DoctorCheck[],
-  allowedMismatches = "",
+  allowedMismatches: string | undefined,
 ): readonly DoctorCheck[] {
-  const allowed = allowedMismatches.split(",").map((key) => key.trim());
-  return checks.map((one) => applyOverride(one, allowed));
+  return checks.map((one) => applyOverride(one, allowedMismatches));
 }
 
-function applyOverride(one: DoctorCheck, allowed: readonly string[]): DoctorCheck {
+export const isAllowed = (key: string, allowedMismatches = ""): boolean =>
+  allowedMismatches.split(",").some((one) => one.trim() === key);
+
+function applyOverride(one: DoctorCheck, allowedMismatches: string | undefined): DoctorCheck {
   const { name, level, detail, advice } = one;
   if (level !== "fail") return one;
-  if (allowed.includes(name)) return check(name, "warn", detail, "allowed by --allow-mismatch");
+  if (isAllowed(name, allowedMismatches))
+    return check(name, "warn", detail, "allowed by --allow-mismatch");
   const remedy = advice ?? "deploy with matching values";
   return { ...one, advice: `${remedy}. If this is intended, add --allow-mismatch ${name}` };
 }

@@ -20,7 +20,7 @@ export async function compareSourceEvent({
   const subject = decimals === null ? address : `the token ${symbol ?? "contract"} at ${address}`;
   if (presence === "unknown")
     return [skip(`${subject} may be a proxy. Confirm that it emits ${event}`)];
-  const detail = `the code of ${subject} lacks the event ${event}, so no deposit would be paid`;
+  const detail = `the code of ${subject} lacks the event ${event}. If it does not emit that event, no deposit is paid`;
   const advice = "name the contract that emits the event, such as the vault";
   return [decimals === null ? warn(detail, advice) : fail(detail, advice)];
 }

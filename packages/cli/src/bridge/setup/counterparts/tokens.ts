@@ -13,7 +13,7 @@ import { formatAmount } from "@quorate/deposits/internal";
 import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
-import { type BridgeFile, withGroups } from "../../bridge-file.ts";
+import { type BridgeFile, isStrict, withGroups } from "../../bridge-file.ts";
 import { isAddress } from "../compare.ts";
 import { compareBridgeTokens } from "./bridge-tokens.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";
@@ -36,8 +36,18 @@ const SOURCE_DECIMALS = "sourceDecimals";
  */
 const HUGE_FACTOR = 500_000n;
 const CONFIRM = "Confirm the assets and decimals of both chains yourself";
+const NEVER_RELEASED = "the guard held a simulated deposit, and did not pay it after the delay";
 
-/** Adds the decimals of the deposited asset, if the constructor takes them and the file omits them. */
+export interface TokenComparison {
+  readonly checks: readonly DoctorCheck[];
+  /** Why no simulated deposit has reached its recipient. Null if one has. */
+  readonly whyUnpaid: string | null;
+}
+
+/**
+ * Adds the decimals of the deposited asset, if the constructor takes them and the file omits them.
+ * A source without `token()` may have decimals of its own, which a strict file does not take.
+ */
 export async function withSourceDecimals(
   file: BridgeFile,
   chains: BridgeChains,
@@ -49,6 +59,7 @@ export async function withSourceDecimals(
   if (!isTaken || argumentNamed(given, SOURCE_DECIMALS) !== undefined) return file;
   const deposited = await findDepositedAsset(file, chains);
   if (deposited === null) return file;
+  if (deposited.address === file.bridge.source.address && isStrict(file.bridge)) return file;
   return withGroups(file, { arguments: { ...given, [SOURCE_DECIMALS]: deposited.decimals } });
 }
 
@@ -71,26 +82,34 @@ async function findPaidAsset(consumer: Consumer): Promise<PaidAsset | null> {
   return { key: `${only.key}.asset`, address: only.asset };
 }
 
-export async function compareTokens(consumer: Consumer): Promise<readonly DoctorCheck[]> {
+export async function compareTokens(consumer: Consumer): Promise<TokenComparison> {
   const named = await findPaidAsset(consumer);
   const deposited = await findDepositedAsset(consumer.file, consumer.chains);
   const bridgeTokens = await compareBridgeTokens(consumer);
   // Stop here, because an example payment in the wrong tokens would mislead.
-  if (bridgeTokens.some(({ level }) => level === "fail")) return bridgeTokens;
+  if (bridgeTokens.some(({ level }) => level === "fail"))
+    return { checks: bridgeTokens, whyUnpaid: "a gateway names another token than its bridge" };
   const { payment, findings } = await tryDeposit(consumer, deposited, named?.address);
-  const isUnnamed = payment.kind === "paid" && payment.asset !== named?.address;
+  const whyUnpaid = whyUnpaidOf(payment);
+  const isUnnamed = payment.kind !== "unknown" && payment.asset !== named?.address;
   const paid = isUnnamed ? { key: "arguments", address: payment.asset } : named;
-  if (paid === null)
-    return [
-      ...findings,
-      notChecked("arguments", `the consumer does not show which asset it pays. ${CONFIRM}`),
-    ];
-  return [
+  if (paid === null) {
+    const why = `the consumer does not show which asset it pays. ${CONFIRM}`;
+    return { checks: [...findings, notChecked("arguments", why)], whyUnpaid };
+  }
+  const checks = [
     ...bridgeTokens,
     ...findings,
     ...compareAllowances(consumer, paid),
     await compareAssets(consumer, paid, deposited, payment),
   ];
+  return { checks, whyUnpaid };
+}
+
+function whyUnpaidOf(payment: Trial["payment"]): string | null {
+  if (payment.kind === "unknown") return payment.why;
+  if (payment.kind === "held") return NEVER_RELEASED;
+  return payment.amount === 0n ? "a simulated deposit paid its recipient nothing" : null;
 }
 
 function compareAllowances({ allowances }: Consumer, paid: PaidAsset): readonly DoctorCheck[] {
@@ -141,32 +160,39 @@ async function compareAmounts(
   paid: Asset,
   trial: Trial["payment"],
 ): Promise<DoctorCheck> {
+  const { ok, warn, fail, skip } = verdicts(paidKey);
+  // Without `token()`, the source may be the deposited token, or may only issue receipts for it.
+  const isSourceItself = deposited.address === consumer.file.bridge.source.address;
+  const decimalsAtSource = isSourceItself
+    ? `the source's own decimals() is ${deposited.decimals}`
+    : `the deposited asset ${deposited.address} has ${deposited.decimals} decimals`;
   const sourceDecimals = await readSetting(consumer, SOURCE_DECIMALS);
   if (sourceDecimals !== null && sourceDecimals !== BigInt(deposited.decimals))
     return verdicts(`arguments.${SOURCE_DECIMALS}`).fail(
-      `is ${sourceDecimals}, but the deposited asset ${deposited.address} has ${deposited.decimals} decimals, so each payment would be multiplied by 10^${BigInt(deposited.decimals) - sourceDecimals}`,
-      `deploy with ${deposited.decimals}`,
+      `is ${sourceDecimals}, but ${decimalsAtSource}`,
+      "deploy with the decimals of the amounts in the source's event",
     );
+  if (trial.kind === "unknown") {
+    const decimals = `${decimalsAtSource}, and the paid asset has ${paid.decimals}`;
+    // A gateway serves OpenZeppelin's fungible bridges, which pass an amount on unchanged.
+    const isGateway = (await readSetting(consumer, "remoteBridge")) !== null;
+    if (isGateway && deposited.decimals !== paid.decimals)
+      return fail(
+        `a gateway does not scale amounts, but ${decimals}`,
+        "use tokens with the same decimals",
+      );
+    return skip(`${trial.why}. Confirm what a deposit pays before any money goes in: ${decimals}`);
+  }
+
   const deposit = 10n ** BigInt(deposited.decimals);
   const expected = 10n ** BigInt(paid.decimals);
-  const exampleOf = (payment: bigint): string =>
-    `a deposit of ${formatAmount(deposit, deposited)} pays ${formatAmount(payment, paid)} (${deposited.decimals} decimals at the source, ${paid.decimals} at the destination)`;
-  const { ok, warn, fail, skip } = verdicts(paidKey);
-
-  // A gateway serves OpenZeppelin's fungible bridges, which pass an amount on unchanged.
-  const isGateway = (await readSetting(consumer, "remoteBridge")) !== null;
-  if (trial.kind === "unknown" && (!isGateway || deposit === expected)) {
-    const assumed =
-      sourceDecimals === null
-        ? `Unless the source or the consumer scales amounts, ${exampleOf(deposit)}`
-        : `If the consumer scales by sourceDecimals, ${exampleOf(expected)}`;
-    return skip(`${trial.why}. ${assumed}. Confirm that before any money goes in`);
-  }
-  const payment = trial.kind === "paid" ? trial.amount : deposit;
-  const example = exampleOf(payment);
+  const payment = trial.amount;
+  const verb = trial.kind === "held" ? "is held as" : "pays";
+  const example = `a deposit of ${formatAmount(deposit, deposited)} ${verb} ${formatAmount(payment, paid)} (${deposited.decimals} decimals at the source, ${paid.decimals} at the destination)`;
   // The native coins of two chains have the same label here, but can differ in value.
   const isSameAsset =
     paid.symbol !== null && paid.address !== NATIVE_ASSET && paid.symbol === deposited.symbol;
+  if (payment === expected && trial.kind === "held") return skip(`${NEVER_RELEASED}. ${CONFIRM}`);
   if (payment === expected)
     return isSameAsset
       ? ok(example)

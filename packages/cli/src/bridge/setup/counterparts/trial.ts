@@ -3,21 +3,24 @@
 import {
   argumentFilterOf,
   isKept,
+  type Overpayment,
   readAssetUnit,
+  type SimulatedPayment,
   simulateDelivery,
   simulateDeposit,
   simulatePayment,
   type TrialAsset,
-  type TrialOutcome,
+  type TrialHold,
   type TrialPayment,
 } from "@quorate/chain-evm/internal/bridge";
+import { formatAmount } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";
 
 export interface Trial {
   /** The payment for one whole deposited token, or why it is unknown. */
-  readonly payment: TrialPayment | { readonly kind: "unknown"; readonly why: string };
+  readonly payment: TrialPayment | TrialHold | { readonly kind: "unknown"; readonly why: string };
   /** Problems that the simulation found, other than a wrong amount. */
   readonly findings: readonly DoctorCheck[];
 }
@@ -33,7 +36,8 @@ export async function tryDeposit(
   deposited: TrialAsset | null,
   paidAsset: string | undefined,
 ): Promise<Trial> {
-  if (deposited === null) return unknown("the deposited asset is unknown");
+  if (deposited === null || deposited.address === consumer.file.bridge.source.address)
+    return unknown("the source shows no token() with decimals, so no deposit can be simulated");
   try {
     const remoteBridge = contractAddressOf(await readSetting(consumer, "remoteBridge"));
     return remoteBridge === null
@@ -74,10 +78,12 @@ async function simulateBoth(
     functionName: destination.function ?? "present",
     assets,
     delaySeconds: guard?.delay ?? 0,
+    guardians: Object.values<string>(guard?.guardians ?? {}),
   };
-  const outcome = await simulatePayment(chains.destination, trial, log);
+  const { outcome, overpayment } = await simulatePayment(chains.destination, trial, log);
 
   const findings: DoctorCheck[] = [];
+  if (overpayment !== null) findings.push(await checkOfOverpayment(chains, overpayment));
   const filter = argumentFilterOf(source.event, source.where ?? {});
   if (filter.ok && !isKept(log, filter.value))
     findings.push(
@@ -116,15 +122,22 @@ async function simulateGateway(
     return unknown("there is no gateway to simulate");
   const { decimals } = await readAssetUnit(chains.at(token));
   if (decimals === null) return unknown(`${token} has no view decimals()`);
+  const amount = 10n ** BigInt(deposited.decimals);
   const outcome = await simulateDelivery(chains.destination, {
     gateway,
     bridge,
     sourceChainId: file.bridge.source.chainId,
     remoteBridge,
     token: { address: token, decimals },
-    amount: 10n ** BigInt(deposited.decimals),
+    amount,
   });
-  if (outcome?.kind === "paid") return { payment: outcome, findings: [] };
+  if (outcome?.kind === "paid") {
+    // The gateway charges its allowance with the amount in the message.
+    const overpayment = { asset: outcome.asset, named: amount, moved: outcome.amount };
+    const isExcess = outcome.asset === token && outcome.amount > amount;
+    const findings = isExcess ? [await checkOfOverpayment(chains, overpayment)] : [];
+    return { payment: outcome, findings };
+  }
   if (outcome === null || !outcome.isPermanent) {
     const reason = outcome === null ? "" : ` (it reverts with ${outcome.reason})`;
     return unknown(
@@ -140,8 +153,19 @@ async function simulateGateway(
   );
 }
 
-function paymentOf(outcome: TrialOutcome): Trial["payment"] {
-  if (outcome?.kind === "paid") return outcome;
+async function checkOfOverpayment(
+  chains: Consumer["chains"],
+  { asset, named, moved }: Overpayment,
+): Promise<DoctorCheck> {
+  const unit = await readAssetUnit(chains.at(asset));
+  return verdicts("guard.allowances").fail(
+    `a simulated deposit takes ${formatAmount(moved, unit)}, but the guard's Paid event names ${formatAmount(named, unit)}, so the allowance does not limit a theft to its capacity`,
+    "work out the whole amount in _paymentOf, and let _pay give away no more than that",
+  );
+}
+
+function paymentOf(outcome: SimulatedPayment["outcome"]): Trial["payment"] {
+  if (outcome?.kind === "paid" || outcome?.kind === "held") return outcome;
   const why =
     outcome === null
       ? "a simulated deposit did not reach its recipient"
