@@ -1,6 +1,6 @@
 // For Quorate's own packages. These names may change in any release.
 export { Doubt, isDoubt, messageOf, SourceSettingError } from "./errors.ts";
-export { checkCompleteness, kindsToCheck } from "./guard/completeness.ts";
+export { checkCompleteness, kindsToCheck, type SearchedGuard } from "./guard/completeness.ts";
 export { type OpenHold, OpenHolds } from "./guard/open-holds.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";

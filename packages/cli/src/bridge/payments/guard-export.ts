@@ -27,7 +27,8 @@ import { DAY_SECONDS, firstBlockSince, parseDay } from "./export/dates.ts";
 import { openPaymentBook, type PaymentBook } from "./export/payment-book.ts";
 import { COLUMNS, type Listed, readRow, type Row } from "./export/rows.ts";
 import { describeTotal, Totals } from "./export/totals.ts";
-import { FROM_BLOCK, inTurns, pacedNotes } from "./guard-events.ts";
+import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
+import { inTurns } from "./search-events.ts";
 import {
   GUARD,
   type GuardAccess,

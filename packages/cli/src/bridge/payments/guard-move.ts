@@ -1,32 +1,21 @@
 import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { parseClusterId } from "@quorate/core";
-import {
-  paymentsToUnspend,
-  readDeposits,
-  routeOf,
-  safeStartBlocks,
-} from "@quorate/deposits/internal";
+import { paymentsToUnspend } from "@quorate/deposits/internal";
 import { loadCharter } from "@quorate/files";
 import type { Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { command, flag, flagOr, required, toggle } from "../../shell/command.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
-import { CliError, messageOf, must } from "../../shell/failure.ts";
+import { CliError, must } from "../../shell/failure.ts";
 import { parsedBy } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { whyTooFew } from "./approval-count.ts";
-import { compareWithSource, renderCheck } from "./guard-check.ts";
+import { findStartBlock } from "./find-start-block.ts";
+import { renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
 import { announced, type OwnerCall } from "./owner/owner-calls.ts";
 import { printCalls, SAFE } from "./owner/print-calls.ts";
-import {
-  GUARD,
-  type GuardAccess,
-  openGuard,
-  openSourceOf,
-  SOURCE,
-  settledHashOf,
-} from "./route-access.ts";
+import { GUARD, type GuardAccess, openGuard, openSourceOf, SOURCE } from "./route-access.ts";
 import { address } from "./words.ts";
 
 /**
@@ -62,7 +51,7 @@ in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
   run: async ({ recorder, clusterId, charter, fromBlock, skipsCheck, safe, ...given }, out) => {
     const access = await openGuard(given);
     await checkCluster(access, { recorder, clusterId, charter }, out);
-    const checked = skipsCheck ? null : await compareWithSource(access, { fromBlock }, out);
+    const checked = skipsCheck ? null : await runComparison(access, { fromBlock }, out);
     const paid = checked?.findings.filter(({ kind }) => kind === "paid") ?? [];
     if (checked !== null) out.note(`${renderCheck(checked, out)}\n`);
     if (checked !== null && !access.status.isPaused)
@@ -79,7 +68,7 @@ in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
       const pairs = forged.slice(from, from + PAIRS_PER_MOVE);
       calls.push(...(await announced(access, guardCalls.move(recorder, clusterId, pairs), change)));
     }
-    const startBlock = await findStartBlock(access, given.timeout, out);
+    const startBlock = await searchStartBlock(access, given.timeout, out);
     printCalls(access, calls, out, safe, { forged, startBlock });
     const byHand = access.isApprovalGuard
       ? "paid by hand without `guard settle`"
@@ -135,28 +124,22 @@ async function checkCluster(
   if (risk !== null) out.warn(`${risk}. Raise k with \`quorate guard set-approvals\``);
 }
 
-/**
- * Finds the source block from which observers and relays must read after the move. If the search
- * fails or times out, it returns an earlier block, which is safe, so the owner still gets the call.
- */
-async function findStartBlock(access: GuardAccess, seconds: number, out: Output): Promise<number> {
-  const { origin, history, block } = access;
+/** Finds the start block, and prints the progress, and a warning if the search ends early. */
+async function searchStartBlock(
+  access: GuardAccess,
+  seconds: number,
+  out: Output,
+): Promise<number> {
   const signal = AbortSignal.timeout(seconds * 1_000);
-  const note = pacedNotes(out);
-  const spentHashOf = async (key: Hex): Promise<Hex | null> =>
-    (await settledHashOf(access, key)) ?? (await history.guard.paidHashOf(key, block));
-  let startBlock = origin.firstSourceBlock;
-  try {
-    const { source, place } = openSourceOf(access, "filtered");
-    const range = { route: routeOf(place), from: startBlock, endBlock: place.source.endBlock };
-    const pages = readDeposits(source, range, { ...toolDependencies(), signal });
-    for await (startBlock of safeStartBlocks(pages, spentHashOf))
-      note(`all deposits before block ${startBlock} are paid`);
-  } catch (error) {
-    const why = signal.aborted ? "--timeout has passed" : messageOf(error);
-    out.warn(
-      `the search for the oldest unpaid deposit ended at block ${startBlock}, which is safe but may be needlessly early: ${why}`,
-    );
-  }
+  const { startBlock, failure } = await findStartBlock(
+    access,
+    () => openSourceOf(access, "filtered"),
+    { clock: toolDependencies().clock, signal, onProgress: pacedNotes(out) },
+  );
+  if (failure === null) return startBlock;
+  const why = signal.aborted ? "--timeout has passed" : failure;
+  out.warn(
+    `the search for the oldest unpaid deposit ended at block ${startBlock}, which is safe but may be needlessly early: ${why}`,
+  );
   return startBlock;
 }

@@ -6,7 +6,8 @@ import { fields, table } from "../../shell/table.ts";
 import type { Output, Style } from "../../shell/terminal.ts";
 import { describeApprovals, readApprovalRule } from "./approvals.ts";
 import { forEachRoute } from "./each-route.ts";
-import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
+import { FROM_BLOCK, searchEvents } from "./guard-events.ts";
+import { inTurns, openHoldsAmong } from "./search-events.ts";
 import {
   GUARD,
   type GuardAccess,

@@ -7,7 +7,8 @@ import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readApprovalRule } from "./approvals.ts";
 import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
-import { check, compareWithSource, renderCheck } from "./guard-check.ts";
+import { obstacleToResume } from "./compare-with-source.ts";
+import { check, renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
 import { exportDeposits } from "./guard-export.ts";
 import { move } from "./guard-move.ts";
@@ -82,17 +83,17 @@ async function requireNoForgery(
     if (await out.confirm("Print the call anyway?")) return;
     throw new CliError("nothing was printed");
   }
-  const checked = await compareWithSource(access, { fromBlock, isOfPresentCluster: true }, out);
+  const checked = await runComparison(access, { fromBlock, isOfPresentCluster: true }, out);
   out.note(`${renderCheck(checked, out)}\n`);
-  const standing = checked.findings.filter(({ isOld }) => !isOld);
-  if (standing.length === 0 && checked.incomplete === null) return;
-  if (standing.length === 0)
-    throw new CliError(
-      `a theft is not ruled out: ${checked.incomplete}. --skip-check prints the call anyway`,
-    );
-  const why = standing.every(({ verdict }) => verdict === "unverified")
-    ? "a payment or hold can't be verified, so a theft is not ruled out. Repeat this once the source is final and its endpoints agree"
-    : "a forged payment or hold remains, and resuming would let the theft continue. Move the guard first: see docs/operate/theft.md";
+  const obstacle = obstacleToResume(checked);
+  if (obstacle === null) return;
+  const why = {
+    incomplete: `a theft is not ruled out: ${checked.incomplete}`,
+    unverified:
+      "a payment or hold can't be verified, so a theft is not ruled out. Repeat this once the source is final and its endpoints agree",
+    forged:
+      "a forged payment or hold remains, and resuming would let the theft continue. Move the guard first: see docs/operate/theft.md",
+  }[obstacle];
   throw new CliError(`${why}. --skip-check prints the call anyway`);
 }
 

@@ -38,6 +38,7 @@ import { httpUrls, parsedBy } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readBridgeFile } from "../bridge-file.ts";
+import type { GuardSource } from "./compare-with-source.ts";
 import { chainIdAt } from "../../shell/chains.ts";
 
 const ROUTE = {
@@ -274,14 +275,15 @@ export function openSourceChain({ source }: RoutePlace): AgreedChain {
 export function openSourceOf(
   { route: place, origin }: GuardAccess,
   logs: "all" | "filtered",
-): SourceConnection & { readonly place: RoutePlace } {
+): SourceConnection & GuardSource & { readonly place: RoutePlace } {
   if (place === null) throw lacksSource(origin);
   const connection = openSource(place, logs);
-  if (mismatchesOf(origin, routeOf(place), connection.topic).length > 0)
+  const route = routeOf(place);
+  if (mismatchesOf(origin, route, connection.topic).length > 0)
     throw new CliError(
       `the guard pays for the topic ${origin.sourceEvent} of ${origin.source} on chain ${origin.sourceChainId}. The configuration names another source`,
     );
-  return { ...connection, place };
+  return { ...connection, place, route, endBlock: place.source.endBlock };
 }
 
 /**
@@ -361,17 +363,6 @@ export async function openGuardAt(
     status: await history.guard.status(block),
     isApprovalGuard: (await history.guard.approvalsRequired(block)) !== null,
   };
-}
-
-/**
- * The hash of the event log that the owner has settled outside the bridge under this deposit key,
- * or null.
- */
-export async function settledHashOf(
-  { history, block, isApprovalGuard }: GuardAccess,
-  key: Hex,
-): Promise<Hex | null> {
-  return isApprovalGuard ? await history.guard.settledHashOf(key, block) : null;
 }
 
 function routeOfViews(

@@ -4,8 +4,9 @@ import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridg
 import { type FinalLog, paymentsAmong } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { Output } from "../../../shell/terminal.ts";
-import { openHoldsAmong, searchEvents } from "../guard-events.ts";
-import { type GuardAccess, settledHashOf } from "../route-access.ts";
+import { searchEvents } from "../guard-events.ts";
+import type { GuardAccess } from "../route-access.ts";
+import { openHoldsAmong, settledHashOf } from "../search-events.ts";
 
 export interface BookEntry {
   readonly state: "paid" | "held" | "displaced" | "unpaid";

@@ -15,7 +15,8 @@ import {
   whyTooFew,
 } from "../approval-count.ts";
 import { requireApprovalGuard } from "../approvals.ts";
-import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "../guard-events.ts";
+import { FROM_BLOCK, searchEvents } from "../guard-events.ts";
+import { inTurns, openHoldsAmong } from "../search-events.ts";
 import { announced, atOnce } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
 import type { GuardAccess } from "../route-access.ts";

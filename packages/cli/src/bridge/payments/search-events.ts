@@ -1,0 +1,116 @@
+// Reads a guard's history for the commands, which have no state file.
+
+import type { GuardEvent } from "@quorate/chain-evm/internal/bridge";
+import type { Hex } from "@quorate/ports";
+import {
+  checkCompleteness,
+  kindsToCheck,
+  type SearchedGuard,
+  type OpenHold,
+  OpenHolds,
+} from "@quorate/deposits/internal";
+export interface Search {
+  readonly kinds: readonly GuardEvent["kind"][];
+  readonly fromBlock: number | undefined;
+  /**
+   * Lets the search stop early. A full search can take hours on an endpoint that serves few blocks
+   * a request.
+   */
+  readonly isBrief?: boolean;
+}
+
+/** Receives a line of progress after each step of a long search. */
+export type OnProgress = (text: string) => void;
+
+/** A brief search stops once it has both read this many pages and run this long. */
+const BRIEF = { pages: 500, ms: 20_000 } as const;
+
+export interface Searched {
+  readonly fromBlock: number;
+  /**
+   * The events in chain order, including the kinds that `kindsToCheck` adds for the completeness
+   * check.
+   */
+  readonly events: readonly GuardEvent[];
+  /** Why the list of events must be incomplete. Null if there is no sign of that. */
+  readonly omission: string | null;
+  /** Every reason to doubt the list, including `omission` and an early end of a brief search. */
+  readonly warnings: readonly string[];
+}
+
+/** Searches the guard's events, newest first. @throws ChainError */
+export async function searchGuardEvents(
+  guard: SearchedGuard,
+  { kinds, fromBlock: given, isBrief = false }: Search,
+  onProgress: OnProgress,
+): Promise<Searched> {
+  const { history, origin } = guard;
+  const first = given ?? (await history.firstBlockOf(origin));
+  const pages: (readonly GuardEvent[])[] = [];
+  let fromBlock = first;
+  const startMs = performance.now();
+  const wanted = [...new Set([...kinds, ...kindsToCheck(guard)])];
+  for await (const page of history.events({ kinds: wanted }, first)) {
+    pages.push(page.found);
+    fromBlock = page.from;
+    if (isBrief && pages.length >= BRIEF.pages && performance.now() - startMs >= BRIEF.ms) break;
+    onProgress(`searching events: ${fromBlock - first} blocks are left`);
+  }
+  const events = pages.reverse().flat();
+  const warnings = [...history.listingProblems];
+  if (fromBlock > first) {
+    const early = `events before block ${fromBlock} are not searched. --from-block ${first} searches all`;
+    return { fromBlock, events, omission: null, warnings: [early, ...warnings] };
+  }
+  const found = await checkCompleteness(guard, events, given ?? 0);
+  if (found.kind === "consistent") return { fromBlock, events, omission: null, warnings };
+  const alternative =
+    given === undefined
+      ? ". If they have pruned old logs, give a --from-block that they still have"
+      : ", or an earlier --from-block or none";
+  const problem = `${found.problem}. Give other endpoints with --rpc${alternative}`;
+  const omission = found.kind === "incomplete" ? problem : null;
+  return { fromBlock, events, omission, warnings: [...warnings, problem] };
+}
+
+/**
+ * The payments that the guard still holds, in chain order.
+ * @param events must include the kinds `held` and `moved`
+ */
+export async function openHoldsAmong(
+  events: readonly GuardEvent[],
+  { history, block }: SearchedGuard,
+): Promise<OpenHold[]> {
+  const holds = new OpenHolds();
+  const lastMove = events.findLastIndex(({ kind }) => kind === "moved");
+  for (const event of events.slice(lastMove + 1)) holds.note(event);
+  const { candidates } = holds;
+  const times = await inTurns(candidates, (logHash) => history.guard.holdOf(logHash, block));
+  for (const [at, logHash] of candidates.entries())
+    holds.resolve(logHash, times[at]?.until ?? null);
+  return holds.confirmed.sort((a, b) => a.at.block - b.at.block);
+}
+
+/**
+ * The hash of the event log that the owner has settled outside the bridge under this deposit key,
+ * or null.
+ */
+export async function settledHashOf(
+  { history, block, isApprovalGuard }: SearchedGuard,
+  key: Hex,
+): Promise<Hex | null> {
+  return isApprovalGuard ? await history.guard.settledHashOf(key, block) : null;
+}
+
+/** Maximum concurrent requests: enough to hide latency, but within a free provider's rate limit. */
+const REQUESTS_AT_ONCE = 8;
+
+export async function inTurns<T, R>(
+  items: readonly T[],
+  ask: (item: T) => Promise<R>,
+): Promise<R[]> {
+  const answers: R[] = [];
+  for (let from = 0; from < items.length; from += REQUESTS_AT_ONCE)
+    answers.push(...(await Promise.all(items.slice(from, from + REQUESTS_AT_ONCE).map(ask))));
+  return answers;
+}
