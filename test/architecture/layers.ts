@@ -194,9 +194,9 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   deposits: {
     rules: [],
     source: [],
-    guard: ["rules"],
     pause: ["rules"],
     standing: ["rules", "source"],
+    guard: ["rules", "source", "standing"],
   },
   // The watch distrusts the cluster, so it shares no code with the voter.
   observer: {

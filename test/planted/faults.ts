@@ -561,7 +561,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-passes-a-displacement",
       rule: "a deposit that is still displaced fails the check",
-      module: "cli/src/bridge/payments/compare-with-source.ts",
+      module: "deposits/src/guard/compare-with-source.ts",
       text: "isOld && !blocksDeposit(finding)",
       instead: "isOld",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -569,7 +569,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-resumes-unverified",
       rule: "no resumption is printed while a payment can't be verified",
-      module: "cli/src/bridge/payments/compare-with-source.ts",
+      module: "deposits/src/guard/compare-with-source.ts",
       text: "({ isOld }) => !isOld)",
       instead: '({ isOld, verdict }) => !isOld && verdict !== "unverified")',
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -577,7 +577,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-check-ignores-the-end",
       rule: "a payment after source.endBlock fails the check",
-      module: "cli/src/bridge/payments/compare-with-source.ts",
+      module: "deposits/src/guard/compare-with-source.ts",
       text: "firstSourceBlock, endBlock)",
       instead: "firstSourceBlock)",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -585,7 +585,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-check-skips-holds",
       rule: "open holds are compared too",
-      module: "cli/src/bridge/payments/compare-with-source.ts",
+      module: "deposits/src/guard/compare-with-source.ts",
       text: "[...paid, ...(await openHoldsAmong(events, guard))]",
       instead: "paid",
       test: [PAYMENTS, "the printed calls recover from a theft"],
@@ -593,7 +593,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-events-out-of-order",
       rule: "pages of events keep the chain's order",
-      module: "cli/src/bridge/payments/search-events.ts",
+      module: "deposits/src/guard/search-events.ts",
       text: "pages.reverse().flat()",
       instead: "pages.flat()",
       test: [PAYMENTS, "the printed calls recover from a theft"],
@@ -601,7 +601,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-move-skips-first-block",
       rule: "the search for unpaid deposits begins at firstSourceBlock",
-      module: "cli/src/bridge/payments/find-start-block.ts",
+      module: "deposits/src/guard/find-start-block.ts",
       text: "startBlock = origin.firstSourceBlock;",
       instead: "startBlock = origin.firstSourceBlock + 1;",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -609,7 +609,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-believes-empty-logs",
       rule: "endpoints that omit logs rule out no theft",
-      module: "cli/src/bridge/payments/compare-with-source.ts",
+      module: "deposits/src/guard/compare-with-source.ts",
       text: "stall ?? omission",
       instead: "stall",
       test: [PAYMENTS, "rule out no theft"],

@@ -1,12 +1,29 @@
 // For Quorate's own packages. These names may change in any release.
 export { Doubt, isDoubt, messageOf, SourceSettingError } from "./errors.ts";
-export { checkCompleteness, kindsToCheck, type SearchedGuard } from "./guard/completeness.ts";
+export {
+  blocksDeposit,
+  compareWithSource,
+  type Comparison,
+  type Finding,
+  type GuardSource,
+  isClean,
+  obstacleToResume,
+} from "./guard/compare-with-source.ts";
+export { findStartBlock } from "./guard/find-start-block.ts";
 export { type OpenHold, OpenHolds } from "./guard/open-holds.ts";
+export {
+  inTurns,
+  type OnProgress,
+  openHoldsAmong,
+  type Search,
+  type Searched,
+  searchGuardEvents,
+  settledHashOf,
+} from "./guard/search-events.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
 export { describeMissingGuard } from "./pause/channel.ts";
 export { type Paused, sendPause } from "./pause/send-pause.ts";
-export { type FinalLog, readDeposits } from "./read-deposits.ts";
 export {
   decimalOf,
   formatAmount,
@@ -36,14 +53,12 @@ export {
 export { isRaise, paymentsToUnspend, slipOfAllowance, slipOfDelay } from "./rules/owner.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
 export { isAfterEnd, isExcluded } from "./rules/stage.ts";
-export { safeStartBlocks } from "./rules/start-block.ts";
-export { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "./rules/theft.ts";
+export type { CheckVerdict } from "./rules/theft.ts";
 export {
   type Claim,
   paymentsAmong,
   type ClaimVerdict,
   type FinalTransaction,
-  verdictOn,
 } from "./rules/verdict.ts";
 export {
   AgreedSource,
@@ -78,6 +93,7 @@ export {
 export { explainNonDeposit } from "./standing/explain-non-deposit.ts";
 export type { FoundDeposit, LogStanding, NoDeposit, Settlement } from "./standing/found-deposit.ts";
 export { DepositLookUp } from "./standing/look-up.ts";
+export { type FinalLog, readDeposits } from "./standing/read-deposits.ts";
 export { type DepositStanding, StandingReader } from "./standing/reader.ts";
 export { depositedUnitOf, Units } from "./standing/units.ts";
 export { type Step, tasksOf } from "./steps.ts";

@@ -1,14 +1,15 @@
-import { type CheckVerdict, formatAmount } from "@quorate/deposits/internal";
-import { command } from "../../shell/command.ts";
-import { table } from "../../shell/table.ts";
-import type { Output } from "../../shell/terminal.ts";
 import {
   blocksDeposit,
+  type CheckVerdict,
   compareWithSource,
   type Comparison,
   type Finding,
+  formatAmount,
   isClean,
-} from "./compare-with-source.ts";
+} from "@quorate/deposits/internal";
+import { command } from "../../shell/command.ts";
+import { table } from "../../shell/table.ts";
+import type { Output } from "../../shell/terminal.ts";
 import { forEachRoute } from "./each-route.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
 import {

@@ -1,8 +1,13 @@
+import {
+  type OnProgress,
+  type Search,
+  type Searched,
+  searchGuardEvents,
+} from "@quorate/deposits/internal";
 import { flag } from "../../shell/command.ts";
 import { wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import type { GuardAccess } from "./route-access.ts";
-import { type OnProgress, type Search, type Searched, searchGuardEvents } from "./search-events.ts";
 
 export const FROM_BLOCK = flag(
   "--from-block <number>",

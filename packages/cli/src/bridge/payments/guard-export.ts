@@ -5,6 +5,7 @@ import {
   depositedUnitOf,
   type FinalLog,
   findTransaction,
+  inTurns,
   readDeposits,
   routeOf,
   withIds,
@@ -28,7 +29,6 @@ import { openPaymentBook, type PaymentBook } from "./export/payment-book.ts";
 import { COLUMNS, type Listed, readRow, type Row } from "./export/rows.ts";
 import { describeTotal, Totals } from "./export/totals.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
-import { inTurns } from "./search-events.ts";
 import {
   GUARD,
   type GuardAccess,

@@ -1,6 +1,6 @@
 import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { parseClusterId } from "@quorate/core";
-import { paymentsToUnspend } from "@quorate/deposits/internal";
+import { findStartBlock, paymentsToUnspend } from "@quorate/deposits/internal";
 import { loadCharter } from "@quorate/files";
 import type { Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
@@ -10,7 +10,6 @@ import { CliError, must } from "../../shell/failure.ts";
 import { parsedBy } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { whyTooFew } from "./approval-count.ts";
-import { findStartBlock } from "./find-start-block.ts";
 import { renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
 import { announced, type OwnerCall } from "./owner/owner-calls.ts";

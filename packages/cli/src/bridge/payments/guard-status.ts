@@ -1,5 +1,11 @@
 import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount, holdApprovalsOf, isLowBalance } from "@quorate/deposits/internal";
+import {
+  formatAmount,
+  holdApprovalsOf,
+  inTurns,
+  isLowBalance,
+  openHoldsAmong,
+} from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { command, type ValuesOf } from "../../shell/command.ts";
 import { fields, table } from "../../shell/table.ts";
@@ -7,7 +13,6 @@ import type { Output, Style } from "../../shell/terminal.ts";
 import { describeApprovals, readApprovalRule } from "./approvals.ts";
 import { forEachRoute } from "./each-route.ts";
 import { FROM_BLOCK, searchEvents } from "./guard-events.ts";
-import { inTurns, openHoldsAmong } from "./search-events.ts";
 import {
   GUARD,
   type GuardAccess,

@@ -1,5 +1,11 @@
 import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount, isRaise, slipOfAllowance, slipOfDelay } from "@quorate/deposits/internal";
+import {
+  formatAmount,
+  isRaise,
+  obstacleToResume,
+  slipOfAllowance,
+  slipOfDelay,
+} from "@quorate/deposits/internal";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";
 import { argument, group, required, toggle } from "../../shell/command.ts";
@@ -7,7 +13,6 @@ import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readApprovalRule } from "./approvals.ts";
 import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
-import { obstacleToResume } from "./compare-with-source.ts";
 import { check, renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
 import { exportDeposits } from "./guard-export.ts";

@@ -15,6 +15,7 @@ import {
   composeSource,
   describeMissingGuard,
   filterOf,
+  type GuardSource,
   Health,
   mismatchesOf,
   routeOf,
@@ -38,7 +39,6 @@ import { httpUrls, parsedBy } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readBridgeFile } from "../bridge-file.ts";
-import type { GuardSource } from "./compare-with-source.ts";
 import { chainIdAt } from "../../shell/chains.ts";
 
 const ROUTE = {

@@ -1,12 +1,16 @@
 // Whether the guard has paid, held or settled each deposit, as of one block.
 
 import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import { type FinalLog, paymentsAmong } from "@quorate/deposits/internal";
+import {
+  type FinalLog,
+  openHoldsAmong,
+  paymentsAmong,
+  settledHashOf,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { Output } from "../../../shell/terminal.ts";
 import { searchEvents } from "../guard-events.ts";
 import type { GuardAccess } from "../route-access.ts";
-import { openHoldsAmong, settledHashOf } from "../search-events.ts";
 
 export interface BookEntry {
   readonly state: "paid" | "held" | "displaced" | "unpaid";

@@ -1,6 +1,7 @@
 // The owner's commands that change who approves holds, and how many approvals a hold needs.
 
 import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+import { inTurns, openHoldsAmong } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
@@ -16,7 +17,6 @@ import {
 } from "../approval-count.ts";
 import { requireApprovalGuard } from "../approvals.ts";
 import { FROM_BLOCK, searchEvents } from "../guard-events.ts";
-import { inTurns, openHoldsAmong } from "../search-events.ts";
 import { announced, atOnce } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
 import type { GuardAccess } from "../route-access.ts";

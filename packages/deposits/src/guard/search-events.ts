@@ -2,13 +2,8 @@
 
 import type { GuardEvent } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
-import {
-  checkCompleteness,
-  kindsToCheck,
-  type SearchedGuard,
-  type OpenHold,
-  OpenHolds,
-} from "@quorate/deposits/internal";
+import { checkCompleteness, kindsToCheck, type SearchedGuard } from "./completeness.ts";
+import { type OpenHold, OpenHolds } from "./open-holds.ts";
 export interface Search {
   readonly kinds: readonly GuardEvent["kind"][];
   readonly fromBlock: number | undefined;

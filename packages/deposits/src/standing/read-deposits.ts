@@ -3,9 +3,9 @@
 import type { Route } from "@quorate/chain-evm";
 import { isKept } from "@quorate/chain-evm/internal/bridge";
 import type { Clock } from "@quorate/ports";
-import { isDoubt } from "./errors.ts";
-import { withIds } from "./rules/route.ts";
-import type { AgreedSource } from "./source/agreed-source.ts";
+import { isDoubt } from "../errors.ts";
+import { withIds } from "../rules/route.ts";
+import type { AgreedSource } from "../source/agreed-source.ts";
 
 export type FinalLog = ReturnType<typeof withIds>[number];
 

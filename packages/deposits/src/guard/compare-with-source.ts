@@ -3,18 +3,13 @@
 import { logHashOf, type Route } from "@quorate/chain-evm";
 import type { AssetUnit, GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import type { Hex } from "@quorate/ports";
-import {
-  Doubt,
-  type CheckVerdict,
-  oldClaimsAmong,
-  repeatableClaimsAmong,
-  paymentsAmong,
-  verdictOn,
-  type AgreedSource,
-  findTransaction,
-  type Units,
-  type SearchedGuard,
-} from "@quorate/deposits/internal";
+import { Doubt } from "../errors.ts";
+import { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "../rules/theft.ts";
+import { paymentsAmong, verdictOn } from "../rules/verdict.ts";
+import type { AgreedSource } from "../source/agreed-source.ts";
+import { findTransaction } from "../source/find-transaction.ts";
+import type { Units } from "../standing/units.ts";
+import type { SearchedGuard } from "./completeness.ts";
 import {
   inTurns,
   type OnProgress,

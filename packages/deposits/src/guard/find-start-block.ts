@@ -1,10 +1,8 @@
 import type { Clock, Hex } from "@quorate/ports";
-import {
-  messageOf,
-  safeStartBlocks,
-  readDeposits,
-  type SearchedGuard,
-} from "@quorate/deposits/internal";
+import { messageOf } from "../errors.ts";
+import { safeStartBlocks } from "../rules/start-block.ts";
+import { readDeposits } from "../standing/read-deposits.ts";
+import type { SearchedGuard } from "./completeness.ts";
 import type { GuardSource } from "./compare-with-source.ts";
 import { type OnProgress, settledHashOf } from "./search-events.ts";
 
