@@ -7,6 +7,7 @@ import { ObserverState } from "../state.ts";
 import { DepositBook } from "./deposit-book.ts";
 import { Inbox } from "./inbox.ts";
 import { Tracker } from "./tracker.ts";
+import { withPayment } from "./transitions.ts";
 
 const MINUTE = 60_000;
 const hashOf = (number) => `0x${number.toString(16).padStart(64, "0")}`;
@@ -34,6 +35,7 @@ function setUp() {
   });
   return {
     consumer,
+    book,
     state: () => state,
     stageOf: (number) => book.get(hashOf(number))?.stage,
     /** Stores a deposit whose voting has finished. */
@@ -80,6 +82,18 @@ test("a deposit that a mistaken start block has excluded is tracked again after 
   world.restartVoter(0);
   await world.work();
   expect(world.stageOf(1)).toBe("payable");
+});
+
+test("a held deposit stays listed when the start block rises past it", async () => {
+  const world = setUp();
+  world.consumer.stage = "held";
+  world.store(1);
+  await world.work();
+  const hold = { logHash: hashOf(1), asset: "0x0a", to: "0x0b", amount: 5n, paidIn: null };
+  world.book.put(withPayment(world.book.get(hashOf(1)), hold, 0));
+  world.restartVoter(1_000);
+  await world.work();
+  expect(world.stageOf(1)).toBe("held");
 });
 
 test("a consumer that the endpoints stop showing is a failure, and closes no deposit", async () => {
