@@ -1,11 +1,5 @@
 import type { ClusterId } from "@quorate/core";
-import {
-  type AbortOptions,
-  type Clock,
-  type Logger,
-  type ServerSecurity,
-  StoreError,
-} from "@quorate/ports";
+import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
 import { EtcdPermissionDeniedError, type IPermission } from "etcd3";
 import type { Attempt } from "../client/endpoint.ts";
 import { EtcdHosts } from "../client/etcd-hosts.ts";
@@ -195,12 +189,15 @@ async function giveUser(ask: Ask, { name, password }: Omit<EtcdUser, "role">, ro
  */
 async function areHeld(ask: Ask, { claims }: Keys): Promise<boolean> {
   const claim = nested({ compare: [present(claims)], success: [put(claims, "")] });
-  try {
-    await ask((client, options) => client.kv.txn({ success: [claim] }, options));
-    return false;
-  } catch (error) {
-    if (error instanceof StoreError && error.cause instanceof EtcdPermissionDeniedError)
-      return true;
-    throw error;
-  }
+  // Catch the refusal within the attempt. `ask` would repeat it at the other hosts, and report the
+  // error of one that is down.
+  return await ask(async (client, options) => {
+    try {
+      await client.kv.txn({ success: [claim] }, options);
+      return false;
+    } catch (error) {
+      if (error instanceof EtcdPermissionDeniedError) return true;
+      throw error;
+    }
+  });
 }
