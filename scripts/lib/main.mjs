@@ -43,6 +43,7 @@ Commands:
   sim:log   the same for whole nodes in BFT mode, with Byzantine nodes and new charters
   check:planted
             plant each known fault in the product, and expect its test to fail
+  mutate    list the small changes to a file that no quick test notices: npm run mutate -- FILE
   check:tla
             check the TLA+ model, and that each mutant of it is caught
   check:trace
@@ -81,6 +82,7 @@ export const COMMANDS = {
   "sim:consensus": (args) => runSource("test/consensus/main.ts", args),
   "sim:log": (args) => runSource("test/log-simulation/main.ts", args),
   "check:planted": (args) => runSource("test/planted/main.ts", args),
+  mutate: (args) => runSource("test/mutate/main.ts", args),
   "check:tla": (args) => runSource("test/tla/main.ts", args),
   "check:trace": (args) =>
     runSource("test/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),

@@ -31,6 +31,7 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "test:release": { args: "--list" },
   "set-version": { args: "--help" },
   freeze: { args: "--help" },
+  mutate: { args: "--help" },
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },
   attacks: { group: "attacks" },
