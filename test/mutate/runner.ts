@@ -60,9 +60,13 @@ function replyTo({ mutant }: Request, file: RunnerTestFile): Reply {
   return { ...reply, hitsByTest: coverage.perTest, hitsOutsideTests: coverage.static, imports };
 }
 
+// oxlint-disable-next-line import/no-default-export -- vitest loads the default export
 export default class MutantRunner extends TestRunner {
   override async importFile(path: string) {
-    if (request !== undefined) await import(`${pathToFileURL(path).href}?load=${loads++}`);
+    if (request === undefined) return;
+    loads += 1;
+    const url = `${pathToFileURL(path).href}?load=${loads}`;
+    await import(url);
   }
 
   override async onBeforeRunTask(test: RunnerTestCase) {
@@ -82,6 +86,7 @@ export default class MutantRunner extends TestRunner {
     tests.push({ id: test.id, name: test.name, hasPassed, cpuMs: cpuMs() - testStartMs });
   }
 
+  // oxlint-disable-next-line typescript/no-misused-promises -- vitest awaits this hook
   override async onAfterRunFiles(files: RunnerTestFile[]) {
     super.onAfterRunFiles(files);
     stryker.activeMutant = undefined;
