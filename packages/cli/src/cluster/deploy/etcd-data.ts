@@ -88,5 +88,6 @@ function actionFor(error: StoreError, cluster: EtcdDeployment): string {
       (member) =>
         `  cd ${shellWord(folderOf(cluster, member))} && etcd --config-file ${member.configFile}`,
     ),
+    "  If etcd runs already, check that this machine reaches each member's port, and that the members reach each other on the port after it.",
   ].join("\n");
 }
