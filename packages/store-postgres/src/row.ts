@@ -74,8 +74,19 @@ export const oneOf = <const T extends string>(words: readonly T[]): Reader<T> =>
   reader(words.join(" or "), (v) => words.find((word) => word === v));
 
 /** Transposes rows into one array parameter per field, for use with `unnest`. */
-export function columnsOf<T>(rows: readonly T[], ...fields: readonly (keyof T)[]): unknown[][] {
-  return fields.map((field) => rows.map((row) => row[field]));
+export function columnsOf<T>(rows: readonly T[], ...fields: readonly (keyof T)[]): unknown[] {
+  return fields.map((field) => arrayParameter(rows.map((row) => row[field])));
+}
+
+/**
+ * A list as an SQL array parameter. pg converts and escapes each element separately, which costs
+ * more than the rest of a bulk insert. Without escapes, an array's text has the same elements as
+ * JSON, so the whole list is converted in one call. Other lists are left to pg.
+ */
+export function arrayParameter(values: readonly unknown[]): unknown {
+  if (values.some((value) => typeof value === "object" && value !== null)) return values;
+  const json = JSON.stringify(values.map((one) => (typeof one === "bigint" ? `${one}` : one)));
+  return json.includes("\\") ? values : `{${json.slice(1, -1)}}`;
 }
 
 /** Converts 0x-prefixed hex text to a bytea parameter. */

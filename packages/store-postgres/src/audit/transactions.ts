@@ -1,11 +1,12 @@
 import type { TxId, Value } from "@quorate/core";
 import type { TransactionRow } from "@quorate/ports";
 import {
+  arrayParameter,
   bigintOf,
   bigintOrNull,
   booleanOf,
   columnsOf,
-  jsonParameter,
+  jsonListParameter,
   textOf,
   timeParameter,
 } from "../row.ts";
@@ -22,14 +23,10 @@ const KNOWN = `
 const UPSERT_TRANSACTIONS = `
   INSERT INTO transaction_history AS t
     (tx_id, status, reason, value, epoch, opened_at, record, revision, decided_revision)
-  SELECT DISTINCT ON (tx_id)
-    tx_id, status, reason, value, epoch, opened_at, record, revision, decided_revision
-  FROM unnest(
-    $1::text[], $2::text[], $3::text[], $4::numeric[], $5::bigint[],
-    $6::timestamptz[], $7::jsonb[], $8::bigint[], $9::bigint[])
-    WITH ORDINALITY AS new
-      (tx_id, status, reason, value, epoch, opened_at, record, revision, decided_revision, position)
-  ORDER BY tx_id, revision DESC, position
+  SELECT * FROM ROWS FROM (
+    unnest($1::text[], $2::text[], $3::text[], $4::numeric[], $5::bigint[], $6::timestamptz[]),
+    jsonb_array_elements($7::jsonb), unnest($8::bigint[], $9::bigint[]))
+  ORDER BY 1
   ON CONFLICT (tx_id) DO UPDATE SET
     status = excluded.status, reason = excluded.reason, value = excluded.value,
     epoch = excluded.epoch, opened_at = excluded.opened_at, record = excluded.record,
@@ -57,15 +54,24 @@ export async function upsertTransactions(
 ): Promise<readonly Decided[]> {
   if (rows.length === 0) return [];
   const decided = await newlyDecided(tx, rows, offset);
+  const newest = newestOf(rows);
   await tx.query("recording transactions", UPSERT_TRANSACTIONS, [
-    ...columnsOf(rows, "txId", "status", "reason", "value", "epoch"),
-    rows.map(({ openedAtMs }) => timeParameter(openedAtMs)),
-    rows.map(({ recordJson }) => jsonParameter(recordJson)),
-    rows.map(({ revision }) => revision),
-    rows.map(({ txId }) => decided.get(txId)?.revision ?? null),
+    ...columnsOf(newest, "txId", "status", "reason", "value", "epoch"),
+    arrayParameter(newest.map(({ openedAtMs }) => timeParameter(openedAtMs))),
+    jsonListParameter(newest.map(({ recordJson }) => recordJson)),
+    ...columnsOf(newest, "revision"),
+    arrayParameter(newest.map(({ txId }) => decided.get(txId)?.revision ?? null)),
     offset,
   ]);
   return [...decided.values()];
+}
+
+/** Each id's row of the newest revision. Among rows of the same revision, the first counts. */
+function newestOf(rows: readonly TransactionRow[]): readonly TransactionRow[] {
+  const newest = new Map<TxId, TransactionRow>();
+  for (const row of rows)
+    if (row.revision > (newest.get(row.txId)?.revision ?? -1n)) newest.set(row.txId, row);
+  return [...newest.values()];
 }
 
 function isDecided(row: TransactionRow): row is TransactionRow & Decided {
@@ -80,7 +86,7 @@ async function newlyDecided(
   const candidates = rows.filter(isDecided);
   if (candidates.length === 0) return new Map();
   const known = await tx.query("looking up transactions", KNOWN, [
-    [...new Set(candidates.map(({ txId }) => txId))],
+    arrayParameter([...new Set(candidates.map(({ txId }) => txId))]),
     offset,
   ]);
   const byTxId = new Map(known.map((row) => [textOf(row, "tx_id"), row]));
