@@ -20,7 +20,7 @@ const GUARDIAN_SENDING = "packages/observer/src/watch/sending/sending.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
 const RELAY = "packages/relay/src/relay.integration.test.ts";
-const COMMANDS = "packages/deposits/src/rules/commands.test.ts";
+const DEPOSIT_RULES = "packages/deposits/src/rules";
 const PAYMENTS = "packages/cli/src/bridge/payments/payments.integration.test.ts";
 const SCOPE = "packages/observer/src/source/scope.test.ts";
 
@@ -824,7 +824,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "deposits/src/rules/pause.ts",
       text: "paused.length <= others.length",
       instead: "paused.length < others.length",
-      test: [COMMANDS, "the other is behind, and untried"],
+      test: [`${DEPOSIT_RULES}/pause.test.ts`, "the other is behind, and untried"],
     },
     {
       name: "any-move-ends-a-theft",
@@ -832,7 +832,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "deposits/src/rules/theft.ts",
       text: "recorder !== present",
       instead: "events.findLastIndex(({ kind }) => kind === 'moved') > events.indexOf(event)",
-      test: [COMMANDS, "before a move to the same recorder"],
+      test: [`${DEPOSIT_RULES}/theft.test.ts`, "before a move to the same recorder"],
     },
     {
       name: "move-passes-a-displaced-deposit",
@@ -840,7 +840,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "deposits/src/rules/start-block.ts",
       text: "paid[i] !== hash",
       instead: "paid[i] === null",
-      test: [COMMANDS, "the start block passes only"],
+      test: [`${DEPOSIT_RULES}/start-block.test.ts`, "passes only deposits"],
     },
     {
       name: "watch-excuses-the-same-block",

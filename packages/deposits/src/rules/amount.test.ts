@@ -1,27 +1,52 @@
 import { expect, test } from "vitest";
-import { decimalOf, formatAmount, parseAmount, withWholeAmounts } from "./amount.ts";
+import {
+  decimalOf,
+  formatAmount,
+  hasTokenAmount,
+  inCoins,
+  isAmount,
+  parseAmount,
+  withWholeAmounts,
+} from "./amount.ts";
 
 const OUSD = { decimals: 6, symbol: "OUSD" };
+const NAMELESS = { decimals: 6, symbol: null };
 const UNKNOWN = { decimals: null, symbol: "OUSD" };
 
 test.each([
-  [30_000_000_000n, OUSD, "30,000 OUSD"],
-  [50_000n, OUSD, "0.05 OUSD"],
-  [0n, OUSD, "0 OUSD"],
-  [1_234_000_001n, { decimals: 6, symbol: null }, "1,234.000001 tokens"],
-  [1_000n, { decimals: 0, symbol: "NFT" }, "1,000 NFT"],
-  [5_000n, UNKNOWN, "5,000 units"],
-])("%s is shown without rounding", (amount, unit, text) => {
+  ["in whole tokens, with grouped thousands", 30_000_000_000n, OUSD, "30,000 OUSD"],
+  ["without trailing zeros", 50_000n, OUSD, "0.05 OUSD"],
+  ["as 0 if it is zero", 0n, OUSD, "0 OUSD"],
+  ["without rounding", 1_234_000_001n, NAMELESS, "1,234.000001 tokens"],
+  [
+    "with its symbol if the asset has 0 decimals",
+    1_000n,
+    { decimals: 0, symbol: "NFT" },
+    "1,000 NFT",
+  ],
+  ["in the smallest unit if the decimals are unknown", 5_000n, UNKNOWN, "5,000 units"],
+])("an amount is shown %s", (_, amount, unit, text) => {
   expect(formatAmount(amount, unit)).toBe(text);
 });
 
-test("only a unit makes a number whole tokens", () => {
-  expect(parseAmount("50000", OUSD).value).toBe(50_000n);
-  expect(parseAmount("50000", UNKNOWN).value).toBe(50_000n);
-  expect(parseAmount("50000 Units", { decimals: 6, symbol: "UNITS" }).value).toBe(50_000n);
-  expect(parseAmount("1.1250 OUSD", OUSD).value).toBe(1_125_000n);
-  expect(parseAmount("50000tokens", OUSD).value).toBe(50_000_000_000n);
-  expect(parseAmount("0.0500000 ousd", OUSD).value).toBe(50_000n);
+test("the chain's own coin has 18 decimals", () => {
+  expect(inCoins(2n * 10n ** 16n)).toBe("0.02 native");
+});
+
+test.each([
+  ["a bare number is in the smallest unit", "50000", OUSD, 50_000n],
+  ["a bare number needs no decimals", "50000", UNKNOWN, 50_000n],
+  ["units are never a symbol", "50000 Units", { decimals: 6, symbol: "UNITS" }, 50_000n],
+  ["tokens stands for any symbol, and needs no space", "50000tokens", OUSD, 50_000_000_000n],
+  ["a symbol's case does not matter", "2 ousd", OUSD, 2_000_000n],
+  ["spaces around an amount do not matter", " 2 OUSD\n", OUSD, 2_000_000n],
+  ["trailing zeros are not decimals", "0.05000000 OUSD", OUSD, 50_000n],
+  ["a dot before four decimals does not separate thousands", "1.1250 OUSD", OUSD, 1_125_000n],
+  ["a dot after four digits does not separate thousands", "1234.125 OUSD", OUSD, 1_234_125_000n],
+  ["a dot after a zero does not separate thousands", "0.125 OUSD", OUSD, 125_000n],
+])("%s", (_, text, unit, amount) => {
+  expect(isAmount(text)).toBe(true);
+  expect(parseAmount(text, unit).value).toBe(amount);
 });
 
 test("each amount is read back as it was written", () => {
@@ -33,26 +58,53 @@ test("each amount is read back as it was written", () => {
 });
 
 test.each([
-  ["1,500 OUSD", OUSD, "without commas"],
-  ["-1", OUSD, "must be a number"],
-  ["", OUSD, "must be a number"],
-  ["1e6", OUSD, "has the unit e6"],
-  ["0x10", OUSD, "has the unit x10"],
-  ["1.000", OUSD, "needs a unit"],
-  ["50.000 OUSD", OUSD, "dot could separate thousands"],
-  ["1.5 units", OUSD, "fraction of the smallest"],
-  ["5 USDC", OUSD, "takes tokens or OUSD"],
-  ["0.0000001 OUSD", OUSD, "6 decimals"],
-  ["5 tokens", UNKNOWN, "does not report its decimals"],
-])("%j is refused", (text, unit, words) => {
-  expect(parseAmount(text, unit).error).toContain(words);
+  ["a comma", "1,500 OUSD"],
+  ["a sign", "-1"],
+  ["no digits", ""],
+  ["words after its unit", "5 OUSD each"],
+])("a text with %s is not an amount", (_, text) => {
+  expect(isAmount(text)).toBe(false);
+  expect(parseAmount(text, OUSD).ok).toBe(false);
 });
 
 test.each([
-  ["E(100000000): it has 100000000 units", OUSD, "E(100000000): it has 100 OUSD"],
-  ["E(5): it has 5 units", null, "E(5): it has 5 units"],
-  ["E(): it needs 500000000000000000 wei", null, "E(): it needs 0.5 native"],
-  ["Error(at most 5 units)", OUSD, "Error(at most 5 units)"],
-])("the revert %s gets whole amounts where its unit is known", (reason, token, text) => {
+  ["an exponent", "1e6", OUSD],
+  ["hexadecimal digits", "0x10", OUSD],
+  ["a fraction and no unit", "1.5", OUSD],
+  ["a fraction of the smallest unit", "1.5 units", OUSD],
+  ["a dot that could separate one thousand", "1.000 OUSD", OUSD],
+  ["a dot that could separate hundreds of thousands", "500.000 OUSD", OUSD],
+  ["another asset's symbol", "5 USDC", OUSD],
+  ["a symbol that the asset does not report", "5 OUSD", NAMELESS],
+  ["more decimals than the asset", "0.0000001 OUSD", OUSD],
+  ["whole tokens of unknown decimals", "5 tokens", UNKNOWN],
+])("an amount with %s is refused", (_, text, unit) => {
+  expect(parseAmount(text, unit)).toEqual({ ok: false, error: expect.any(String) });
+});
+
+test.each([
+  ["a token's error with an amount does", "ERC20InsufficientBalance(0x1, 5): it has 5 units", true],
+  ["a token's error without an amount does not", "ERC20InvalidReceiver(0x0): no units", false],
+  ["another error does not", "TooLittle(5): it has 5 units", false],
+])("of the reverts that may need the token's unit, %s", (_, reason, needsUnit) => {
+  expect(hasTokenAmount(reason)).toBe(needsUnit);
+});
+
+test.each([
+  [
+    "whole tokens, and its raw arguments",
+    "E(100000000): it has 100000000 units",
+    OUSD,
+    "E(100000000): it has 100 OUSD",
+  ],
+  [
+    "the smallest unit if the token is unknown",
+    "E(5): it has 5 units",
+    null,
+    "E(5): it has 5 units",
+  ],
+  ["whole coins", "E(): it needs 500000000000000000 wei", null, "E(): it needs 0.5 native"],
+  ["the contract's own text unchanged", "Error(at most 5 units)", OUSD, "Error(at most 5 units)"],
+])("a revert is shown with %s", (_, reason, token, text) => {
   expect(withWholeAmounts(reason, token)).toBe(text);
 });
