@@ -39,6 +39,7 @@ export interface Work {
   /** Blocks of the log in BFT mode, and etcd's revisions otherwise. Each node handles them all. */
   readonly blocks: number;
   readonly messagesByKind: Readonly<Record<string, number>>;
+  readonly bytesByKind: Readonly<Record<string, number>>;
 }
 
 const RULES = { version: RULES_VERSION, settleMs: 500, deadlineMs: 30_000 };
@@ -139,16 +140,19 @@ interface Cluster {
 class Counter {
   readonly #totals = { messages: 0, bytes: 0, signatureChecks: 0, storeOperations: 0, blocks: 0 };
   readonly #kinds: Record<string, number> = {};
+  readonly #kindBytes: Record<string, number> = {};
   #isCounting = false;
 
-  add(name: Exclude<keyof Work, "messagesByKind">, amount = 1): void {
+  add(name: Exclude<keyof Work, `${string}ByKind`>, amount = 1): void {
     if (this.#isCounting) this.#totals[name] += amount;
   }
 
   receive(kind: string, data: Uint8Array): void {
     this.add("messages");
     this.add("bytes", data.length);
-    if (this.#isCounting) this.#kinds[kind] = (this.#kinds[kind] ?? 0) + 1;
+    if (!this.#isCounting) return;
+    this.#kinds[kind] = (this.#kinds[kind] ?? 0) + 1;
+    this.#kindBytes[kind] = (this.#kindBytes[kind] ?? 0) + data.length;
   }
 
   verifying(verify: Verify): Verify {
@@ -190,7 +194,8 @@ class Counter {
       Object.fromEntries(
         Object.entries(totals).map(([name, total]) => [name, total / nodes / ids]),
       ) as Totals;
-    return { ...means(this.#totals), messagesByKind: means(this.#kinds) };
+    const byKind = { messagesByKind: means(this.#kinds), bytesByKind: means(this.#kindBytes) };
+    return { ...means(this.#totals), ...byKind };
   }
 }
 
