@@ -5,9 +5,10 @@ import type { LocalLog } from "../peers/local-log.ts";
 /**
  * How long a report may be deferred in the hope that votes cause blocks anyway, in ms. It is due
  * once no vote has been ordered for `quiet`, and at the latest after `longest`. It may then take
- * another f + 1 blocks.
+ * another f + 1 blocks. A large committee waits `perBlock` for each of those blocks if that is
+ * longer, so that one id a second causes all the blocks that its reports need.
  */
-const WAIT_MS = { quiet: 3_000, longest: 8_000 } as const;
+const WAIT_MS = { quiet: 3_000, longest: 8_000, perBlock: 1_000 } as const;
 
 /**
  * The maximum number of ids that `mayDecide` reads. If there are more, it assumes that one is
@@ -41,6 +42,7 @@ export function mayDecide(
  */
 export class DeferredReports {
   readonly #clock: Clock;
+  readonly #tally: LocalLog["tally"];
   /**
    * The block heights whose deadlines have ended but are not reported yet, each with the time at
    * which it was deferred. Oldest first.
@@ -48,13 +50,15 @@ export class DeferredReports {
   readonly #deadlines = new Map<number, number>();
   #votesOrderedAtMs = -Infinity;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, tally: LocalLog["tally"]) {
     this.#clock = clock;
+    this.#tally = tally;
   }
 
   /** When a report that has waited since `sinceMs` is due. Both are on the monotonic clock. */
   dueMs(sinceMs: number): number {
-    return Math.min(sinceMs + WAIT_MS.longest, this.#votesOrderedAtMs + WAIT_MS.quiet);
+    const longestMs = Math.max(WAIT_MS.longest, this.#tally.witnesses * WAIT_MS.perBlock);
+    return Math.min(sinceMs + longestMs, this.#votesOrderedAtMs + WAIT_MS.quiet);
   }
 
   /**
