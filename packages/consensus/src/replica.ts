@@ -152,8 +152,8 @@ function advance(next: Transition): Certified | null {
   const { state, context } = next;
   reviewStanding(next);
   if (context.lastBlock) return findLastBlock(next, context.lastBlock.hash);
-  if (context.hasWork() || state.heard.length > 0 || waitingRejoins(next).length > 0)
-    state.activeMs ??= context.nowMs;
+  // This runs after every packet, and `hasWork` may query the host's database, so ask it last.
+  if (state.activeMs === null && isBlockNeeded(next)) state.activeMs = context.nowMs;
   if (state.activeMs === null) return null;
   // Ask the peers for a block even without work of our own. Otherwise a faulty peer could start
   // only this trustee's timer, and make it leave the round before the leader knows that a block is
@@ -171,6 +171,10 @@ function advance(next: Transition): Certified | null {
     commit(next);
   }
   return findFinal(next);
+}
+
+function isBlockNeeded(next: Transition): boolean {
+  return next.state.heard.length > 0 || waitingRejoins(next).length > 0 || next.context.hasWork();
 }
 
 /**
