@@ -317,3 +317,38 @@ test("a trustee that always asks for blocks gets few, and they are pruned", asyn
   expect(heightAt(0) - order.disks[0].blocks.oldest()).toBeLessThan(50);
   expect(await cast("a", 7, [0])).toEqual(["RECORDED"]);
 });
+
+/** Whether each of the first four nodes has a quorum's signatures on its newest snapshot. */
+const areCertified = (seats) =>
+  seats.slice(0, 4).map(({ store }) => store.state.snapshots.list().at(-1).signatures.length >= 3);
+
+test("nodes that keep up send each other only their own signatures, and certify every snapshot", async () => {
+  const { prune, order, clock, seats } = await begin();
+  await clock.advance(8_000);
+  const isOwn = new Set();
+  order.links.onSend = (sender, { snapshots = [] }) => {
+    for (const { from } of snapshots.flatMap(({ signatures }) => signatures))
+      isOwn.add(from === sender);
+  };
+  await prune();
+  await clock.advance(8_000);
+  expect(isOwn).toEqual(new Set([true]));
+  expect(areCertified(seats)).toEqual([true, true, true, true]);
+});
+
+test("a node that hears only one signer asks for the others' signatures, and then stops asking", async () => {
+  const { prune, order, clock, seats, peerOf } = await begin();
+  await clock.advance(8_000);
+  let sender;
+  const asks = [];
+  order.links.onSend = (from, { kind, wantsFull }) => {
+    sender = from;
+    if (from === peerOf(3) && kind === "snapshots") asks.push(wantsFull);
+  };
+  order.links.isLost = (to, { kind }) =>
+    kind === "snapshots" && to === peerOf(3) && sender !== peerOf(0);
+  await prune();
+  await clock.advance(12_000);
+  expect(areCertified(seats)).toEqual([true, true, true, true]);
+  expect([asks.includes(true), asks.at(-1)]).toEqual([true, false]);
+});

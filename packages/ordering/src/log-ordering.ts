@@ -207,6 +207,9 @@ export class LogOrdering implements Ordering {
           .filter(([peer, known]) => known.height < height && this.store.isOnline(peer))
           .map(([peer]) => peer),
       network: this.#network,
+      tellIfDue: (peers, note) => {
+        if (!this.hasDiverged) this.#stateNotes.sendIfDue(peers, note);
+      },
       publish: (changes) => this.#wired.application.publish(changes),
       onWork: () => this.#parts.wired?.events.wake(),
     });

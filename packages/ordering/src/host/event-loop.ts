@@ -101,7 +101,7 @@ export class EventLoop {
     if (divergence.isFound) return;
     stateNotes.onConnect(peer);
     store.roster.onConnect(peer);
-    snapshots.offer(peer);
+    snapshots.onConnect(peer);
     handover.onConnect(peer);
     poll.onConnect(peer);
     this.#enqueue({ event: { kind: "connected", peer } });

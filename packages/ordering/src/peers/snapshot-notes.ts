@@ -4,10 +4,12 @@ import {
   listOf,
   nullable,
   ok,
+  optional,
   parsedBy,
   parsePeerId,
   type Reader,
   textLike,
+  trueOrFalse,
 } from "@quorate/core";
 import { CHUNK_NAME, SIGNATURES_MAX } from "../storage/snapshot-format.ts";
 
@@ -26,8 +28,15 @@ const base64: Reader<string> = (input, at) =>
   typeof input === "string" ? ok(input) : err(`${at} is not a text`);
 
 export const SNAPSHOT_NOTES = {
-  /** The sender's newest certified snapshot, and its two most recent snapshots. */
-  snapshots: fieldsOf({ snapshots: listOf(snapshot, 3) }),
+  snapshots: fieldsOf({
+    /** The sender's two most recent snapshots. A full offer adds its newest certified one. */
+    snapshots: listOf(snapshot, 3),
+    /**
+     * Whether the sender needs full offers, with every known signature. Releases up to 0.5.0 omit
+     * the field, and always get them.
+     */
+    wantsFull: optional(trueOrFalse),
+  }),
   getChunk: fieldsOf({ name }),
   /** The reply to `getChunk`: the chunk's compressed bytes, or null if the sender lacks them. */
   chunk: fieldsOf({ name, data: nullable(base64) }),

@@ -92,11 +92,22 @@ export class StateNotes {
    * @param to a peer that gets the message in any case, or null for all peers that need it
    */
   send(to: PeerId | null, note: StateNote): void {
-    const { clock, network } = this.#deps;
-    const sent = { tag: tagOf(note), atMs: clock.monotonicMs() };
-    const peers = to ? [to] : network.linked.filter((peer) => this.#isDue(peer, note, sent.tag));
+    if (to === null) this.sendIfDue(this.#deps.network.linked, note);
+    else this.#send([to], note, tagOf(note));
+  }
+
+  /** Sends a state message to those of the given peers that need it. */
+  sendIfDue(peers: readonly PeerId[], note: StateNote): void {
     if (peers.length === 0) return;
-    const json = JSON.stringify({ ...note, tag: sent.tag });
+    const current = tagOf(note);
+    const due = peers.filter((peer) => this.#isDue(peer, note, current));
+    if (due.length > 0) this.#send(due, note, current);
+  }
+
+  #send(peers: readonly PeerId[], note: StateNote, current: string): void {
+    const { clock, network } = this.#deps;
+    const sent = { tag: current, atMs: clock.monotonicMs() };
+    const json = JSON.stringify({ ...note, tag: current });
     for (const peer of peers) {
       this.#exchangedWith(peer).sent.set(note.kind, sent);
       network.send(peer, json);
