@@ -221,13 +221,15 @@ function standingVotes(
     countVotes([...votes.values(), ...input.votes]).size > 1 ||
     input.votes.some((one) => !isSameVote(votes.get(one.vote.nodeId) ?? one, one)) ||
     (input.deadlinePassed && status === "COLLECTING");
-  const stands = ([nodeId, stored]: [NodeId, SignedVote]): boolean =>
+  const stands = (nodeId: NodeId, stored: SignedVote): boolean =>
     set.byNodeId.has(nodeId) &&
     stored.vote.nodeId === nodeId &&
     stored.vote.txId === txId &&
     stored.vote.charter === set.fingerprint &&
     (!isInDoubt || isGenuine(stored, set, verify));
-  return new Map([...votes].filter(stands));
+  const standing = new Map<NodeId, SignedVote>();
+  for (const [nodeId, stored] of votes) if (stands(nodeId, stored)) standing.set(nodeId, stored);
+  return standing;
 }
 
 function accuse(

@@ -1,7 +1,7 @@
 import type { Block } from "@quorate/consensus";
 import type { Executed, OnVotes } from "./block-execution.ts";
 import type { ReplicatedLedger } from "./ledger.ts";
-import { nextStateHash, stateHashIn } from "./state-hash.ts";
+import { nextStateHash } from "./state-hash.ts";
 import type { StateTables } from "./state-tables.ts";
 import type { ReplicatedTally } from "./tally.ts";
 
@@ -41,7 +41,7 @@ export function applyBlock(
   onVotes?: OnVotes,
 ): Executed {
   if (tally.charter.rules.version >= 2) {
-    const agreed = stateHashIn(block);
+    const agreed = tally.stateHashNamedBy(block);
     const { height, stateHash } = tally.head;
     if (agreed !== stateHash) throw new DivergedError(height, stateHash, agreed);
   }

@@ -199,7 +199,9 @@ export class BlockExecution {
   #apply(writes: TxWrites): void {
     const { txId, status, newVotes } = writes;
     const { snapshot: before, clocks, opener } = this.#tx(txId);
-    const snapshot = applyWrites(before, writes);
+    const applied = applyWrites(before, writes);
+    // Keep the same map if no vote is new, so that the votes are not compared or encoded again.
+    const snapshot = newVotes.length > 0 ? applied : { ...applied, votes: before.votes };
     const { votes, record } = snapshot;
     this.#run.commits.push({ writes, before: before.status });
     for (const ban of writes.bans) this.#ban(ban);

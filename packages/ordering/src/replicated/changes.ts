@@ -11,8 +11,9 @@ export function changesOf(touched: { before: Tx; now: Tx }): Change[] {
   const now = touched.now.snapshot;
   const { txId, status, record, claim, decision } = now;
   const changes: Change[] = [];
+  const candidates = now.votes === before.votes ? [] : now.votes;
   // The cast is safe: a vote that is new in a block was verified with that block.
-  for (const [nodeId, vote] of now.votes)
+  for (const [nodeId, vote] of candidates)
     if (!before.votes.has(nodeId))
       changes.push({ kind: "vote", txId, vote, peerId: (vote as VerifiedVote).peerId });
   if (now.votes.size < before.votes.size) changes.push({ kind: "archived", txId });

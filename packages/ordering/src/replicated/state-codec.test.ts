@@ -1,4 +1,5 @@
 import { emptySnapshot } from "@quorate/core";
+import { testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { toCanonical } from "./canonical.ts";
 import { decodeFields, encodeRow } from "./state-codec.ts";
@@ -33,4 +34,19 @@ test.for([
   const fields = ["a", "SUBMITTED", Object.values(record), 0n, decision, [5, null, 6], "p", ["q"]];
   expect(encodeRow(tx)).toBe(JSON.stringify(toCanonical([[...fields, optional], []])));
   expect(decodeFields(encodeRow(tx))).toEqual(tx);
+});
+
+test("the same votes are encoded anew once they have lost their places in the log", () => {
+  const signed = vote(testCluster({ trustees: 4, threshold: 3 }), 0, "a", 7);
+  const { nodeId } = signed.vote;
+  const tx = {
+    snapshot: { ...emptySnapshot("a"), votes: new Map([[nodeId, signed]]) },
+    clocks: { settle: null, deadline: null, day: 6 },
+    opener: null,
+    seenBy: [],
+    places: new Map([[nodeId, [6, 0, 0]]]),
+  };
+  const firstFieldOf = (one) => JSON.parse(encodeRow(one))[1][0][0];
+  const versions = [tx, { ...tx, seenBy: ["q"] }, { ...tx, places: undefined }];
+  expect(versions.map(firstFieldOf)).toEqual([6, 6, signed.proof.leaf]);
 });

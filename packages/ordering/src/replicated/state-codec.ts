@@ -133,11 +133,25 @@ const isPlace = (vote: VotePlace | VoteFields): vote is VotePlace => typeof vote
  * Encodes an id as JSON, without its violations. Votes keep the order in which they were recorded.
  */
 export function encodeRow(tx: Tx): string {
-  const votes: (VotePlace | VoteFields)[] = [];
-  tx.snapshot.votes.forEach((vote, nodeId) => {
-    votes.push(tx.places?.get(nodeId) ?? voteFields(vote));
+  return `[${JSON.stringify(txFields(tx))},${encodeVotes(tx)}]`;
+}
+
+/**
+ * The JSON of each id's votes. Each of f + 1 confirmations rewrites the id's row, but leaves its N
+ * votes unchanged. The state never mutates a map, so equal objects give equal text.
+ */
+const encodedVotes = new WeakMap<Tx["snapshot"]["votes"], { places: Tx["places"]; text: string }>();
+
+function encodeVotes({ snapshot: { votes }, places }: Tx): string {
+  const known = encodedVotes.get(votes);
+  if (known !== undefined && known.places === places) return known.text;
+  const list: (VotePlace | VoteFields)[] = [];
+  votes.forEach((vote, nodeId) => {
+    list.push(places?.get(nodeId) ?? voteFields(vote));
   });
-  return JSON.stringify([txFields(tx), votes] satisfies Row);
+  const text = JSON.stringify(list);
+  encodedVotes.set(votes, { places, text });
+  return text;
 }
 
 /** Decodes a row without its votes, which are most of the decoding work. */

@@ -2,6 +2,7 @@ import type { Block } from "@quorate/consensus";
 import { assert, type Charter, type ResultItem } from "@quorate/core";
 import { BlockExecution, type Executed, type OnVotes } from "./block-execution.ts";
 import { fitsState, openBlock, type Opened } from "./block-validity.ts";
+import { stateHashIn } from "./state-hash.ts";
 import type { StateTables } from "./state-tables.ts";
 import { type TallyDependencies, TallyState } from "./tally-state.ts";
 
@@ -40,6 +41,11 @@ export class ReplicatedTally extends TallyState {
     const opened = this.#open(block);
     if (opened === null || Math.abs(opened.timeMs - nowMs) > TIME_SKEW_MS_MAX) return false;
     return fitsState(block, opened, this, opening);
+  }
+
+  /** The state hash that the block names, even if the block is invalid in this node's state. */
+  stateHashNamedBy(block: Block): string | undefined {
+    return this.#opened.get(block)?.state ?? stateHashIn(block);
   }
 
   /** Executes the next final block. The caller commits the store. */
