@@ -11,15 +11,15 @@ export function handOutWarnings(
   files: readonly PlannedFile[],
 ): readonly string[] {
   const warnings: string[] = [];
-  const withKeys = place.chain.rpcUrls.filter(mayHoldKey).map(hostOf);
+  const withKeys = [...new Set(place.chain.rpcUrls.filter(mayHoldKey).map(hostOf))];
   if (withKeys.length > 0)
     warnings.push(
-      `the URL of ${withKeys.join(", ")} seems to hold an access key, and each trustee's node.json has a copy. Remove it before you hand out those files: each trustee needs its own endpoints`,
+      `the URL of ${withKeys.join(", ")} seems to hold an access key, and each trustee's node.json has a copy. Hand out only the cluster.json of \`cluster deploy\`, which has no endpoints, or remove the key from those files first`,
     );
   const withoutUrl = place.order === "trustees" ? [] : nodesWithoutSubmitter(files);
   if (withoutUrl.length > 0)
     warnings.push(
-      `the node.json of ${withoutUrl.join(", ")} has no URL of the submitter, so these nodes can't report on deliveries. Set submitter.url before you hand out those files`,
+      `the node.json of ${withoutUrl.join(", ")} has no URL of the submitter, so these nodes can't report on deliveries. Give \`cluster deploy\` --submitter-url, or set submitter.url in those files`,
     );
   return warnings;
 }
