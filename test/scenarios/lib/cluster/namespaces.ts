@@ -21,14 +21,14 @@ const locate = (...names: readonly string[]): string | undefined =>
       ["/usr/sbin", "/sbin", "/usr/bin", "/bin"].map((place) => `${place}/${name}`),
     )
     .find(existsSync);
-const IP = locate("ip") ?? "ip";
+export const IP = locate("ip") ?? "ip";
 export const IPTABLES = locate("iptables", "iptables-nft", "iptables-legacy");
 
 /** @throws Error with what the program said */
-const ip = (words: string): string =>
+export const ip = (words: string): string =>
   execFileSync(IP, words.split(" "), { encoding: "utf8", stdio: "pipe" });
 /** With a namespace go its ends of the wires, and with them the others. */
-const remove = (namespace: string): void => void spawnSync(IP, ["netns", "del", namespace]);
+export const remove = (namespace: string): void => void spawnSync(IP, ["netns", "del", namespace]);
 
 const namespaceOf = (half: Half | "h"): string => `qc${process.pid}${half}`;
 const HUB = namespaceOf("h");
@@ -162,7 +162,11 @@ export async function makeHalves(
 }
 
 /** Passes TCP connections on to a server of this machine, and can hold everything back. */
-async function openRelay(context: ScenarioContext, host: string, target: () => string) {
+export async function openRelay(
+  context: Pick<ScenarioContext, "atEnd">,
+  host: string,
+  target: () => string,
+) {
   const sockets = new Set<Socket>();
   let held = false;
   const join = (from: Socket, to: Socket): void => {
