@@ -142,7 +142,7 @@ test("four organisations that share only public files get a deposit paid, and do
       )
       .replaceAll(/\banna\b/g, party);
     // One machine plays five, so the usual ports would collide.
-    const isAboutNode = /\/node\.json| configure observer /.test(line);
+    const isAboutNode = /\/node\.json| trustee join | configure observer /.test(line);
     const otherPort = / observe | doctor /.test(line) ? ports[party].observer : 0;
     const env = {
       PATH: [bin, dirname(process.execPath), "/usr/bin", "/bin"].join(delimiter),
@@ -198,7 +198,7 @@ test("four organisations that share only public files get a deposit paid, and do
     send(at(name, name, "card.json"), at("coordinator", "cards", `${name}.json`));
   }
   addresses.EMIL = await type("emil", /`(quorate bridge key .*?)`/.exec(spareGuardian)[1]);
-  await play("coordinator", cluster);
+  const [, fingerprint] = /^fingerprint: (\w+)/m.exec(await play("coordinator", cluster));
 
   const bridge = /```json\n([^]*?)```/
     .exec(page)[1]
@@ -217,8 +217,11 @@ test("four organisations that share only public files get a deposit paid, and do
 
   for (const name of NAMES) {
     send(at("coordinator", "bridge.json"), at(name, "bridge.json"));
-    send(at("coordinator", "prod", name), at(name, "received"));
-    await play(name, start);
+    send(at("coordinator", "prod", "cluster.json"), at(name, "cluster.json"));
+    await play(
+      name,
+      start.map((line) => line.replace("FINGERPRINT", fingerprint)),
+    );
   }
   send(at("coordinator", "bridge.json"), at("emil", "bridge.json"));
   await play("emil", commandsIn(spareGuardian));
