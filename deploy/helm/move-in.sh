@@ -55,6 +55,13 @@ if [ ! -e "$directory/outcomes.journal" ] && [ ! -e "$directory/blocks/new" ] &&
   fail "$directory has no outcomes.journal. If a node has run with this key, stop it and bring its" \
     "state here. With etcd, a key that has never run needs --new. $LOST"
 fi
+# `trustee join` records the marker's inode in it. A copy, such as the Secret's, has another one.
+if [ -e "$directory/journals.unused" ] && [ ! -e "$directory/votes.journal" ]; then
+  read -r inode _ < <(ls -i -- "$directory/journals.unused")
+  grep -Eq "^[^ ]+ [^ ]+ $inode(:|$)" "$directory/journals.unused" ||
+    fail "$directory was copied before the node's first start, and another copy may have signed:" \
+      "see docs/operate/trustee.md#copies-of-the-directory"
+fi
 
 key=$(tr -cd '[:alnum:]' <"$directory/node.key" | tr '[:upper:]' '[:lower:]' | sed 's/^0x//' |
   { sha256sum 2>/dev/null || shasum -a 256; } | cut -c1-64)
@@ -91,5 +98,6 @@ fi
 state | while IFS= read -r -d '' name; do
   if [ "$name" != outcomes.journal ]; then rm -r "${directory:?}/$name"; fi
 done
+rm -f "$directory/keys.unused" "$directory/journals.unused"
 in_pod commit "$copy" </dev/null
 echo "$pod has the node's state, and starts. $directory keeps the keys and the configuration."

@@ -302,7 +302,7 @@ export const STORED: readonly StoredFormat[] = [
     mark: readOnly(after("quorate-unused/", "the start of line 1")),
     reader: "keys.unused",
     declaredAs: ["quorate-unused/1"],
-    note: "Older releases ignore them. Another version counts as no marker",
+    note: "Older releases ignore them. Another version counts as used",
     write: writeUnusedMarker,
   },
   {

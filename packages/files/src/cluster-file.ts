@@ -28,7 +28,7 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import { parseSavedJson } from "./json.ts";
+import { parseMailedJson } from "./json.ts";
 import { CHARTER } from "./layouts.ts";
 import { FILE_BYTES_MAX } from "./limits.ts";
 import { asIs, hex, ordered } from "./normalise.ts";
@@ -145,8 +145,7 @@ export function loadClusterFile(path: string): Result<ClusterFile, string> {
 
 /** @param at names the file in the error */
 export function parseClusterFile(text: string, at: string): Result<ClusterFile, string> {
-  // Mail programs indent with no-break spaces. No value of this format contains a space.
-  const json = parseSavedJson(text.replaceAll("\u00a0", " "));
+  const json = parseMailedJson(text);
   if (!json.ok) return err(`${at} ${json.error}`);
   const otherFormat = whyOtherFormat(json.value, at);
   if (otherFormat !== null) return err(otherFormat);

@@ -20,6 +20,7 @@ export {
 } from "./journals/databases.ts";
 export { VOTE_JOURNAL } from "./journals/vote-journal.ts";
 export {
+  isOriginalMarker,
   journalsMarker,
   keysMarker,
   keysMarkerPath,

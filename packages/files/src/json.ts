@@ -5,9 +5,23 @@ import { type FileProblem, placeOf, readText } from "./read-file.ts";
 
 /** Reads a JSON file that a person may have saved. */
 export function readJson(path: string): Result<unknown, FileProblem> {
+  return readJsonWith(path, parseSavedJson);
+}
+
+/** Reads a JSON file that may have travelled in the body of a mail. */
+export function readMailedJson(path: string): Result<unknown, FileProblem> {
+  return readJsonWith(path, parseMailedJson);
+}
+
+/** Mail programs indent with no-break spaces. Only for formats whose values can't contain one. */
+export function parseMailedJson(text: string): Result<unknown, string> {
+  return parseSavedJson(text.replaceAll("\u00a0", " "));
+}
+
+function readJsonWith(path: string, parser: typeof parseSavedJson): Result<unknown, FileProblem> {
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
   if (!text.ok) return text;
-  const json = parseSavedJson(text.value);
+  const json = parser(text.value);
   return json.ok ? json : err({ kind: "malformed", why: json.error });
 }
 

@@ -12,14 +12,19 @@ import {
   utf8,
   type Verify,
 } from "@quorate/core";
-import { readJson } from "./json.ts";
+import { readJson, readMailedJson } from "./json.ts";
 import { CARD, CERTIFICATE, CHARTER, EVIDENCE } from "./layouts.ts";
 import type { Normaliser } from "./normalise.ts";
 
 // A signed file is normalised, and then read by the same strict reader as data from the network.
 
-function load(what: string, path: string, normalise: Normaliser): Result<unknown, string> {
-  const json = readJson(path);
+function load(
+  what: string,
+  path: string,
+  normalise: Normaliser,
+  read = readJson,
+): Result<unknown, string> {
+  const json = read(path);
   return json.ok ? normalise(json.value, path) : err(`${what} ${path} ${json.error.why}`);
 }
 
@@ -36,7 +41,7 @@ export function loadCard(
   path: string,
   crypto: { readonly verify: Verify; readonly recover: Recover },
 ): Result<Card, string> {
-  const json = load("card", path, CARD);
+  const json = load("card", path, CARD, readMailedJson);
   return json.ok ? unquoted(parseCardFile(JSON.stringify(json.value), path, crypto)) : json;
 }
 

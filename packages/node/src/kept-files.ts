@@ -2,6 +2,7 @@ import { NewerFormatError } from "@quorate/core";
 import {
   bansPathOf,
   hasRunBefore,
+  isOriginalMarker,
   journalsMarker,
   keysMarkerPath,
   OutcomeReader,
@@ -39,13 +40,15 @@ export async function prepareKeptFiles(settings: NodeSettings, logger: Logger): 
 async function removeMarkers(settings: NodeSettings, logger: Logger): Promise<void> {
   await removeMarker(journalsMarker(settings).path);
   const file = keysMarkerPath(settings.keyFile);
-  // The keys may be mounted read-only, which must not prevent the start.
-  await removeMarker(file).catch((error: unknown) =>
+  // The keys may be mounted read-only, which must not prevent the start. A copied marker, as in a
+  // Kubernetes Secret, does not make them count as unused.
+  await removeMarker(file).catch((error: unknown) => {
+    if (!isOriginalMarker(file)) return;
     logger.warn("a file says that the keys are unused, and can't be removed; delete it", {
       file,
       error,
-    }),
-  );
+    });
+  });
 }
 
 /**

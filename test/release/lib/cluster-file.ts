@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { unwrap } from "@quorate/core";
+import { type Charter, unwrap } from "@quorate/core";
 import { jsonOf, NODE, textOf } from "./file-readers.ts";
 import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
@@ -17,7 +17,9 @@ export async function writeClusterFile({ load }: Release, file: string): Promise
   const { sealCredentials } = await load(BOX);
   const { loadCharter } = await load("files/src/index.ts");
   const root = dirname(dirname(file));
-  const { charter } = unwrap<any, string>(loadCharter(join(root, "etcd/charter.json")));
+  const { charter } = unwrap<{ readonly charter: Charter }, string>(
+    loadCharter(join(root, "etcd/charter.json")),
+  );
   const { contractAddress } = jsonOf(join(root, NODE, "node.json")).chain;
   const [trustee] = charter.trustees;
   const credentials = {

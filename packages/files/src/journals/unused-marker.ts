@@ -1,5 +1,5 @@
 import { type BigIntStats, existsSync, statSync } from "node:fs";
-import { open, rm } from "node:fs/promises";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Bytes32, PeerId } from "@quorate/core";
 import { FILE_BYTES_MAX } from "../limits.ts";
@@ -60,22 +60,34 @@ export async function writeMarker({ path, subject }: UnusedMarker): Promise<void
     await write(`${created.ino}`);
 }
 
-export function markerState({ path, subject }: UnusedMarker): MarkerState {
+function readMarker(path: string): { subject: string; isOriginal: boolean } | null {
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.secret });
-  const [format, marked, identity] = text.ok ? text.value.split(/\s+/) : [];
-  if (format !== FORMAT || marked !== subject) return "absent";
+  const [format, subject = "", identity] = text.ok ? text.value.split(/\s+/) : [];
+  if (format !== FORMAT) return null;
   const status = statSync(path, { bigint: true });
-  return identity === identityOf(status) || identity === `${status.ino}` ? "original" : "copy";
+  return { subject, isOriginal: identity === identityOf(status) || identity === `${status.ino}` };
 }
 
-/** Removes a marker durably. Idempotent. */
+export const isOriginalMarker = (path: string): boolean => readMarker(path)?.isOriginal === true;
+
+export function markerState({ path, subject }: UnusedMarker): MarkerState {
+  const marker = readMarker(path);
+  if (marker?.subject !== subject) return "absent";
+  return marker.isOriginal ? "original" : "copy";
+}
+
+/**
+ * Removes a marker durably, and empties it, because a backup may be a hard link to it. It is
+ * renamed first, so that a kill leaves no empty marker in the original directory. Idempotent.
+ */
 export async function removeMarker(path: string): Promise<void> {
-  if (!existsSync(path)) return;
-  // Empty the file first, because a backup may be a hard link to it. A read-only file can still be
-  // removed.
-  await using file = await open(path, "w").catch(() => null);
+  const renamed = `${path}.old`;
+  if (existsSync(path)) await rename(path, renamed);
+  if (!existsSync(renamed)) return;
+  // A read-only file can't be emptied, but can still be removed.
+  await using file = await open(renamed, "w").catch(() => null);
   await file?.sync();
-  await rm(path, { force: true });
+  await rm(renamed, { force: true });
   await using directory = await open(dirname(path), "r");
   await directory.sync();
 }
@@ -83,8 +95,9 @@ export async function removeMarker(path: string): Promise<void> {
 /** @throws if the journals were copied between `trustee join` and the first start */
 export function refuseCopiedJournals(journals: Journals): void {
   const marker = journalsMarker(journals);
+  if (!existsSync(marker.path) || isOriginalMarker(marker.path)) return;
   // A release without markers may have started here, and left this one behind.
-  if (hasStarted(journals) || markerState(marker) !== "copy") return;
+  if (hasStarted(journals)) return;
   throw new Error(
     `${dirname(marker.path)} was copied before the node's first start, so its journals lack whatever another copy has signed since. If a node has ever run with these keys, use that node's directory, or create new keys (docs/operate/trustee.md#replace-the-keys). If none has, delete every other copy, and then remove ${marker.path}`,
   );

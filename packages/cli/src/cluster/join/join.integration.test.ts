@@ -1,6 +1,7 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import * as fs from "node:fs";
+import { fileURLToPath } from "node:url";
 import { peerIdOf, unwrap } from "@quorate/core";
 import { freePort, startAnvil, stopAll } from "@quorate/devkit";
 import { clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
@@ -68,8 +69,10 @@ async function startAndStop(directory: string): Promise<void> {
   await node.start().finally(() => node.stop());
 }
 
+type Change = (json: ReturnType<typeof readJson>) => void;
+
 /** Saves a changed file. @returns its name, and the flag with its own fingerprint */
-function changed(change: (json: any) => void): readonly string[] {
+function changed(change: Change): readonly string[] {
   const json = readJson(at("ours/cluster.json"));
   change(json);
   fs.writeFileSync(at("changed.json"), JSON.stringify(json));
@@ -97,7 +100,7 @@ describe("join writes nothing, and names the cause", () => {
     await expectRefusal("anna", "that of the first charter", file, "--fingerprint", charter);
   });
 
-  it.each<[string, (json: any) => void]>([
+  it.each<[string, Change]>([
     ["does not list this trustee's node key", (json) => json.members.shift()],
     ["but its charter calls it anna", (json) => (json.members[0].nodeId = "eve")],
     ["format version 2, and this release", (json) => (json.format = "quorate-cluster/2")],
@@ -132,11 +135,11 @@ it("a founder joins with its own endpoints, and a repeat keeps its settings", as
   expect(own.chain.rpcUrls.join()).not.toContain("operators-key");
   expect([own.consensus.peers, own.sender]).toEqual([planned.consensus.peers, planned.sender]);
 
+  expect((await join("anna")).stdout).toContain("no file has changed");
   const edited = { ...readJson(at("anna/node.json")), log: { level: "debug" } };
   fs.writeFileSync(at("anna/node.json"), `${JSON.stringify(edited, null, 2)}\n`);
   expect((await join("anna")).code).toBe(0);
   expect(readJson(at("anna/node.json"))).toEqual(edited);
-  expect((await join("anna")).stdout).toContain("no file has changed");
   const flag = ["--fingerprint", (await publishClusterFile(at("undeployed"))).fingerprint];
   await expectRefusal("anna", "its own keys and directory", "undeployed/cluster.json", ...flag);
 });
@@ -154,6 +157,14 @@ it("a file that Windows or a mail program has saved again keeps its fingerprint"
     fs.writeFileSync(at("saved.json"), content);
     expect(clusterFingerprint(unwrap(loadClusterFile(at("saved.json"))))).toBe(fingerprint);
   }
+});
+
+it("a card that a mail program has indented is admitted as the original", async () => {
+  await admitted("mailed");
+  const text = fs.readFileSync(at("mailed/card.json"), "utf8");
+  expect(text).toContain("\n  ");
+  fs.writeFileSync(at("mailed.json"), text.replaceAll("\n  ", "\r\n\u00a0 "));
+  expect(await done("cluster", "admit", at("ours"), at("mailed.json"))).toContain(fingerprint);
 });
 
 it("a run that ends at any step is completed by the next one", async () => {
@@ -176,6 +187,7 @@ describe("keys that have run", () => {
     copy("ben", "linked", "-al");
     await join("ben");
     copy("ben", "before-start");
+    copy("ben", "linked-before-start", "-al");
     await startAndStop("ben");
     copy("ben", "after-start");
   });
@@ -185,10 +197,13 @@ describe("keys that have run", () => {
     await expectRefusal("linked", "create new keys");
   });
 
-  it("neither join nor start in a copy from before the first start", async () => {
-    await expectRefusal("before-start", "was copied before the node's first start");
-    await expect(startAndStop("before-start")).rejects.toThrow("was copied before");
-  });
+  it.each(["before-start", "linked-before-start"])(
+    "neither join nor start in the copy %s",
+    async (name) => {
+      await expectRefusal(name, "was copied before the node's first start");
+      await expect(startAndStop(name)).rejects.toThrow("was copied before");
+    },
+  );
 
   it("get no journals in a new directory, even with --moved", async () => {
     await create("ben", "restored");
@@ -213,6 +228,21 @@ describe("keys that have run", () => {
     restoreMarker();
     fs.rmSync(at("after-start/outcomes.journal"));
     await expectRefusal("after-start", "has run before", "ours/cluster.json", "--moved");
+  });
+
+  it("do not move to Kubernetes from such a copy", async () => {
+    await admitted("waiting");
+    await join("waiting");
+    const script = fileURLToPath(new URL("../../../../../deploy/helm/move-in.sh", import.meta.url));
+    // The script's first call of kubectl shows that it has accepted the directory.
+    fs.mkdirSync(at("bin"));
+    fs.writeFileSync(at("bin/kubectl"), "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+    const env = { PATH: `${at("bin")}:${process.env["PATH"]}` };
+    const moveIn = (name: string) =>
+      spawnSync(script, [at(name), "ben"], { env, encoding: "utf8" });
+    for (const name of ["before-start", "linked-before-start"])
+      expect(moveIn(name).stderr).toContain("was copied before the node's first start");
+    expect(moveIn("waiting").stderr).toContain("does not wait for its state");
   });
 
   it("lose their marker also at a first start without join", async () => {
@@ -255,6 +285,9 @@ it("any member admits a later trustee, whose remote signer needs only its URL", 
 it("a new node key does not make a founder's EVM key look unused", async () => {
   await admitted("successor");
   copy("ben/evm.key", "successor");
-  const file = changed((json) => (json.members.at(-1).evmAddress = json.members[1].evmAddress));
+  const file = changed(({ members }) => {
+    const successor = members.find(({ nodeId }: { nodeId: string }) => nodeId === "successor");
+    successor.evmAddress = members[1].evmAddress;
+  });
   await expectRefusal("successor", "may have signed for ben", ...file);
 });

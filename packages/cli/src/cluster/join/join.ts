@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { type Bytes32, type Charter, parseBytes32, type PeerId, peerIdOf } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
@@ -96,6 +97,7 @@ function fingerprintFrom(text: string): Bytes32 {
 interface Plan extends Joining {
   readonly peerId: PeerId;
   readonly config: Config;
+  readonly isConfigChanged: boolean;
   readonly settings: NodeSettings;
   readonly use: KeyUse;
 }
@@ -118,7 +120,7 @@ async function run(given: JoinOptions, out: Output): Promise<number> {
   await copyHeaders(directory, out.note);
   await beginJournals(plan.settings, plan.use);
   // The configuration comes after the journals, so that no node starts on half of them.
-  await write(configFile(configPath, plan.config));
+  if (plan.isConfigChanged) await write(configFile(configPath, plan.config));
   const copy = await writeClusterFile(join(directory, CLUSTER_FILE), plan.file);
   if (copy.isChanged) written.push(copy.path);
 
@@ -165,7 +167,8 @@ async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
   if (use === "unused") refuseUsedAccount(file.charter, member, peerId);
   useRpcHeaders(settings);
   await verifyContract(file, settings, systemClock());
-  return { ...joining, peerId, config, settings, use };
+  const isConfigChanged = !isDeepStrictEqual(config, existing);
+  return { ...joining, peerId, config, isConfigChanged, settings, use };
 }
 
 function readNodeKey(directory: string, { keyFile }: Config): Uint8Array {

@@ -123,7 +123,9 @@ export function companionFiles({ file, credentials }: Joining): readonly Planned
     const charter = charterToJson({ charter: file.charter, signatures: [] });
     return [secretFile("charter.json", JSON.stringify(charter, null, 2))];
   }
-  const authorities = file.servers.etcdAuthorities.map((der) => `${new X509Certificate(der)}`);
+  const authorities = file.servers.etcdAuthorities.map((der) =>
+    new X509Certificate(der).toString(),
+  );
   const contents = {
     [CERTIFICATE_FILES.caFile]: authorities.join("").trim(),
     [CERTIFICATE_FILES.certFile]: credentials.etcdCertificate,
@@ -140,7 +142,8 @@ function updatedList(
   earlier: readonly string[],
   current: readonly string[],
 ): readonly unknown[] {
-  const own = [existing ?? []].flat().filter((entry) => !earlier.includes(String(entry)));
+  const replaced = new Set<unknown>(earlier);
+  const own = [existing ?? []].flat().filter((entry) => !replaced.has(entry));
   return [...new Set([...current, ...own])];
 }
 

@@ -8,7 +8,7 @@ import {
   type ClusterMember,
   loadClusterFile,
 } from "@quorate/files/internal";
-import { type Clock, SILENT } from "@quorate/ports";
+import { ChainError, type Clock, SILENT } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
 import { probe } from "../../doctor/check.ts";
 import { RPC_TIMEOUT_MS } from "../../doctor/submitter-look.ts";
@@ -87,7 +87,12 @@ export async function verifyContract(
     { ...place, rpcUrls: answering, clusterId },
     { clock, logger: SILENT },
   );
-  const held = await probe((signal) => chain.charterAt(charter.epoch, "latest", { signal }));
+  const held = await probe((signal) =>
+    chain.charterAt(charter.epoch, "latest", { signal }).catch((error: unknown) => {
+      if (error instanceof ChainError && error.code === "NO_CONTRACT") return null;
+      throw error;
+    }),
+  );
   await chain.stop();
   if (!held.ok) throw refusal(`the contract ${contractAddress} can't be read: ${held.problem}`);
   if (held.value === null)

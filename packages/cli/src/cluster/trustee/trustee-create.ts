@@ -69,7 +69,7 @@ export const createTrustee = command({
   about: "create a trustee's keys and its card: a signed file with name, public keys and address",
   inputs: INPUTS,
   examples: [
-    "quorate trustee create anna --address /dns4/anna.example/tcp/4001 --out anna     for a new cluster",
+    "quorate trustee create anna --address /dns4/anna.example/tcp/4001 --out anna     then: trustee join",
     "quorate trustee create frida --address /dns4/frida.example/tcp/4001 --like node.json \\",
     "  --rpc https://x.example,https://y.example,https://z.example --out frida",
     "quorate trustee create gus --address /dns4/gus.example/tcp/4001 --like node.json --out gus \\",
@@ -93,9 +93,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   if (like !== undefined && address === undefined)
     throw usageError("--address is missing: the others could not reach this node");
   if (rpc !== undefined && like === undefined)
-    throw usageError(
-      "--rpc goes with --like: a new cluster's endpoints are set by `cluster create`",
-    );
+    throw usageError("--rpc goes with --like: otherwise give your endpoints to `trustee join`");
   const joined = like === undefined ? null : settingsLike(like);
   if (joined?.order === "trustees" && given.etcd !== undefined)
     throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
@@ -158,6 +156,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     joined === null
       ? [
           `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
+          `or, if the cluster runs already, hand it to a trustee, who proposes it: ${COMMAND} trustee add card.json`,
           `once you have cluster.json and its fingerprint: ${joinCommand(out, signer)}`,
           `if you get a directory instead, copy all of it into ${out}, without overwriting any of your files`,
           ...(signer === null ? [] : [setSignerStep(signer, out)]),

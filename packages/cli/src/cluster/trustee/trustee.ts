@@ -93,6 +93,8 @@ const add = command({
     "quorate trustee add card.json --dry-run",
     "quorate trustee add card.json --threshold 5",
   ],
+  notes:
+    "Once the others have approved, `quorate cluster admit` adds the trustee to the cluster.json with\nwhich it joins.",
   run: onCluster(async (given, ...rest) => {
     const { trustee } = await readCard(given.card);
     await proposeAction((current, terms) => addTrustee(current, trustee, terms), given, ...rest);
@@ -126,7 +128,7 @@ const replace = command({
     "quorate trustee replace trustee-2 card.json",
   ],
   notes:
-    "The contract accepts the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped. If only the EVM key changes, the node keeps the old one until then.",
+    "The contract accepts the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped. If only the EVM key changes, the node keeps the old one until then.\nOnce the others have approved, `quorate cluster admit` adds the new keys to cluster.json.",
   run: onCluster(async (given, ...rest) => {
     const { trustee } = await readCard(given.card);
     await replaceAction(given.name, trustee, given, ...rest);
