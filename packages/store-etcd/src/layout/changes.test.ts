@@ -10,14 +10,16 @@ const cluster = testCluster({ trustees: 3, threshold: 2 });
 const keys = keysOf(cluster.set.clusterId);
 const heard = vote(cluster, 1, "tx", 7);
 
-function voteRead(value: string) {
-  const key = keys.vote(heard.vote.txId, heard.vote.nodeId);
-  const event = { isDelete: false, key, value: Buffer.from(value), revision: 2, version: 1 };
-  const change = changeOfEvent(keys, event, { expected: () => heard });
-  return change?.kind === "vote" ? change.vote : change?.kind;
-}
-
-test("the expected vote is handed back only when exactly that is stored", () => {
+test.each([
+  ["alone", []],
+  ["beside shared proofs", sharingPuts("0".repeat(24))],
+])("the expected vote is handed back only when exactly that is stored: %s", (_, beside) => {
+  const voteRead = (value: string) => {
+    const key = keys.vote(heard.vote.txId, heard.vote.nodeId);
+    const event = { isDelete: false, key, value: Buffer.from(value), revision: 2, version: 1 };
+    const [change] = changesOfEvents(keys, [event, ...beside], { expected: () => heard });
+    return change?.kind === "vote" ? change.vote : change?.kind;
+  };
   expect(voteRead(writeVote(heard, heard.peerId))).toBe(heard);
   const { proof } = heard;
   const others = [
