@@ -1,4 +1,4 @@
-import type { Decision, TxId, VerifiedVote } from "@quorate/core";
+import type { Decision, Epoch, NodeId, TxId, VerifiedVote } from "@quorate/core";
 import type { VersionedSnapshot } from "@quorate/ports";
 import type { VoteTurn } from "../../trustee/monitoring/vote-turn.ts";
 import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
@@ -37,10 +37,40 @@ interface Work {
 export interface PendingTx extends Work {
   readonly txId: TxId;
   readonly rank: number;
+  readonly voters: Voters;
   state: State;
   dueMs: number;
   /** Consecutive failed attempts. */
   failures: number;
+}
+
+/**
+ * The trustees whose votes on one id have been queued. It spares the pipeline a search of the
+ * pending votes for each new vote, which is quadratic in the number of trustees.
+ */
+export class Voters {
+  readonly #first = new Map<NodeId, VerifiedVote>();
+  /** The epoch of all votes so far. Undefined before the first vote, and null once they differ. */
+  #epoch: Epoch | null | undefined;
+
+  add(verified: VerifiedVote): void {
+    const { nodeId, epoch } = verified.vote;
+    if (!this.#first.has(nodeId)) this.#first.set(nodeId, verified);
+    this.#epoch = this.#epoch === undefined || this.#epoch === epoch ? epoch : null;
+  }
+
+  /** The first vote that was queued in this name. It may have been settled since. */
+  firstOf(nodeId: NodeId): VerifiedVote | undefined {
+    return this.#first.get(nodeId);
+  }
+
+  /**
+   * False if no queued vote has this vote's name or key. Under another epoch, the same key may have
+   * another name.
+   */
+  mayInclude({ vote }: VerifiedVote): boolean {
+    return this.#epoch !== vote.epoch || this.#first.has(vote.nodeId);
+  }
 }
 
 export type Waiter = (outcome: CastOutcome) => void;

@@ -1,5 +1,5 @@
-import { emptySnapshot, isArchived, LIMITS } from "@quorate/core";
-import { deliveries, prng, type TallyFault, vote } from "@quorate/testkit";
+import { emptySnapshot, isArchived, LIMITS, parseNodeId, unwrap } from "@quorate/core";
+import { deliveries, nodeAt, prng, type TallyFault, vote } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import {
@@ -8,6 +8,7 @@ import {
   faultAt,
   logged,
   names,
+  nextOf,
   peek,
   tx,
   votesOf,
@@ -163,6 +164,31 @@ describe("races", () => {
     await world.pass(5_000);
     expect(await world.status("tx")).toBe("ABORTED_BYZANTINE");
     expectIdle(node);
+  });
+
+  test("a key gets no more waiting votes by taking another name in the next epoch", async () => {
+    const node = await open();
+    node.failCommits();
+    const [second, nodeId] = [nodeAt(CLUSTER, 1), unwrap(parseNodeId("renamed"))];
+    const trustees = CLUSTER.set.trustees.with(1, { ...second.trustee, nodeId });
+    const nodes = CLUSTER.nodes.with(1, { ...second, nodeId });
+    const next = await world.advance(nextOf({ ...CLUSTER, nodes }, { trustees }));
+    node.hear("tx", [1], 7);
+    node.hear("tx", [1], 8);
+    node.hear("tx", [0], 7, next);
+    node.hear("tx", [1], 9, next);
+    expect(node.pipeline.pendingVotes).toBe(3);
+  });
+
+  test("the watch is offered each trustee's verified vote, before and after it is recorded", async () => {
+    const { pipeline } = await open();
+    const heard = votesOf("tx", "777");
+    const offered = () => heard.map(({ vote }) => pipeline.expected(vote.txId, vote.nodeId));
+    expect(offered()).toEqual([undefined, undefined, undefined]);
+    for (const one of heard) pipeline.offer(one);
+    expect(offered().map((one) => heard.indexOf(one))).toEqual([0, 1, 2]);
+    await world.pass(1_000);
+    expect([pipeline.isPending(tx("tx")), offered()]).toEqual([false, heard]);
   });
 
   test("a commit that lost the race is decided again on what won", async () => {

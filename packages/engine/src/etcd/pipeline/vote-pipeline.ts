@@ -26,7 +26,14 @@ import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-opti
 import type { VoteTurn } from "../../trustee/monitoring/vote-turn.ts";
 import { decideTurn } from "./decide-turn.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
-import { hasWork, type PendingTx, type PendingVote, type Turn, type Waiter } from "./pending.ts";
+import {
+  hasWork,
+  type PendingTx,
+  type PendingVote,
+  type Turn,
+  Voters,
+  type Waiter,
+} from "./pending.ts";
 import { CommitPace } from "./commit-pace.ts";
 
 /**
@@ -92,8 +99,8 @@ export class VotePipeline implements VoteRecorder {
    * has one, so that the watch need not decode the vote again.
    */
   readonly expected = (txId: TxId, nodeId: NodeId): VerifiedVote | undefined => {
-    const waiting = this.#pending.get(txId)?.votes.find((p) => p.vote.vote.nodeId === nodeId);
-    const one = waiting?.vote ?? this.#deps.view.votes(txId).get(nodeId);
+    const queued = this.#pending.get(txId)?.voters.firstOf(nodeId);
+    const one = queued ?? this.#deps.view.votes(txId).get(nodeId);
     return one && isVerifiedBy(one, this.#deps.verify) ? one : undefined;
   };
 
@@ -122,7 +129,8 @@ export class VotePipeline implements VoteRecorder {
       return true;
     }
     const known = this.#pending.get(txId);
-    const named = known?.votes.filter((p) => p.vote.vote.nodeId === nodeId) ?? [];
+    const earlier = known?.voters.mayInclude(vote) ? known.votes : [];
+    const named = earlier.filter((p) => p.vote.vote.nodeId === nodeId);
     const same = named.find((p) => p.vote.vote.value === value);
     if (same !== undefined) {
       if (waiter !== null) same.waiters.push(waiter);
@@ -133,7 +141,7 @@ export class VotePipeline implements VoteRecorder {
       return false;
     }
     // The same signer's pending votes for other values.
-    const others = known?.votes.filter((p) => p.vote.peerId === vote.peerId) ?? [];
+    const others = earlier.filter((p) => p.vote.peerId === vote.peerId);
     const conflict = conflictOf(
       vote,
       recorded,
@@ -154,6 +162,7 @@ export class VotePipeline implements VoteRecorder {
     // wait, or a double voter could postpone the write for ever.
     if (tx.rank > 0 && named.length === 0) tx.dueMs = this.#dueMs(tx.rank, sinceMs, tx.votes[0]);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
+    tx.voters.add(vote);
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
     if (isComplete || this.#isDissent(vote)) this.#hurry(tx, isComplete);
@@ -249,8 +258,17 @@ export class VotePipeline implements VoteRecorder {
     const nowMs = this.#deps.clock.monotonicMs();
     this.#pace.opened(nowMs, this.#deps.frameIntervalMs?.() ?? 0);
     const dueMs = this.#dueMs(rank, nowMs);
-    const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
-    const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };
+    const tx: PendingTx = {
+      txId,
+      rank,
+      voters: new Voters(),
+      state: "WAITING",
+      dueMs,
+      failures: 0,
+      votes: [],
+      overdueSinceMs: null,
+      hasDissenters: false,
+    };
     this.#pending.set(txId, tx);
     this.#queue.push(tx);
     this.#arm(dueMs);

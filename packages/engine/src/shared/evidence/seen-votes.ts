@@ -80,7 +80,10 @@ export class SeenVotes {
   }
 
   #addNews(seen: Seen, votes: TxSnapshot["votes"], nowMs: number): void {
-    const others = [...votes.values()].filter((one) => !seen.votes.includes(one));
+    // Both lists are usually in the order of arrival, which spares the search.
+    const isSeen = (one: SignedVote, at: number): boolean =>
+      seen.votes[at] === one || seen.votes.includes(one);
+    const others = [...votes.values()].filter((one, at) => !isSeen(one, at));
     if (others.length === 0) return;
     const before = byName(seen.votes);
     const news = others.filter((one) => this.#isBetter(one, before.get(one.vote.nodeId)));

@@ -84,6 +84,12 @@ interface Heard {
   readonly heardAtMs: number;
 }
 
+/** The accepted votes on one id. */
+interface Accepted {
+  readonly first: Vote;
+  readonly byVoter: Map<NodeId, Vote>;
+}
+
 /** The rate limits of one author. */
 interface Allowance {
   readonly votes: TokenBucket;
@@ -106,7 +112,7 @@ export class Admission {
    * The accepted votes by id, one per trustee. The same vote with a new time or sequence number is
    * a duplicate.
    */
-  readonly #seen = new Map<TxId, Vote[]>();
+  readonly #seen = new Map<TxId, Accepted>();
   /** Rate limits for each pair of forwarder and author. */
   readonly #passed = new LRUCache<string, TokenBucket>({
     max: 10 * LIMITS.authorAllowancesMax,
@@ -132,9 +138,11 @@ export class Admission {
   onView(touched: Iterable<TxId>): void {
     const { view } = this.#deps;
     for (const txId of touched) {
+      const accepted = this.#seen.get(txId);
+      if (accepted === undefined) continue;
       const stored = view.votes(txId);
       const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote.value === vote.value;
-      if (view.status(txId) === null || this.#seen.get(txId)?.every(isStored))
+      if (view.status(txId) === null || accepted.byVoter.values().every(isStored))
         this.#seen.delete(txId);
     }
   }
@@ -194,7 +202,7 @@ export class Admission {
     // refusal receipt.
     if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
     if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
-    const taken = this.#seen.get(txId)?.find((one) => one.nodeId === nodeId);
+    const taken = this.#seen.get(txId)?.byVoter.get(nodeId);
     return taken?.value === value && taken.epoch === epoch;
   }
 
@@ -242,17 +250,15 @@ export class Admission {
     let isFull = false;
     metrics.votesReceived.inc({ source: "gossip" }, votes.length);
     for (const verified of votes) {
-      const seen = this.#seen.get(verified.vote.txId) ?? [];
-      if (seen[0] !== undefined) internFields(verified.vote, seen[0]);
-      const { txId, nodeId } = verified.vote;
+      const { vote } = verified;
+      const accepted = this.#seen.get(vote.txId);
+      if (accepted !== undefined) internFields(vote, accepted.first);
       if (!lone.take(verified)) {
         held++;
         onRefusedVote(verified);
-      } else if (offer(verified)) {
-        if (seen.length === 0) this.#seen.set(txId, seen);
-        const at = seen.findIndex((one) => one.nodeId === nodeId);
-        seen[at < 0 ? seen.length : at] = verified.vote;
-      } else isFull = true;
+      } else if (!offer(verified)) isFull = true;
+      else if (accepted !== undefined) accepted.byVoter.set(vote.nodeId, vote);
+      else this.#seen.set(vote.txId, { first: vote, byVoter: new Map([[vote.nodeId, vote]]) });
     }
     forgetOldest(this.#seen);
     return isFull ? "queue_full" : held === votes.length ? "quota" : null;

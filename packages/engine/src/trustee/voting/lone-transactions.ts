@@ -54,6 +54,8 @@ export class LoneTransactions {
   readonly #deps: LoneDependencies;
   /** Each trustee's use of its quota, by name. Only verified votes create an entry. */
   readonly #accounts = new Map<NodeId, Account>();
+  /** Includes every account that has held or deferred votes. It is usually empty. */
+  readonly #holding = new Set<Account>();
   readonly #lone = new Map<TxId, { readonly opener: Account; readonly voters: Set<NodeId> }>();
 
   constructor(dependencies: LoneDependencies) {
@@ -89,6 +91,7 @@ export class LoneTransactions {
     if (deferred.get(txId)?.vote.value === verified.vote.value) return true;
     held.delete(txId);
     if (!this.allows(verified.vote)) {
+      this.#holding.add(account);
       const [oldest] = held.set(txId, verified).keys();
       if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
       return false;
@@ -116,6 +119,7 @@ export class LoneTransactions {
     const opens = account.unrecorded.has(txId) && !pipeline.isPending(txId);
     if (!opens || account.pace.take(1, clock.monotonicMs())) return pipeline.offer(verified);
     account.deferred.set(txId, verified);
+    this.#holding.add(account);
     if (!account.isDraining) this.#drain(account);
     return true;
   }
@@ -191,9 +195,10 @@ export class LoneTransactions {
    */
   #offerHeld(txId: TxId): readonly NodeId[] {
     const voters: NodeId[] = [];
-    for (const { held, deferred } of this.#accounts.values()) {
-      const vote =
-        held.size + deferred.size > 0 ? (held.get(txId) ?? deferred.get(txId)) : undefined;
+    for (const account of this.#holding) {
+      const { held, deferred } = account;
+      if (held.size + deferred.size === 0) this.#holding.delete(account);
+      const vote = held.get(txId) ?? deferred.get(txId);
       if (vote === undefined || !this.#deps.pipeline.offer(vote)) continue;
       held.delete(txId);
       deferred.delete(txId);
