@@ -65,7 +65,7 @@ function withImporters(module: string, { runs }: Baseline): string[] {
 }
 
 /** The runs that could kill a mutant, with the likeliest and cheapest first. */
-function planRuns({ id, file: source }: Mutant, baseline: Baseline) {
+export function planRuns({ id, file: source }: Mutant, baseline: Baseline) {
   // Code that runs outside tests, such as a module's constants, can affect each test that imports it.
   const isOutsideTests = baseline.runs.some((run) => id in run.hitsOutsideTests);
   const reload = isOutsideTests ? withImporters(source, baseline) : [];
@@ -92,19 +92,30 @@ const hasFailed = (reply: Reply | null): boolean =>
   reply.isEndless ||
   reply.tests.some(({ hasPassed }) => !hasPassed);
 
-/**
- * Whether the tests fail with the mutant, and then pass without it.
- * @returns null if they fail without it too
- */
-async function isKilledBy(tests: TestProcess, request: Request, usualMs: number) {
+async function runMutant(tests: TestProcess, request: Request, limitMs: number) {
   const { file } = request;
-  const limitMs = 2 * usualMs + SPARE_MS;
   if (!tests.hasLoaded(file)) await tests.run({ file, tests: [] }, limitMs + LOADING_LIMIT_MS);
   const isLoading = request.reload.length > 0;
-  const reply = await tests.run(request, isLoading ? limitMs + LOADING_LIMIT_MS : limitMs);
+  return tests.run(request, isLoading ? limitMs + LOADING_LIMIT_MS : limitMs);
+}
+
+/** Whether the tests fail with the mutant, and pass without it. */
+async function isKilledBy(tests: TestProcess, request: Request, run: FileRun): Promise<boolean> {
+  const limitMs = 2 * run.usedMs + SPARE_MS;
+  const passesUnchanged = async (ids: readonly string[]) => {
+    const reply = await tests.run({ file: run.file, tests: ids }, limitMs + LOADING_LIMIT_MS);
+    if (hasFailed(reply)) await tests.stop();
+    return !hasFailed(reply);
+  };
+  const reply = await runMutant(tests, request, limitMs);
   if (!hasFailed(reply)) return false;
-  const ran = reply?.tests.map(({ id }) => id) ?? request.tests;
-  return hasFailed(await tests.run({ file, tests: ran }, limitMs + LOADING_LIMIT_MS)) ? null : true;
+  if (await passesUnchanged(reply?.tests.map(({ id }) => id) ?? request.tests)) return true;
+  // A mutant has damaged the state of a module, or a test depends on an earlier one. So compare
+  // runs of the whole file, each in a new process.
+  const all = run.tests.map(({ id }) => id);
+  if (!hasFailed(await runMutant(tests, { ...request, tests: all }, limitMs))) return false;
+  await tests.stop();
+  return passesUnchanged(all);
 }
 
 export async function tryMutant(
@@ -113,16 +124,6 @@ export async function tryMutant(
   baseline: Baseline,
 ): Promise<Outcome> {
   const plan = planRuns(mutant, baseline);
-  for (const { run, request } of plan) {
-    let isKilled = await isKilledBy(tests, request, run.usedMs);
-    if (isKilled === null) {
-      // A mutant has damaged the state of a module, or a test depends on an earlier one.
-      await tests.stop();
-      const all = run.tests.map(({ id }) => id);
-      isKilled = await isKilledBy(tests, { ...request, tests: all }, run.usedMs);
-      if (isKilled === null) await tests.stop();
-    }
-    if (isKilled) return "killed";
-  }
+  for (const { run, request } of plan) if (await isKilledBy(tests, request, run)) return "killed";
   return plan.length === 0 ? "unreached" : "survived";
 }

@@ -31,7 +31,9 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "test:release": { args: "--list" },
   "set-version": { args: "--help" },
   freeze: { args: "--help" },
-  mutate: { args: "--help" },
+  mutate: {
+    args: "packages/deposits/src/rules/balance.ts --tests packages/deposits/src/rules/balance.test.ts",
+  },
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },
   attacks: { group: "attacks" },
