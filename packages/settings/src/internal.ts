@@ -8,3 +8,4 @@ export { guardianKeySourceOf, type WatchSettings } from "./observer/schema.ts";
 export { FIELDS, IDLE_POLL_MS, rpcHeadersSchema } from "./schemas.ts";
 export { rotatingSecurityOf } from "./server-security.ts";
 export { settleTree } from "./load-settings.ts";
+export { beginJournal } from "./charter/begin-journal.ts";

@@ -1,20 +1,15 @@
-import { existsSync } from "node:fs";
 import type { TxId } from "@quorate/core";
 import { RecentCache } from "@quorate/core/internal";
 import type { JournalOwner } from "@quorate/files/internal";
 import type { OutcomeLine } from "@quorate/files/journals";
 import type { Outcome } from "@quorate/ports";
 import type { FullOutcomeJournal } from "@quorate/ports/internal";
-import { replaceFile } from "@quorate/settings";
 import { OutcomeFiles } from "./outcome-files.ts";
+
+export { beginJournal } from "@quorate/settings/internal";
 
 /** A journal line that sets or removes one id's outcome. */
 type Change = Extract<OutcomeLine, { readonly txId: TxId }>;
-
-/** Creates the outcome journal for a trustee's first start. An existing file is left unchanged. */
-export async function beginJournal(path: string, { cluster }: JournalOwner): Promise<void> {
-  if (!existsSync(path)) await replaceFile(path, `${cluster}\n`);
-}
 
 /**
  * An outcome journal in a text file, with an index beside it. Only unwritten changes and recent

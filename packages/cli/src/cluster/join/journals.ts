@@ -14,9 +14,9 @@ import {
   removeMarker,
   writeMarker,
 } from "@quorate/files/journals";
-import { beginJournal } from "@quorate/node/internal";
 import { NEW_LOG } from "@quorate/provision/internal";
 import { type NodeSettings, replaceFile } from "@quorate/settings";
+import { beginJournal } from "@quorate/settings/internal";
 import { messageOf } from "../../shell/failure.ts";
 import { refusal } from "./verify.ts";
 
