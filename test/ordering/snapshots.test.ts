@@ -352,3 +352,17 @@ test("a node that hears only one signer asks for the others' signatures, and the
   expect(areCertified(seats)).toEqual([true, true, true, true]);
   expect([asks.includes(true), asks.at(-1)]).toEqual([true, false]);
 });
+
+test("votes that wait at a lagging node are resolved by a snapshot, without another block", async () => {
+  const { prune, order, peerOf, seats, until, logged, clock, heightAt } = await begin();
+  order.links.isLost = (to) => to === peerOf(3);
+  await prune();
+  await clock.advance(60_000);
+  // Blocks after the snapshot are withheld.
+  order.links.isLost = (to, { kind }) => to === peerOf(3) && kind === "finals";
+  expect(seats[3].recorder.pendingVotes).toBeGreaterThan(0);
+  await until("it installs", () => logged(3, "snapshot is installed").length > 0);
+  await clock.advance(100);
+  expect(heightAt(3)).toBe(seats[3].ordering.snapshotHeight);
+  expect(seats[3].recorder.isPending(txIdOf("id-0"))).toBe(false);
+});

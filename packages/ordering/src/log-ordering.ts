@@ -238,7 +238,7 @@ export class LogOrdering implements Ordering {
       if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
       else if (seen.kind === "charters") {
         handover.review();
-        mempool.onView();
+        mempool.onCharters();
       }
     });
     return mempool;

@@ -178,6 +178,9 @@ export class LogApplication implements Application {
     // must not contradict them, or it would be banned.
     node.noteGaps();
     mempool.onSnapshot();
+    // The node's view may already have handled the snapshot's changes. One more revision makes it
+    // resolve the waiting votes that the snapshot holds.
+    store.publish([]);
     poll.wake();
     gate.onExecuted();
     const lastOwn = head.said.get(this.#deps.self)?.height ?? 0;

@@ -1,5 +1,7 @@
-import { expect, test, vi } from "vitest";
+import { vote, votes } from "@quorate/testkit";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { PAYLOAD_MAX } from "../replicated/payload.ts";
+import { TALLY_MAX } from "../replicated/tally-state.ts";
 import { clusterOf, openBench } from "../testing/bench.ts";
 
 test("a backlog of confirmations costs a block's worth of reads, and each awaited one is proposed in turn", async () => {
@@ -18,4 +20,42 @@ test("a backlog of confirmations costs a block's worth of reads, and each awaite
     for (const txId of confirmed) awaited.delete(txId);
   }
   expect(proposed).toEqual(even);
+});
+
+/** The last trustee's votes on 50 ids wait at node 0, and no other node has them. */
+async function withBacklog() {
+  const cluster = clusterOf({ trustees: 5, threshold: 4 });
+  const bench = await openBench(cluster);
+  const specs = Array.from({ length: 50 }, (_, i) => ({ txId: `waiting-${i}`, value: 1 }));
+  bench.hear(votes(cluster, 4, specs), [0]);
+  /** Node 1 proposes a block with these trustees' votes on one other id. */
+  const order = (values: Record<number, number>): void => {
+    for (const [index, value] of Object.entries(values))
+      bench.hear([vote(cluster, Number(index), "other", value)]);
+    bench.finalize(bench.propose(1));
+  };
+  return { ...bench.at(0), order };
+}
+
+test("a block costs no review of the waiting votes on other ids", async () => {
+  const { mempool, tally, order } = await withBacklog();
+  const asked = vi.spyOn(tally, "standingOf");
+  order({ 0: 1, 1: 1 });
+  expect(asked.mock.calls.length).toBeLessThan(10);
+  expect(mempool.pendingVotes).toBe(50);
+});
+
+test("a ban refuses its trustee's waiting votes on all ids", async () => {
+  const { mempool, order } = await withBacklog();
+  order({ 0: 1, 1: 1, 2: 1, 3: 1, 4: 2 });
+  expect(mempool.pendingVotes).toBe(0);
+});
+
+test("a full quota holds back its trustee's waiting votes on all new ids", async () => {
+  const { lone } = TALLY_MAX;
+  Object.assign(TALLY_MAX, { lone: 1 });
+  onTestFinished(() => void Object.assign(TALLY_MAX, { lone }));
+  const { mempool, order } = await withBacklog();
+  order({ 4: 1 });
+  expect(mempool.pendingVotes).toBe(0);
 });
