@@ -11,6 +11,7 @@ FROM ${NODE_IMAGE} AS built
 ENV CI=true
 WORKDIR /app
 COPY LICENSE package.json pnpm-lock.yaml pnpm-workspace.yaml tsconfig.base.json ./
+COPY archive archive
 COPY contracts contracts
 COPY docs docs
 COPY packages packages

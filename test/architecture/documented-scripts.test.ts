@@ -6,7 +6,7 @@ import { find, read, REPOSITORY } from "./lint.ts";
 
 // `packages/cli/src/runbooks.test.ts` does the same for each documented `quorate` command.
 
-const PAGES = find("*.md", "{deploy,docs,packages,test,tla}/**/*.md");
+const PAGES = find("*.md", "{archive,deploy,docs,packages,test,tla}/**/*.md");
 const SCRIPTS = Object.keys(JSON.parse(read("package.json")).scripts);
 const TEST_FILES = find("{packages,test}/**/*.test.ts");
 /** The scripts that play one group of scenarios, with that group. */

@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 import { expect, it } from "vitest";
 import { find, read, REPOSITORY } from "./lint.ts";
 
-const PAGES = find("*.md", "{deploy,docs,packages,test,tla}/**/*.md");
+const PAGES = find("*.md", "{archive,deploy,docs,packages,test,tla}/**/*.md");
 /** A released migration, whose comments can't follow a page that moves. */
 const FROZEN = "sql/schema.sql";
 const SOURCES = find(
@@ -23,7 +23,7 @@ const linksIn = (text: string, file: string): readonly string[] =>
   );
 
 const pagesIn = (text: string): readonly string[] =>
-  matches(text, /\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g);
+  matches(text, /\b((?:archive|docs)\/[\w/-]+\.md(?:#[\w-]+)?)/g);
 
 const pathsIn = (text: string): readonly string[] =>
   matches(text, /`((?:deploy|docs|packages|scripts|sql|test|tla)\/[^`\s]*)`/g);
@@ -57,7 +57,7 @@ it.each([
 
 it("the README links every page of the manual", () => {
   const linked = linksIn(read("README.md"), "README.md");
-  expect(find("docs/**/*.md").filter((page) => !linked.includes(page))).toEqual([]);
+  expect(find("{archive,docs}/**/*.md").filter((page) => !linked.includes(page))).toEqual([]);
 });
 
 it("a missing file or anchor is found in each kind of reference", () => {

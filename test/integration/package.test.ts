@@ -108,7 +108,7 @@ test("the manual is whole, and a message leads to its page", SLOW, async () => {
   const bundles = globSync(join(project, "node_modules/quorate/**/*.bundle.js"));
   expect(bundles).toHaveLength(3);
   for (const file of bundles)
-    expect(readFileSync(file, "latin1").match(/\bdocs\/\w+\/[\w-]+\.md/g)).toBeNull();
+    expect(readFileSync(file, "latin1").match(/\b(archive|docs\/\w+)\/[\w-]+\.md/g)).toBeNull();
 });
 
 test.skipIf(whatIsMissing())(

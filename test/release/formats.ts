@@ -347,7 +347,7 @@ export const STORED: readonly StoredFormat[] = [
     declaredAs: ["backup", "quorate/backup/v1"],
   },
   {
-    name: "[`old-ids.txt`](../operate/migrate.md#the-list)",
+    name: "[`old-ids.txt`](../../archive/migrate.md#the-list)",
     versions: { "0.2.0": 1 },
     file: "made/old-ids.txt",
     mark: after("quorate-old-ids/"),

@@ -39,8 +39,9 @@ test.each(RELEASED.filter((tag) => isSince(tag, "0.4.0")))(
   (tag) => {
     const next = RELEASED[RELEASED.indexOf(tag) + 1];
     const added = settingsIn(next ? offeredBy(next) : today).difference(settingsIn(offeredBy(tag)));
-    const page = readFileSync(join(CURRENT.root, "docs/operate/upgrade.md"), "utf8");
-    const paragraph = page.split("\n\n").find((one) => one.startsWith(`**To ${tag.version}**`));
+    const paragraph = ["docs/operate/upgrade.md", "archive/upgrades.md"]
+      .flatMap((page) => readFileSync(join(CURRENT.root, page), "utf8").split("\n\n"))
+      .find((one) => one.startsWith(`**To ${tag.version}**`));
     expect([...added].filter((name) => !paragraph?.includes(`\`${name}\``))).toEqual([]);
   },
 );

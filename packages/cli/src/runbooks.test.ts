@@ -144,7 +144,7 @@ function unprefixedIn(page: string): readonly string[] {
 }
 
 describe("messages, help and pages", () => {
-  const patterns = ["packages/*/{src,page}", "docs", "deploy"].map(
+  const patterns = ["packages/*/{src,page}", "archive", "docs", "deploy"].map(
     (top) => `${top}/**/*.{ts,md,yml,sh,service}`,
   );
   const files = globSync(patterns, { cwd: ROOT }).filter((name) => !name.endsWith(".test.ts"));

@@ -53,7 +53,7 @@ test("no text of this project names a variable that its programs would refuse", 
     "scripts/**/*.mjs",
     "deploy/**/*",
     "test/**/*.ts",
-    "docs/**/*.md",
+    "{archive,docs}/**/*.md",
     "docker-compose.yml",
     "README.md",
   ];

@@ -23,7 +23,7 @@ const OLD_ABI = parseAbi([
   "function setSubmitter(address)",
   "function record(bytes32, uint64)",
 ]);
-/** As docs/operate/migrate.md closes the old contract. */
+/** As archive/migrate.md closes the old contract. */
 export const NO_SUBMITTER = "0x000000000000000000000000000000000000dEaD";
 /** The fifth voted twice. */
 export const HONEST = ["trustee-1", "trustee-2", "trustee-3", "trustee-4"];

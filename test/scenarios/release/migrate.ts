@@ -108,7 +108,7 @@ async function useNewCluster(
   return records.length;
 }
 
-/** The steps of docs/operate/migrate.md. @returns the new processes, which do not run yet */
+/** The steps of archive/migrate.md. @returns the new processes, which do not run yet */
 async function followTheGuide(context: ScenarioContext, world: PrecharterWorld, order: Order) {
   context.say("prepare, cluster, deploy and join");
   await world.callOldContract("owner", "setSubmitter", [NO_SUBMITTER]);

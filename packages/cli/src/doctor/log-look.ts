@@ -106,7 +106,7 @@ async function checkAnchorKey(
   return [
     verdicts(file.name).warn(
       "rules version 1 has no anchors",
-      "raise it: see docs/operate/upgrade.md",
+      "raise it: see archive/upgrades.md#raise-the-rules-version",
     ),
   ];
 }

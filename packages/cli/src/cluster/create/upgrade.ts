@@ -90,7 +90,7 @@ export async function upgradeAction(
   for (const { name, state } of processes)
     if (state === "left-out") out.warn(`${name} must stay stopped until it has this release`);
   out.warn(
-    "afterwards, programs that read votes from etcd or vote_history.proof, or a result's decision from etcd, must change: see docs/operate/upgrade.md#what-differs-from-010",
+    "afterwards, programs that read votes from etcd or vote_history.proof, or a result's decision from etcd, must change: see archive/upgrades.md#what-differs-from-010",
   );
   if (dryRun) {
     report("ready", `etcd can go from data version ${from} to ${to}; nothing was changed`);
