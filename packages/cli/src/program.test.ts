@@ -68,6 +68,12 @@ describe("the command line", () => {
     expect(helpOf(program)).not.toContain("Commands:");
   });
 
+  it("lists voting, outcomes and running a cluster before the bridge", () => {
+    const listed = Array.from(helpOf(program).matchAll(/^ {2}([a-z]+) /gm), ([, name]) => name);
+    const order = ["vote", "outcomes", "cluster", "node", "status", "bridge", "observe"];
+    expect(listed.filter((name) => order.includes(name))).toEqual(order);
+  });
+
   it("says its version on stdout", async () => {
     expect(await quorate("--version")).toEqual({ code: 0, stdout: VERSION, stderr: "" });
   });

@@ -27,32 +27,6 @@ const GROUPS = {
       demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
     }),
   ],
-  "Check health:": [
-    words(() => import("./client/query.ts"), {
-      status: "show a node and its cluster: trustees, bans, and what is wrong",
-    }),
-    words(() => import("./doctor-command.ts"), {
-      doctor:
-        "check everything that a node, submitter, observer or relay needs, by its configuration",
-    }),
-    words(() => import("./doctor/healthcheck.ts"), {
-      healthcheck: "check that a node, submitter, observer or relay is live; exit code 0 or 1",
-    }),
-    words(() => import("./client/watch/watch.ts"), {
-      watch: "show a live view of trustees and transactions (a guard's watch runs in observe)",
-    }),
-  ],
-  "Operate a bridge:": [
-    words(() => import("./bridge/setup/bridge.ts"), {
-      bridge: "set up a bridge from one public file: keys, deployment, configurations, check",
-    }),
-    words(() => import("./bridge/payments/deposit.ts"), {
-      deposit: "find a deposit by its transaction hash, and follow it to its payment",
-    }),
-    words(() => import("./bridge/payments/guard.ts"), {
-      guard: "show or pause a guard, export its payments, and print its owner's calls",
-    }),
-  ],
   "Vote and read results:": [
     words(() => import("./client/voting/vote.ts"), {
       vote: "cast a trustee's vote, or a file of votes",
@@ -74,15 +48,7 @@ const GROUPS = {
       export: "print all final results as CSV or JSON Lines",
     }),
   ],
-  [RUN_PROCESS]: [
-    words(() => import("./bridge/observe.ts"), {
-      observe: "vote on the final logs of a source chain, and watch the guard that pays them",
-    }),
-    words(() => import("./bridge/relay.ts"), {
-      relay: "pay recorded deposits: present their logs to the consumer contract",
-    }),
-  ],
-  "Manage a cluster and its trustees:": [
+  "Found a cluster, and manage its trustees:": [
     words(() => import("./cluster/cluster.ts"), {
       cluster: "create, deploy and upgrade a cluster",
     }),
@@ -94,6 +60,22 @@ const GROUPS = {
     }),
     words(() => import("./cluster/token.ts"), {
       token: "tokens for the HTTP API of nodes and submitters",
+    }),
+  ],
+  [RUN_PROCESS]: [],
+  "Check health:": [
+    words(() => import("./client/query.ts"), {
+      status: "show a node and its cluster: trustees, bans, and what is wrong",
+    }),
+    words(() => import("./doctor-command.ts"), {
+      doctor:
+        "check everything that a node, submitter, observer or relay needs, by its configuration",
+    }),
+    words(() => import("./doctor/healthcheck.ts"), {
+      healthcheck: "check that a node, submitter, observer or relay is live; exit code 0 or 1",
+    }),
+    words(() => import("./client/watch/watch.ts"), {
+      watch: "show a live view of trustees and transactions (a guard's watch runs in observe)",
     }),
   ],
   "Audit:": [
@@ -127,6 +109,23 @@ const GROUPS = {
     }),
     words(() => import("./cluster/migrate/migrate.ts"), {
       migrate: "migrate a stopped pre-charter cluster, or its backup, into a new cluster",
+    }),
+  ],
+  "Operate a bridge:": [
+    words(() => import("./bridge/setup/bridge.ts"), {
+      bridge: "set up a bridge from one public file: keys, deployment, configurations, check",
+    }),
+    words(() => import("./bridge/payments/deposit.ts"), {
+      deposit: "find a deposit by its transaction hash, and follow it to its payment",
+    }),
+    words(() => import("./bridge/payments/guard.ts"), {
+      guard: "show or pause a guard, export its payments, and print its owner's calls",
+    }),
+    words(() => import("./bridge/observe.ts"), {
+      observe: "vote on the final logs of a source chain, and watch the guard that pays them",
+    }),
+    words(() => import("./bridge/relay.ts"), {
+      relay: "pay recorded deposits: present their logs to the consumer contract",
     }),
   ],
   "Get help:": [
@@ -178,14 +177,14 @@ Examples:
   quorate dev up --detach            a whole cluster on this machine
   quorate vote tx-1 42 --all --wait  all its trustees vote, and the value goes to the chain
   quorate tx tx-1                    what became of it
-  quorate demo                       seven scenarios, honest and Byzantine
-  quorate cluster create cards/*.json --threshold 4 --out my-cluster
+  quorate outcomes --follow          each final result and abort, once
+  quorate docs found-a-cluster       how several organisations set up a real cluster
 
 For a bridge:
   quorate demo --bridge              a deposit on one local chain is paid on another
   quorate deposit 0x5e1f…            where a deposit is, and what it waits for
   quorate guard status               the guard's balance, allowance and holds
-  quorate docs operate/bridge        how to set one up
+  quorate docs bridge                how to set one up
 
 A command takes its configuration from --config, or else from QUORATE_CONFIG, or else from the
 usual file in this directory, such as node.json or relay.json.
@@ -195,6 +194,7 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
     argv === undefined || argv.includes(name) || argv.includes("completion");
   for (const [heading, modules] of Object.entries(GROUPS)) {
     program.commandsGroup(heading);
+    if (heading === RUN_PROCESS) await addProcesses(program, context, isWanted("doctor"));
     for (const { load, about } of modules)
       for (const [name, description] of Object.entries(about)) {
         const self = program.command(name).description(description);
@@ -202,23 +202,31 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
       }
   }
   program.helpCommand(true);
-  // `node` and `submitter` parse their own flags, so they are registered only to appear in the
-  // help. Commander handles only `submitter doctor`.
+  addConfigFlags(program);
+  addHeadersFlags(program);
+  addPrecharterFlags(program, terminal);
+  return program;
+}
+
+/**
+ * `node` and `submitter` parse their own flags, so they are registered only to appear in the help.
+ * Commander handles only `submitter doctor`.
+ */
+async function addProcesses(
+  program: Command,
+  context: CommandContext,
+  wantsDoctor: boolean,
+): Promise<void> {
   for (const [name, what] of Object.entries({
     node: "a trustee's node",
     submitter: "the submitter",
   })) {
     const app = program
       .command(`${name} [flags...]`)
-      .helpGroup(RUN_PROCESS)
       .description(`run ${what} (quorate ${name} --config FILE; --help shows its flags)`);
-    if (name === "submitter" && isWanted("doctor"))
+    if (name === "submitter" && wantsDoctor)
       (await import("./doctor-command.ts")).submitterDoctor(app.command("doctor"), context);
   }
-  addConfigFlags(program);
-  addHeadersFlags(program);
-  addPrecharterFlags(program, terminal);
-  return program;
 }
 
 /**
