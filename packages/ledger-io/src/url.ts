@@ -17,7 +17,7 @@ const BUSY_MS = 1_000;
  * a checkpoint to 96 kB.
  */
 const OTHER_BYTES_MAX = 131_072;
-const QUORATE_CHALLENGE = 'Bearer realm="quorate"';
+const API_CHALLENGE = 'Bearer realm="quorate"';
 
 /** A node or submitter answers at the URL, but serves no ledger there. */
 class LedgerOffError extends Error {
@@ -55,7 +55,7 @@ export function ledgerAt(url: string): LedgerFiles {
       if (tries > 1) return await read(path, signal, tries - 1);
     }
     // The ledger's files need no token, so Quorate asks for one only if it lacks the route.
-    if (status === 401 && headers["www-authenticate"] === QUORATE_CHALLENGE)
+    if (status === 401 && headers["www-authenticate"] === API_CHALLENGE)
       throw new LedgerOffError(name);
     if (status !== 200) throw new Error(`HTTP ${status}`);
     if (headers["content-type"]?.includes("html"))
