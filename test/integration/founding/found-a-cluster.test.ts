@@ -10,7 +10,7 @@ import { namespacesUnfit } from "../../scenarios/lib/cluster/namespaces.ts";
 import { newDirectory, started } from "../world.ts";
 import { installPrograms, Machine } from "./machine.ts";
 import { makeNamespaces, shareLoopback } from "./network.ts";
-import { type Block, type Mode, readBlocks } from "./page.ts";
+import { type Block, type Mode, patternOf, readBlocks } from "./page.ts";
 
 const FOUNDERS = ["anna", "ben", "cleo", "dora"];
 const MEMBERS = ["etcd-1", "etcd-2", "etcd-3"];
@@ -81,7 +81,8 @@ class Parties {
   async play(block: Block, { names = ROLES[block.who], code = 0 } = {}): Promise<string[]> {
     this.unplayed.delete(block);
     const outputs = await Promise.all(names.map((name) => this.#type(name, block, code)));
-    for (const pattern of block.shown) expect.soft(outputs[0]).toMatch(pattern);
+    for (const line of block.shown)
+      expect.soft(outputs[0], line).toMatch(patternOf(network.adapt(line)));
     return outputs;
   }
 

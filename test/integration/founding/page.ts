@@ -8,8 +8,8 @@ export type Mode = "etcd" | "BFT";
 export interface Block {
   readonly who: string;
   readonly lines: readonly string[];
-  /** Matches the output that follows the block on the page, line by line. */
-  readonly shown: readonly RegExp[];
+  /** The lines of output that follow the block on the page. */
+  readonly shown: readonly string[];
 }
 
 const PAGE = new URL("../../../docs/operate/found-a-cluster.md", import.meta.url);
@@ -22,7 +22,7 @@ export function readBlocks(mode: Mode): readonly Block[] {
     const [, who, only = mode] = /^# (.+?)(?:, in (etcd|BFT) mode)?$/.exec(comment) ?? [];
     if (who === undefined) throw new Error(`a block does not say who runs it: ${comment}`);
     const output = /```text\n([^]*?)```/.exec(part)?.[1] ?? "";
-    return only === mode ? { who, lines, shown: linesOf(output).map(patternOf) } : [];
+    return only === mode ? { who, lines, shown: linesOf(output) } : [];
   });
 }
 
@@ -34,7 +34,7 @@ const linesOf = (block: string): readonly string[] =>
     .filter((line) => line !== "");
 
 /** An ellipsis stands for any text. Shortened keys and hashes, and the widths of columns, vary. */
-function patternOf(line: string): RegExp {
+export function patternOf(line: string): RegExp {
   const parts = line.split(/(?:0x|12D3)\w*…|…/).map((part) => part.split(/ +/));
   const literals = parts.map((words) => words.map((word) => RegExp.escape(word)).join(" +"));
   return new RegExp(`^ *${literals.join(".*")}$`, "m");
