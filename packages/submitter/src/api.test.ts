@@ -265,3 +265,11 @@ it("counts the backlog for its problems only while something is quarantined", as
     { alert: "SubmissionsQuarantined", cause: "submissions are quarantined: 2" },
   ]);
 });
+
+it("answers many nodes' requests for the problems from few queries", async () => {
+  const { ask, store } = standby();
+  const list = vi.spyOn(store, "list");
+  const answers = await Promise.all(Array.from({ length: 15 }, () => ask("/v1/problems")));
+  expect(answers.map(({ status }) => status)).toEqual(Array(15).fill(200));
+  expect(list.mock.calls.length).toBeLessThan(5);
+});

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Check,
   type Problem,
@@ -44,6 +45,11 @@ const TIMEOUT_MS = 5_000;
  * The shorter timeout for optional parts of an answer. A node waits only 4 s for the whole answer.
  */
 const PART_TIMEOUT_MS = 2_000;
+/**
+ * Minimum time between two reads of the problems, in ms. Every node asks every few seconds, so a
+ * large cluster would otherwise cost more queries than its results do.
+ */
+const PROBLEMS_PAUSE_MS = 250;
 /** Maximum nonce gaps listed in an answer. */
 const GAPS_SHOWN_MAX = 20;
 
@@ -91,7 +97,8 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
     checks: service.checks(),
   }));
   const dated = createOnsets();
-  add(routes.problems, async () => ({ problems: worstFirst(dated(await problemsOf(context))) }));
+  const readProblems = sharedRead(() => problemsOf(context), PROBLEMS_PAUSE_MS);
+  add(routes.problems, async () => ({ problems: worstFirst(dated(await readProblems())) }));
   add(routes.reputations, async () => {
     const rows = await history.reputations(within());
     const reputations = rows.map(({ state, violationsCount: violations, lastSeenMs, ...peer }) =>
@@ -122,6 +129,18 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
   });
   addSubmissionRoutes(add, context);
   addSenderRoutes(add, context);
+}
+
+/** Lets calls that arrive close together share one read, which begins after all of them. */
+function sharedRead<T>(read: () => Promise<T>, pauseMs: number): () => Promise<T> {
+  let pause: Promise<void> = Promise.resolve();
+  let next: Promise<T> | null = null;
+  return () =>
+    (next ??= pause.then(() => {
+      next = null;
+      pause = sleep(pauseMs);
+      return read();
+    }));
 }
 
 /**
