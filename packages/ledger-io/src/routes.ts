@@ -2,20 +2,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type {} from "@fastify/websocket";
 import { LEDGER_API, Refusal, refuse } from "@quorate/api";
 import { serve } from "@quorate/http";
-import { LedgerError, MANIFEST, receiptsDigest, tileIn } from "@quorate/ledger";
-import type { LedgerFiles, TallyFeed } from "@quorate/ports";
+import { MANIFEST, tileIn } from "@quorate/ledger";
 import type { FastifyInstance } from "fastify";
 import { LRUCache } from "lru-cache";
-import { certifiedIn } from "./views.ts";
-
-export interface LedgerRoutes {
-  readonly files: LedgerFiles;
-  readonly store: Pick<TallyFeed, "readReceipts">;
-  /** Called when the stored files contradict their own checkpoint. */
-  readonly onDamage: (error: LedgerError) => void;
-  /** Returns a tile if it is still in memory, which saves a read of the store. */
-  readonly recent?: (path: string) => Uint8Array | null;
-}
+import { type LedgerReader, type LedgerRoutes, ledgerReader, type LivePosition } from "./reader.ts";
 
 const { routes } = LEDGER_API;
 const TEXT = "text/plain; charset=utf-8";
@@ -24,8 +14,6 @@ const DOCUMENTS = new Map([
   ["policy", TEXT],
   [MANIFEST, "application/ld+json"],
 ]);
-const EVENTS_MAX = 1_000;
-const RECEIPTS_MAX = 10_000;
 const LISTENERS_MAX = 20;
 const POLL_MS = 250;
 /**
@@ -44,68 +32,25 @@ const WAITING_MAX = 40;
  * token.
  */
 export function addLedgerRoutes(app: FastifyInstance, sources: LedgerRoutes): void {
-  const { files, store, onDamage } = sources;
-  const damaged = (error: unknown): Refusal => {
-    if (!(error instanceof LedgerError)) throw error;
-    onDamage(error);
-    return refuse("LEDGER_DAMAGED", { entry: error.at?.entry ?? 0 });
-  };
-  const view: typeof serve = (to, route, answer) => serve(to, route, answer, damaged);
-  addFiles(app, sources);
-  addLive(app, files);
-  const sessionOf = async (name: string) => (await certifiedIn(files)).session(name);
-  view(app, routes.events, async ({ params, query }) => {
-    const certified = await certifiedIn(files);
-    const session = certified.session(params.session);
-    const { found, next } = await session.scan(query.from ?? 0, query.to ?? Infinity, EVENTS_MAX);
-    return { events: found.map(({ entry }) => entry.json), next, checkpoint: certified.note };
-  });
-  view(app, routes.stateAt, async ({ params, query }) =>
-    (await sessionOf(params.session)).stateAt(params.sequence, query.from ?? 0),
-  );
-  view(app, routes.discardReceipts, async ({ params, query }) => {
-    const session = await sessionOf(params.session);
-    const page = await session.scan(query.from ?? 0, query.to ?? Infinity, 100, "receipts");
-    const kept = page.found.length === 0 ? [] : await store.readReceipts(RECEIPTS_MAX);
-    const batches = page.found.flatMap(({ entry: { claim, json } }) => {
-      if (claim.type !== "receipts") return [];
-      const own = kept
-        .filter((one) => one.nodeId === claim.nodeId && one.runStartedAtMs === claim.runStartedAtMs)
-        .filter(({ sequence }) => sequence >= claim.first)
-        .sort((a, b) => a.sequence - b.sequence)
-        .slice(0, claim.count);
-      return [{ event: json, receipts: receiptsDigest(own) === claim.digest ? own : null }];
-    });
-    return { batches, next: page.next };
-  });
-  view(app, routes.verifyChain, async ({ body: { session, from = 0, to = Infinity } }) => {
-    try {
-      const own = await sessionOf(session);
-      // Filter by the nonexistent type "none", so that the scan verifies every entry's hash but
-      // parses no entry.
-      const { next } = await own.scan(from, to, 1, "none");
-      return { ok: true, from, to: next ?? Math.min(to, own.shard.head.size), problem: null };
-    } catch (error) {
-      if (!(error instanceof LedgerError)) throw error;
-      onDamage(error);
-      return {
-        ok: false,
-        from,
-        to: error.at?.entry ?? from,
-        problem: `entry ${error.at?.entry} is damaged`,
-      };
-    }
-  });
-  view(app, routes.proof, async ({ params, query }) => ({
-    proof: await (await certifiedIn(files)).proofFile(params.txId, query.to),
-  }));
+  serveLedger(app, ledgerReader(sources));
 }
 
-function addFiles(app: FastifyInstance, { files, recent }: LedgerRoutes): void {
+/** Like `addLedgerRoutes`, for a reader that may run in another thread. */
+export function serveLedger(app: FastifyInstance, reader: LedgerReader): void {
+  addFiles(app, reader);
+  addLive(app, reader);
+  serve(app, routes.events, (request) => reader.events(request));
+  serve(app, routes.stateAt, (request) => reader.stateAt(request));
+  serve(app, routes.discardReceipts, (request) => reader.discardReceipts(request));
+  serve(app, routes.verifyChain, (request) => reader.verifyChain(request));
+  serve(app, routes.proof, (request) => reader.proof(request));
+}
+
+function addFiles(app: FastifyInstance, reader: LedgerReader): void {
   const lanes = Array.from({ length: READS_MAX }, (): Promise<unknown> => Promise.resolve());
   const waiting = new Map<string, number>();
   const read = (path: string): Promise<Uint8Array | null> => {
-    const turn = (lanes.shift() ?? Promise.resolve()).then(() => files.read(path));
+    const turn = (lanes.shift() ?? Promise.resolve()).then(() => reader.file(path));
     lanes.push(turn.catch(() => {}));
     return turn;
   };
@@ -115,12 +60,19 @@ function addFiles(app: FastifyInstance, { files, recent }: LedgerRoutes): void {
     else waiting.set(address, sum);
     return sum;
   };
+  // Requests for one tile share the lookup, which may copy the tile from another thread.
+  const lookups = new Map<string, Promise<Uint8Array | null>>();
+  const recent = (path: string): Promise<Uint8Array | null> => {
+    const lookup = lookups.get(path) ?? reader.recentTile(path).finally(() => lookups.delete(path));
+    lookups.set(path, lookup);
+    return lookup;
+  };
   // A short-lived cache, because all trustees request the same tiles at the same moment.
   const tiles = new LRUCache<string, Uint8Array>({
     maxSize: 16 * 1_048_576,
     sizeCalculation: (bytes) => bytes.length + 1,
     ttl: 5_000,
-    fetchMethod: async (path) => recent?.(path) ?? (await read(path)) ?? undefined,
+    fetchMethod: async (path) => (await recent(path)) ?? (await read(path)) ?? undefined,
     ignoreFetchAbort: true,
   });
   const config = { access: "open", rateLimit: false } as const;
@@ -130,7 +82,7 @@ function addFiles(app: FastifyInstance, { files, recent }: LedgerRoutes): void {
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
     // Tiles in memory are served even beyond the limit, because behind a proxy the trustees share
     // an address with unauthenticated callers.
-    const isBusy = count(ip, 0) >= WAITING_MAX && !tiles.has(path) && !recent?.(path);
+    const isBusy = count(ip, 0) >= WAITING_MAX && !tiles.has(path) && !(await recent(path));
     if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
     count(ip, 1);
     const bytes = await (type ? read(path) : tiles.fetch(path)).finally(() => count(ip, -1));
@@ -147,25 +99,19 @@ function addFiles(app: FastifyInstance, { files, recent }: LedgerRoutes): void {
  * Adds the WebSocket feed. One loop over the certified tree sends both past and new entries, so
  * none is missed between the two.
  */
-function addLive(app: FastifyInstance, files: LedgerFiles): void {
+function addLive(app: FastifyInstance, reader: LedgerReader): void {
   const listeners = new Set<AbortController>();
   app.addHook("preClose", async () => {
     for (const listener of listeners) listener.abort();
   });
-  const follow = async (name: string, from: number, send: Send, signal: AbortSignal) => {
-    for (let [session, next] = [name, from]; !signal.aborted; ) {
-      const certified = await certifiedIn(files);
-      const own = certified.session(session);
-      const page = await own.scan(next, Infinity, EVENTS_MAX);
-      const { year, size } = own.shard.head;
-      if (page.found.length > 0) await send({ type: "checkpoint", checkpoint: certified.note });
-      for (const { entry } of page.found)
-        await send({ type: "event_committed", session, event: entry.json });
-      next = page.next ?? Math.max(next, size);
-      if (page.next !== null) continue;
-      const later = certified.shards.find(({ head }) => head.year > year);
-      if (later === undefined) await sleep(POLL_MS, undefined, { signal });
-      else [session, next] = [`${later.head.year}${session.slice(4)}`, 0];
+  const follow = async (start: LivePosition, send: Send, signal: AbortSignal) => {
+    for (let position = start; !signal.aborted; ) {
+      const { session } = position;
+      const { checkpoint, events, next, isLast } = await reader.livePage(position);
+      if (events.length > 0) await send({ type: "checkpoint", checkpoint });
+      for (const event of events) await send({ type: "event_committed", session, event });
+      position = next;
+      if (isLast) await sleep(POLL_MS, undefined, { signal });
     }
   };
   const { path, params, query } = routes.live;
@@ -186,7 +132,7 @@ function addLive(app: FastifyInstance, files: LedgerFiles): void {
           error ? reject(error) : resolve(),
         ),
       );
-    follow(named.data.session, asked.data.from ?? 0, send, stop.signal)
+    follow({ session: named.data.session, from: asked.data.from ?? 0 }, send, stop.signal)
       .catch((error: unknown) =>
         socket.close(
           1011,
