@@ -170,7 +170,14 @@ function tuneV8(isCached, finishCache) {
   }, BUSY.everyMs).unref();
 }
 
-if (major >= 24) start();
+// The main thread tunes V8 for the whole process, and its cache is not valid under the tuned flags.
+function startWorker() {
+  const script = new Script(fs.readFileSync(filename, "latin1"), { filename });
+  script.runInThisContext()(exports, require, module, __filename, __dirname);
+}
+
+if (!require("node:worker_threads").isMainThread) startWorker();
+else if (major >= 24) start();
 else if (major >= 20) require("./relaunch.cjs");
 else {
   process.stderr.write(`quorate: Node 20 or later is needed, and this is ${process.version}\n`);

@@ -9,3 +9,4 @@ export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement
 export { messageOf } from "./message-of.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { isExcusedSilence } from "./tally/silence.ts";
+export { adoptVerifiedPart } from "./vote/frame-part.ts";

@@ -12,3 +12,12 @@ export {
 } from "./submitter/history/continuity.ts";
 export { type IdSource, ledgerIds } from "./trustee/feed/id-sources.ts";
 export { type FeedPorts, OutcomeFeed } from "./trustee/feed/outcome-feed.ts";
+export { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
+export { bytesOfSet } from "./submitter/history/change-bytes.ts";
+export type { History, HistoryStatus } from "./submitter/history/history.ts";
+export { HistoryService } from "./submitter/history/history-service.ts";
+export {
+  packChanges,
+  type PackedChanges,
+  unpackChanges,
+} from "./submitter/history/packed-changes.ts";

@@ -55,7 +55,7 @@ export interface DeliveryDependencies
   readonly charters: TrustedCharters;
   readonly election: Election;
   readonly problems: Problems;
-  readonly history: Pick<History, "onConfig" | "onChanges" | "onGap" | "status">;
+  readonly history: Pick<History, "isCopying" | "onConfig" | "onChanges" | "onGap" | "status">;
   readonly onFatal: (error: unknown) => void;
   readonly retirer?: Pick<Retirer, "purgedAmong"> | undefined;
   readonly abortRequests?: AbortReplayDependencies["exchange"] | undefined;
@@ -176,8 +176,9 @@ export class SubmitterDelivery {
   }
 
   async #onChanges(stored: ChangeSet): Promise<void> {
-    // Only the leader verifies votes up front, because a standby never needs most of them.
-    const set = this.#leading
+    // Verify each vote once, for both parts. A standby never needs most votes, so it skips this.
+    const isNeeded = this.#leading || this.#deps.history.isCopying;
+    const set = isNeeded
       ? withVerifiedVotes(stored, this.#started().sets, this.#deps.verify)
       : stored;
     this.#deps.history.onChanges(set);

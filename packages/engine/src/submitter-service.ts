@@ -47,7 +47,7 @@ export interface SubmitterDependencies
   /**
    * The garbage collector. It runs in every process, but normally only the elected one collects.
    */
-  readonly collector?: Collector;
+  readonly collector?: Collector | undefined;
   /** Tells which results were removed from etcd. Omitted if no result is ever removed. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
   /**
@@ -57,6 +57,11 @@ export interface SubmitterDependencies
   readonly abortRequests?: AbortReplayDependencies["exchange"] | undefined;
   /** If omitted, no ledger is written. */
   readonly ledger?: LedgerSetup | undefined;
+  /**
+   * History that runs elsewhere, such as in a worker thread. It replaces `collector` and `ledger`.
+   * By default history runs in this thread.
+   */
+  readonly history?: History | undefined;
   /** If omitted, nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -93,7 +98,8 @@ export class SubmitterService {
       recover: recoverOnce(dependencies.recover),
     };
     const metrics = submitterMetrics(dependencies.metrics);
-    const history = new HistoryService(options, { ...shared, submitterMetrics: metrics });
+    const history =
+      dependencies.history ?? new HistoryService(options, { ...shared, submitterMetrics: metrics });
     const store = withLists(dependencies.store);
     const delivery = new SubmitterDelivery(options, { ...shared, store, metrics, history });
     this.#history = history;
@@ -110,12 +116,13 @@ export class SubmitterService {
     return this.#history.status().position;
   }
 
-  /** Undefined if no ledger is written. */
+  /** Undefined if this thread writes no ledger. */
   get ledger(): ServedLedger | undefined {
-    if (this.#deps.ledger === undefined) return undefined;
+    const history = this.#history;
+    if (this.#deps.ledger === undefined || !(history instanceof HistoryService)) return undefined;
     return {
-      recentTile: (path) => this.#history.recentTile(path),
-      noteDamage: (error) => this.#history.noteDamage(error.message),
+      recentTile: (path) => history.recentTile(path),
+      noteDamage: (error) => history.noteDamage(error.message),
     };
   }
 

@@ -16,20 +16,18 @@ import {
   stallGauges,
   StallMonitor,
 } from "@quorate/chain-evm/internal";
-import { DATA_VERSIONS, DEFAULT_RETENTION, RULES_VERSION } from "@quorate/core";
-import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
   type CollectorDependencies,
-  GarbageCollector,
-  Retirer,
   SubmitterGauges,
   type SubmitterDependencies,
   SubmitterService,
   TrustedCharters,
 } from "@quorate/engine";
 import { addStaticPage, createOpsServer, tokensOf } from "@quorate/http";
-import { addLedgerRoutes, ledgerAt } from "@quorate/ledger-io";
+import { addLedgerRoutes } from "@quorate/ledger-io";
+import { serveLedger } from "@quorate/ledger-io/internal";
 import type {
   AbortOptions,
   AuditLog,
@@ -53,24 +51,16 @@ import {
   type SubmitterSettings,
   weiOfGwei,
 } from "@quorate/settings";
-import { keepingEtcdSize, rotatingSecurityOf } from "@quorate/settings/internal";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
   createHistoryPruning,
-  createLedgerDatabase,
-  createPool,
-  createRetentionStore,
   createSubmissionStore,
   createViolationHistory,
   databaseBytes,
   lastBackupSeconds,
   migrate,
   postgresMetrics,
-  SCHEMA_VERSION,
-  schemaOf,
 } from "@quorate/store-postgres";
-import { CONNECTIONS_SPARED } from "@quorate/store-postgres/internal";
 import {
   createLogger,
   createMetrics,
@@ -79,8 +69,14 @@ import {
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
+import { composeCollector, composeLedger, composeRetirer, retentionOf } from "./compose-history.ts";
+import { composeStores, connectionsOf } from "./compose-stores.ts";
 import { pruningJobs } from "./prune-history.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
+import { HistoryThread } from "./thread/history-thread.ts";
+import { mainMethods } from "./thread/main-methods.ts";
+import type { PoolCounts } from "./thread/protocol.ts";
+import { SharedMetrics } from "./thread/shared-metrics.ts";
 
 /** The ports through which a submitter has side effects. */
 export interface SubmitterPorts {
@@ -112,28 +108,56 @@ interface OwnSubmitterPorts extends SubmitterPorts {
   readonly chain: FullChain;
 }
 
-/** How often etcd's size and alarms are polled, in ms. */
-const STORAGE_WATCH_INTERVAL_MS = 15_000;
 /**
  * Batching of the etcd writes that lock in (claim) results: decided results are collected for
  * `windowMs`, and `batchMax` of them fill the four etcd Txns that are sent concurrently.
  */
 const CLAIMS = { windowMs: 10, batchMax: 400 };
 
+/** The history thread's share of the connections to PostgreSQL. */
+const HISTORY_SHARE = 0.4;
+/** With fewer connections the threads can't each have enough, so history stays in the main thread. */
+const THREADED_CONNECTIONS_MIN = 5;
+
 /**
- * Builds a submitter from its settings. Nothing is opened before `start`.
- * @param wrap decorates the ports. `main.ts` does not pass it
+ * Builds a submitter from its settings. It runs in the calling thread, and nothing is opened before
+ * `start`.
+ * @param wrap decorates the ports
  * @throws KeyError, SettingFileError
  */
-export async function composeSubmitter(
+export function composeSubmitter(
   settings: SubmitterSettings,
   version: string,
   wrap = (ports: OwnSubmitterPorts): SubmitterPorts => ports,
 ): Promise<App> {
+  return compose(settings, version, wrap, null);
+}
+
+/**
+ * Builds a submitter whose history runs in a worker thread.
+ * @param program the file that the thread runs
+ */
+export function composeThreadedSubmitter(
+  settings: SubmitterSettings,
+  version: string,
+  program: string,
+): Promise<App> {
+  const hasRoom = connectionsOf(settings) >= THREADED_CONNECTIONS_MIN;
+  return compose(settings, version, (ports) => ports, hasRoom ? program : null);
+}
+
+/** @param program the file that the history thread runs, or null for no such thread */
+async function compose(
+  settings: SubmitterSettings,
+  version: string,
+  wrap: (ports: OwnSubmitterPorts) => SubmitterPorts,
+  program: string | null,
+): Promise<App> {
   const { clusterId, api, leaseTtlSeconds } = settings;
   const clock = systemClock();
   const logger = createLogger({ ...settings.log, base: { clusterId } });
-  const metrics = createMetrics();
+  const registry = createMetrics();
+  const metrics = new SharedMetrics(registry);
   const problems = new Problems({ clock, logger });
   const shared = { clock, logger, metrics, problems };
   requireHeadersFile(settings, shared);
@@ -148,25 +172,11 @@ export async function composeSubmitter(
     instanceId: candidate,
   });
   const { signer, check: checkSigner } = await openSigner(settings.signer, shared);
-  const etcd = { ...settings.etcd, security: rotatingSecurityOf(settings.etcd, logger), clusterId };
-  const formats = { data: DATA_VERSIONS.newest, rules: RULES_VERSION, schema: SCHEMA_VERSION };
-  const store = createEtcdTallyStore({ ...etcd, ...keepingEtcdSize(settings), formats }, shared);
-  const schema = settings.postgres.schema ?? schemaOf(clusterId);
-  const postgres = {
-    url: settings.postgres.url,
-    security: rotatingSecurityOf(settings.postgres, logger),
-    overrideReadOnly: settings.postgres.overrideReadOnly,
-  };
-  const pool = createPool({
-    ...postgres,
-    schema,
-    applicationName: "quorate-submitter",
-    connectionsMax: settings.postgres.connectionsMax ?? 10,
-    connectionsSpared: CONNECTIONS_SPARED,
-    logger,
-  });
+  const connections = connectionsOf(settings);
+  const ofThread = program === null ? 0 : Math.floor(HISTORY_SHARE * connections);
+  const poolShare = { thread: "main", connections: connections - ofThread } as const;
+  const { store, pool, postgres, schema } = composeStores(settings, poolShare, shared);
   const submissions = createSubmissionStore(pool);
-  postgresMetrics(metrics, pool);
   const { finality, factoryAddress, leastTipGwei = 0, pollMs: headPollIntervalMs } = settings.chain;
   const feePolicy = { minPriorityFeeWei: weiOfGwei(leastTipGwei) };
   const chain = createEvmChain(
@@ -176,24 +186,24 @@ export async function composeSubmitter(
   const { feeCapGwei, batchMax, batchWindowMs, ...sender } = settings.sender;
   const feeCapWei = weiOfGwei(feeCapGwei);
   const audit = createAuditLog(pool);
-  const { keyFile, anchorKeyFile, anchorMs, sources } = settings.ledger;
+  const { keyFile, anchorKeyFile } = settings.ledger;
   const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
-  const writing =
+  const ledger =
     keyFile === undefined
       ? undefined
       : {
-          anchorMs,
-          rollCall: randomUUID(),
-          files: createLedgerDatabase(pool),
-          sources: sources.map(ledgerAt),
-          exchange: store,
-          past: store,
-          logSigner: createVoteSigner(readSeed(keyFile)),
-          anchors: createAnchorReader(settings.chain, shared),
-          sendAnchor: privateKey
-            ? createAnchorSender({ ...settings.chain, privateKey, feeCapWei }, shared)
-            : null,
+          seed: readSeed(keyFile),
+          anchoring: {
+            anchors: createAnchorReader(settings.chain, shared),
+            sendAnchor: privateKey
+              ? createAnchorSender({ ...settings.chain, privateKey, feeCapWei }, shared)
+              : null,
+          },
         };
+  const writing =
+    ledger && program === null
+      ? composeLedger(settings, ledger.seed, ledger.anchoring, { store, pool })
+      : undefined;
   const bare = { store, submissions, audit, chain, signer, ledger: writing };
   const { collectorStore, apiSubmissions, ...ports } = wrap({
     ...bare,
@@ -212,25 +222,34 @@ export async function composeSubmitter(
     },
   );
   const elected = { ...shared, charters, election: store };
-  const retention = { ...DEFAULT_RETENTION, ...settings.retention };
-  const retentionStore = createRetentionStore(pool);
-  const retirer = new Retirer(
-    { finality },
-    { store, charters, chain, logger, retention: retentionStore },
-  );
-  const collector = new GarbageCollector(
-    { retention, candidate, leaseTtlSeconds, watchIntervalMs: STORAGE_WATCH_INTERVAL_MS },
-    {
-      ...elected,
-      store: collectorStore,
-      retention: retentionStore,
-      retirer,
-      verify: verifyEd25519,
-      audit,
-      ledger: writing?.files,
-      random: { next: Math.random },
-    },
-  );
+  const retirer = composeRetirer(settings, { store, pool, charters, chain, logger });
+  const collecting = { ...elected, store: collectorStore, pool, retirer, audit };
+  const collector =
+    program === null
+      ? composeCollector(settings, candidate, { ...collecting, ledger: writing?.files })
+      : undefined;
+  const running = { ...shared, onFatal: fatal.resolve };
+  const thread =
+    program === null
+      ? undefined
+      : new HistoryThread(
+          {
+            program,
+            setup: {
+              settings,
+              candidate,
+              domain: chain.domain,
+              poolShare: { thread: "history", connections: ofThread },
+              ledger: ledger ? { seed: ledger.seed, canAnchor: Boolean(privateKey) } : null,
+            },
+          },
+          {
+            ...running,
+            methods: mainMethods({ ...running, charters, chain, anchoring: ledger?.anchoring }),
+            bookmark: () => store.bookmark(),
+          },
+        );
+  postgresMetrics(metrics, sumOfPools(pool, thread));
   const service = new SubmitterService(
     {
       clusterId,
@@ -247,6 +266,7 @@ export async function composeSubmitter(
       ...ports,
       recover: recoverSigner,
       collector,
+      history: thread,
       retirer,
       abortRequests: store,
       verify: verifyEd25519,
@@ -283,7 +303,14 @@ export async function composeSubmitter(
   const startUp = new StartUp(shared);
   const server = createOpsServer({
     ...api,
-    ...shared,
+    logger,
+    metrics: {
+      contentType: registry.contentType,
+      text: async () => {
+        await thread?.refresh();
+        return await registry.text();
+      },
+    },
     tokens: tokensOf(api.tokensFile, logger),
     api: SUBMITTER_API,
     version,
@@ -304,6 +331,7 @@ export async function composeSubmitter(
     };
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
+    if (thread && ledger) serveLedger(app, thread.ledger);
     if (writing)
       addLedgerRoutes(app, {
         ...writing,
@@ -317,6 +345,7 @@ export async function composeSubmitter(
     logger,
     fatal: fatal.promise,
     start: async (options = {}) => {
+      thread?.spawn();
       await tracing.start();
       // Start the HTTP server first, so that it can report what start-up is waiting for.
       await server.start(options);
@@ -332,11 +361,12 @@ export async function composeSubmitter(
       await startUp.reach(() => service.start(options), options);
       // Poll once now, so that an unfunded account is reported before the first vote.
       await gauges.look(options);
+      await thread?.loaded(options);
       startUp.done();
       watchStorageGrowth(sizes, { ...shared, ...tasks.untilStopped });
       tasks.start("gauges", (until) => gauges.run(until));
       tasks.start("comparing heads", (until) => stalls.run(until));
-      for (const job of pruningJobs(retention, { ...shared, pruning }))
+      for (const job of pruningJobs(retentionOf(settings), { ...shared, pruning }))
         tasks.start("pruning", (until) => job.run(until));
     },
     stop: async (options = {}) => {
@@ -345,8 +375,24 @@ export async function composeSubmitter(
         service.stop(options),
       ]);
       await server.stop(options);
-      await pool.end();
+      await Promise.all([pool.end(), thread?.close()]);
       await tracing.shutdown();
+    },
+  };
+}
+
+/** The connections of both threads, as they are when read. */
+function sumOfPools(own: PoolCounts, thread: HistoryThread | undefined): PoolCounts {
+  const sum = (count: keyof PoolCounts): number => own[count] + (thread?.pool[count] ?? 0);
+  return {
+    get totalCount() {
+      return sum("totalCount");
+    },
+    get idleCount() {
+      return sum("idleCount");
+    },
+    get waitingCount() {
+      return sum("waitingCount");
     },
   };
 }

@@ -63,3 +63,18 @@ test("a full etcd still compares a bookmark", async () => {
     await store.disarm();
   }
 });
+
+test("a client's own watch refuses an etcd that contradicts an adopted bookmark", async () => {
+  const { store, cast } = await newCluster(endpoints);
+  const before = await store.revision();
+  const watched = new Watched(store, before);
+  await cast("tx-1");
+  await watched.take(1);
+  await watched.stop();
+  const [sample] = JSON.parse((await store.bookmark()) ?? "").samples;
+  await cast("tx-2");
+  const lost = { ...sample, revision: Number(await store.revision()) };
+  store.adoptBookmark(JSON.stringify({ samples: [lost] }));
+  expect(JSON.parse((await store.bookmark()) ?? "").samples).toContainEqual(lost);
+  await expect(store.watch(before, () => {}, {})).rejects.toThrow("etcd went back");
+});

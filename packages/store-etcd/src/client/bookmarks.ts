@@ -1,5 +1,13 @@
 import { createHash } from "node:crypto";
-import { fieldsOf, listOf, nullable, parseJson, textLike, wholeNumber } from "@quorate/core";
+import {
+  fieldsOf,
+  listOf,
+  nullable,
+  parseJson,
+  textLike,
+  unwrap,
+  wholeNumber,
+} from "@quorate/core";
 import type { AbortOptions } from "@quorate/ports";
 import type { TallyContinuity } from "@quorate/ports/internal";
 import type { IKeyValue } from "etcd3";
@@ -59,9 +67,22 @@ export class Bookmarks {
     const revision = events[0]?.revision ?? 0;
     if (revision <= (this.#recent.at(-1)?.revision ?? 0)) return;
     const sample = sampleOf(events);
-    if (sample === null) return;
-    this.#recent = [...this.#recent, sample].slice(-REVISIONS);
+    if (sample !== null) this.#add(sample);
+  }
+
+  /**
+   * Takes over the samples of another client in this process, as if this client's watch had
+   * delivered their revisions.
+   */
+  adopt(bookmark: string): void {
+    const { samples } = unwrap(parseJson(bookmark, "the bookmark", storedBookmark));
+    for (const sample of samples.toSorted((a, b) => a.revision - b.revision)) this.#add(sample);
+  }
+
+  #add(sample: Sample): void {
     if (sample.key === this.#beaconKey) this.#noteBeacon(sample);
+    if (sample.revision > (this.#recent.at(-1)?.revision ?? 0))
+      this.#recent = [...this.#recent, sample].slice(-REVISIONS);
   }
 
   /**

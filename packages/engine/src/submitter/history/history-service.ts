@@ -1,5 +1,4 @@
 import type {
-  Chain,
   ChangeSet,
   Check,
   ClusterConfig,
@@ -25,6 +24,7 @@ import { type CandidateOptions, holdRole, type Role } from "../role.ts";
 import { beaconWriter } from "./beacon.ts";
 import { recordedRollbackChecks } from "./continuity.ts";
 import type { History, HistoryStatus } from "./history.ts";
+import { HistoryLag } from "./history-lag.ts";
 import { Projector, TASK as PROJECTING } from "./projector.ts";
 import type { Retirer } from "./retirer.ts";
 import { SharedWatch } from "./shared-watch.ts";
@@ -36,8 +36,8 @@ export interface HistoryOptions extends CandidateOptions {
 export interface HistoryDependencies
   extends SubmitterUses<"clock" | "logger" | "problems" | "recover" | "verify" | "audit"> {
   readonly store: TallyStore;
-  readonly chain: Chain;
-  readonly charters: TrustedCharters;
+  readonly chain: WriterDependencies["chain"];
+  readonly charters: Pick<TrustedCharters, "readConfig" | "follow">;
   readonly election: Election;
   readonly metrics: MetricsFactory;
   readonly submitterMetrics: SubmitterMetrics;
@@ -76,6 +76,9 @@ const REPLY_REVISIONS = 1_000n;
  * trustees' disks.
  */
 const GATHER_MS = 400;
+/** From this lag on, in ms, history is reported as falling behind. */
+const LAG_MS_MAX = 60_000;
+const KEEPING_UP = "keeping history current";
 
 /**
  * Owns everything that keeps etcd's past and then frees its space. One elected submitter copies
@@ -104,6 +107,7 @@ export class HistoryService implements History {
   readonly #projector: Projector;
   readonly #writer: LedgerWriter | undefined;
   readonly #reputationKeeper: ReputationKeeper;
+  readonly #lag = new HistoryLag();
   #config: ClusterConfig | null = null;
   /** The newest etcd revision that the process has seen. */
   #newestRevision = 0n;
@@ -137,6 +141,10 @@ export class HistoryService implements History {
       newestRevision: () => this.#newestRevision,
     });
     this.#reputationKeeper = new ReputationKeeper(shared);
+  }
+
+  get isCopying(): boolean {
+    return this.#mode !== "standby";
   }
 
   start(revision: bigint): void {
@@ -191,16 +199,35 @@ export class HistoryService implements History {
     return { position, isCatchingUp: this.#isCatchingUp, checks };
   }
 
+  /** Returns a tile of the ledger that was committed recently. Null means read the database. */
   recentTile(path: string): Uint8Array | null {
     return this.#writer?.recentTile(path) ?? null;
   }
 
+  /** Call when the ledger's files are damaged. Nothing more is signed until a restart. */
   noteDamage(reason: string): void {
     this.#writer?.noteDamage(reason);
   }
 
   #noteRevision(revision: bigint): void {
     if (revision > this.#newestRevision) this.#newestRevision = revision;
+    // The projector sets this gauge only after a write, so a stalled one would show no lag.
+    const position = this.#position;
+    if (position !== null && revision > position)
+      this.#deps.submitterMetrics.projectorLag.set({}, Number(revision - position));
+  }
+
+  get #position(): bigint | null {
+    return this.isCopying ? this.#projector.position : null;
+  }
+
+  /** Reports a projector that is too slow. One that fails has reported its own cause. */
+  #reportLag(): void {
+    const { clock, problems } = this.#deps;
+    const lagMs = this.#lag.measure(this.#newestRevision, this.#position, clock.monotonicMs());
+    const isSlow = lagMs > LAG_MS_MAX && problems.ofTasks([PROJECTING]).length === 0;
+    const text = `PostgreSQL is more than ${LAG_MS_MAX / 1_000} s behind etcd, which grows until history has caught up. Lower the load, or give PostgreSQL and the submitter more resources`;
+    problems.advise(KEEPING_UP, isSlow ? text : null);
   }
 
   get #isCatchingUp(): boolean {
@@ -249,6 +276,7 @@ export class HistoryService implements History {
     const { clock, election } = this.#deps;
     for (;;) {
       await clock.sleep(LEADER_POLL_MS, until);
+      this.#reportLag();
       if (this.#mode === "elected") continue;
       // The check `etcd` reports an outage, so a failed read only leaves the mode as it is.
       const leader = await election.leader(ELECTION, until).catch(() => undefined);

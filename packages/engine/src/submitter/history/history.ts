@@ -3,9 +3,11 @@ import type { ChangeSet, Check, ClusterConfig } from "@quorate/ports";
 /**
  * The submitter's history, as the rest of the process sees it: the projector, the ledger's writer
  * and the garbage collector. Only plain data crosses this interface, history never calls back, and
- * no call except `stop` waits for its work.
+ * no call except `stop` waits for its work. So it can run in another thread.
  */
 export interface History {
+  /** Whether this process copies history, and so uses the votes that `onChanges` brings. */
+  readonly isCopying: boolean;
   /**
    * Starts the background work. `onConfig` must have been called.
    * @param revision the revision after which the process's watch began
@@ -20,10 +22,6 @@ export interface History {
   /** Call when the process's watch skips to this revision, after a compaction. */
   onGap(revision: bigint): void;
   status(): HistoryStatus;
-  /** Returns a tile of the ledger that was committed recently. Null means read the database. */
-  recentTile(path: string): Uint8Array | null;
-  /** Call when the ledger's files are damaged. Nothing more is signed until a restart. */
-  noteDamage(reason: string): void;
 }
 
 export interface HistoryStatus {

@@ -1,0 +1,85 @@
+// History's components, which either the main thread or the history thread builds.
+
+import { randomUUID } from "node:crypto";
+import { DEFAULT_RETENTION } from "@quorate/core";
+import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
+import {
+  type CollectorDependencies,
+  GarbageCollector,
+  Retirer,
+  type SubmitterDependencies,
+} from "@quorate/engine";
+import { ledgerAt } from "@quorate/ledger-io";
+import type { Chain, Logger } from "@quorate/ports";
+import type { SubmitterSettings } from "@quorate/settings";
+import { createLedgerDatabase, createRetentionStore } from "@quorate/store-postgres";
+import type { Stores } from "./compose-stores.ts";
+import type { AnchorPorts } from "./thread/main-methods.ts";
+
+/** How often etcd's size and alarms are polled, in ms. */
+const STORAGE_WATCH_INTERVAL_MS = 15_000;
+
+interface OwnStores {
+  readonly store: Stores["store"];
+  readonly pool: Stores["pool"];
+}
+
+interface RetirerPorts extends OwnStores {
+  readonly charters: CollectorDependencies["charters"];
+  readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
+  readonly logger: Logger;
+}
+
+interface CollectorPorts extends Omit<CollectorDependencies, "retention" | "verify" | "random"> {
+  readonly pool: Stores["pool"];
+}
+
+export const retentionOf = (settings: SubmitterSettings) => ({
+  ...DEFAULT_RETENTION,
+  ...settings.retention,
+});
+
+export function composeRetirer(settings: SubmitterSettings, ports: RetirerPorts): Retirer {
+  const retention = createRetentionStore(ports.pool);
+  return new Retirer({ finality: settings.chain.finality }, { ...ports, retention });
+}
+
+export function composeCollector(
+  settings: SubmitterSettings,
+  candidate: string,
+  ports: CollectorPorts,
+): GarbageCollector {
+  return new GarbageCollector(
+    {
+      retention: retentionOf(settings),
+      candidate,
+      leaseTtlSeconds: settings.leaseTtlSeconds,
+      watchIntervalMs: STORAGE_WATCH_INTERVAL_MS,
+    },
+    {
+      ...ports,
+      retention: createRetentionStore(ports.pool),
+      verify: verifyEd25519,
+      random: { next: Math.random },
+    },
+  );
+}
+
+/** The options and ports of the ledger's writer. */
+export function composeLedger(
+  { ledger }: SubmitterSettings,
+  seed: Uint8Array,
+  anchoring: AnchorPorts,
+  { store, pool }: OwnStores,
+): NonNullable<SubmitterDependencies["ledger"]> {
+  return {
+    anchorMs: ledger.anchorMs,
+    rollCall: randomUUID(),
+    files: createLedgerDatabase(pool),
+    sources: ledger.sources.map(ledgerAt),
+    exchange: store,
+    past: store,
+    logSigner: createVoteSigner(seed),
+    ...anchoring,
+  };
+}

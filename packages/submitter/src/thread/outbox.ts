@@ -1,0 +1,56 @@
+import { bytesOfSet, packChanges } from "@quorate/engine/internal";
+import type { ChangeSet, ClusterConfig } from "@quorate/ports";
+import type { HistoryEvent } from "./protocol.ts";
+
+/**
+ * Maximum memory of the waiting change sets, in bytes: about two seconds of a saturated cluster.
+ * Beyond it they are dropped, and history reads them from etcd when it has time.
+ */
+const BYTES_MAX = 32_000_000;
+
+/** The events that wait for the history thread. It is bounded, however long that thread stalls. */
+export class Outbox {
+  /** Only the newest configuration matters, and history may learn of it before older changes. */
+  #config: ClusterConfig | null = null;
+  /** The revisions up to this one were skipped. It precedes all of `#sets`. */
+  #skippedThrough: bigint | null = null;
+  #sets: ChangeSet[] = [];
+  #bytes = 0;
+
+  get isEmpty(): boolean {
+    return this.#config === null && this.#skippedThrough === null && this.#sets.length === 0;
+  }
+
+  get hasConfig(): boolean {
+    return this.#config !== null;
+  }
+
+  addConfig(config: ClusterConfig): void {
+    this.#config = config;
+  }
+
+  addChanges(set: ChangeSet): void {
+    this.#sets.push(set);
+    this.#bytes += bytesOfSet(set);
+    if (this.#bytes > BYTES_MAX) this.skipThrough(set.revision);
+  }
+
+  skipThrough(revision: bigint): void {
+    this.#skippedThrough = revision;
+    this.#sets = [];
+    this.#bytes = 0;
+  }
+
+  /** Removes all events, and returns them in order. */
+  take(): HistoryEvent[] {
+    const events: HistoryEvent[] = [];
+    if (this.#config !== null) events.push({ kind: "config", config: this.#config });
+    if (this.#skippedThrough !== null) events.push({ kind: "gap", revision: this.#skippedThrough });
+    for (const set of this.#sets) events.push({ kind: "changes", packed: packChanges(set) });
+    this.#config = null;
+    this.#skippedThrough = null;
+    this.#sets = [];
+    this.#bytes = 0;
+    return events;
+  }
+}

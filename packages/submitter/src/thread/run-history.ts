@@ -1,0 +1,113 @@
+import { recoverSigner } from "@quorate/chain-evm";
+import { assertNever } from "@quorate/core";
+import { hashesCompiled } from "@quorate/core/internal";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { submitterMetrics } from "@quorate/engine";
+import { HistoryService, recoverOnce, unpackChanges, verifyOnce } from "@quorate/engine/internal";
+import { ledgerReader } from "@quorate/ledger-io/internal";
+import { logNodeWarnings } from "@quorate/settings/internal";
+import { configureNode } from "@quorate/settings/internal/configure-node";
+import { createAuditLog, createLedgerDatabase } from "@quorate/store-postgres";
+import { systemClock } from "@quorate/telemetry";
+import { composeCollector, composeLedger, composeRetirer } from "../compose-history.ts";
+import { composeStores } from "../compose-stores.ts";
+import { Link } from "./link.ts";
+import type { AnchorPorts } from "./main-methods.ts";
+import { mainChain, mainCharters, type MainLink, mainLogger, MainProblems } from "./main-ports.ts";
+import type { HistoryEvent, ThreadSetup } from "./protocol.ts";
+import { MetricsBuffer } from "./shared-metrics.ts";
+import { packThrown } from "./thrown.ts";
+
+/**
+ * The program of the history thread. It has its own connections to etcd and PostgreSQL, and opens
+ * nothing until the main thread calls.
+ */
+export async function runHistory(setup: ThreadSetup): Promise<void> {
+  configureNode();
+  await hashesCompiled();
+  const link: MainLink = new Link(setup.port);
+  const { history, store, pool, metrics, verify } = compose(setup, link);
+  const take = (event: HistoryEvent): void => {
+    if (event.kind === "changes") history.onChanges(unpackChanges(event.packed, verify));
+    else if (event.kind === "gap") history.onGap(event.revision);
+    else if (event.kind === "config") history.onConfig(event.config);
+    else assertNever(event);
+  };
+  link.listen({
+    ...ledgerReader({
+      files: createLedgerDatabase(pool),
+      store,
+      recent: (path) => history.recentTile(path),
+      onDamage: (error) => history.noteDamage(error.message),
+    }),
+    start: async ({ revision, config }, options) => {
+      await store.start(options);
+      options.signal.throwIfAborted();
+      history.onConfig(config);
+      history.start(revision);
+    },
+    take: ({ events, bookmark }) => {
+      if (bookmark !== null) store.adoptBookmark(bookmark);
+      for (const event of events) take(event);
+    },
+    report: () => {
+      const { totalCount, idleCount, waitingCount } = pool;
+      return {
+        status: history.status(),
+        isCopying: history.isCopying,
+        pool: { totalCount, idleCount, waitingCount },
+        metrics: metrics.take(),
+      };
+    },
+    stop: async () => {
+      await history.stop();
+      await store.stop();
+    },
+    close: () => pool.end(),
+  });
+}
+
+function compose({ settings, candidate, domain, poolShare, ledger }: ThreadSetup, link: MainLink) {
+  const clock = systemClock();
+  const logger = mainLogger(link, settings.log.level === "debug");
+  logNodeWarnings(logger);
+  const metrics = new MetricsBuffer();
+  const shared = { clock, logger, metrics, problems: new MainProblems(link, clock) };
+  const { store, pool } = composeStores(settings, poolShare, shared);
+  const ports = {
+    ...shared,
+    store,
+    pool,
+    election: store,
+    audit: createAuditLog(pool),
+    chain: mainChain(link, domain),
+    charters: mainCharters(link),
+  };
+  const anchoring: AnchorPorts = {
+    anchors: { anchored: (options) => link.call("anchored", null, options) },
+    sendAnchor: ledger?.canAnchor
+      ? (anchor, options) => link.call("sendAnchor", anchor, options)
+      : null,
+  };
+  const writing = ledger ? composeLedger(settings, ledger.seed, anchoring, ports) : undefined;
+  const retirer = composeRetirer(settings, ports);
+  const verify = verifyOnce(verifyEd25519);
+  const history = new HistoryService(
+    { candidate, leaseTtlSeconds: settings.leaseTtlSeconds, finality: settings.chain.finality },
+    {
+      ...ports,
+      verify,
+      recover: recoverOnce(recoverSigner),
+      retirer,
+      collector: composeCollector(settings, candidate, {
+        ...ports,
+        retirer,
+        ledger: writing?.files,
+      }),
+      ledger: writing,
+      submitterMetrics: submitterMetrics(metrics),
+      onFatal: (error) => void link.call("fatal", packThrown(error)),
+    },
+  );
+  return { history, store, pool, metrics, verify };
+}
