@@ -68,13 +68,16 @@ async function mutate(paths: string[], options: Options): Promise<void> {
   const sources = sourcesIn(run.paths, checkout);
   const chosenTests = run.tests && testsIn(run.tests, checkout);
 
-  say("copying the checkout, and making the mutants. The first run installs Stryker");
+  say("copying the checkout, and making the mutants (the first run installs Stryker)");
   await using copy = copyCheckout(ROOT, checkout);
-  const all = await instrument(copy.root, sources);
+  const { mutants: all, texts } = await instrument(copy.root, sources);
   const mutants = sampleOf(all, run.sample ?? all.length, run.seed);
   if (mutants.length === 0) throw new UsageError("these files have no code that can be mutated");
   const killedBefore = new Set(run.killed);
   const open = mutants.filter(({ key }) => !killedBefore.has(key));
+  // Switches slow the code down, so only the files that need them get them.
+  for (const file of new Set(open.map((mutant) => mutant.file)))
+    writeFileSync(join(copy.root, file), texts.get(file));
   const outcomes = new Map<string, Result["outcome"]>();
   const leftOut: string[] = [];
   say(`trying ${open.length} of ${all.length} mutants`);

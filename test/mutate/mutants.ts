@@ -1,7 +1,7 @@
 // Makes mutants with Stryker's instrumenter, which puts all mutants of a file into its text, each
 // behind a switch.
 import { hash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { installLocked } from "../lib/foreign.ts";
@@ -32,8 +32,14 @@ export interface StrykerMutant {
   readonly status?: string;
 }
 
-/** Rewrites these files below `root`. Strings are not mutated, because most of them are messages. */
-export async function instrument(root: string, files: readonly string[]): Promise<Mutant[]> {
+export interface Instrumented {
+  readonly mutants: readonly Mutant[];
+  /** Each file's text with its switches. */
+  readonly texts: ReadonlyMap<string, string>;
+}
+
+/** Reads these files below `root`. Strings are not mutated, because most of them are messages. */
+export async function instrument(root: string, files: readonly string[]): Promise<Instrumented> {
   const project = await installLocked(join(import.meta.dirname, "stryker"));
   const entry = join(project, "node_modules/@stryker-mutator/instrumenter/dist/src/index.js");
   const { Instrumenter } = await import(pathToFileURL(entry).href);
@@ -43,9 +49,13 @@ export async function instrument(root: string, files: readonly string[]): Promis
     sources.map((source) => ({ ...source, mutate: true })),
     { plugins: null, excludedMutations: ["StringLiteral"], ignorers: [] },
   );
-  for (const { name, content } of result.files) writeFileSync(join(root, name), content);
   const byFile = Map.groupBy(result.mutants as StrykerMutant[], ({ fileName }) => fileName);
-  return sources.flatMap(({ name, content }) => describeMutants(content, byFile.get(name) ?? []));
+  return {
+    mutants: sources.flatMap(({ name, content }) =>
+      describeMutants(content, byFile.get(name) ?? []),
+    ),
+    texts: new Map(result.files.map(({ name, content }) => [name, content])),
+  };
 }
 
 export function describeMutants(source: string, mutants: readonly StrykerMutant[]): Mutant[] {

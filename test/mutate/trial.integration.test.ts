@@ -45,7 +45,9 @@ beforeAll(async () => {
   writeFileSync(join(copy.root, "rule.ts"), SOURCE);
   writeFileSync(join(copy.root, "rule.test.ts"), TESTS);
   writeFileSync(join(copy.root, "broken.test.ts"), "throw new Error();");
-  mutants = await instrument(copy.root, ["rule.ts"]);
+  const instrumented = await instrument(copy.root, ["rule.ts"]);
+  writeFileSync(join(copy.root, "rule.ts"), instrumented.texts.get("rule.ts"));
+  mutants = instrumented.mutants;
   baseline = await runBaseline(tests, ["rule.test.ts", "broken.test.ts"], Infinity);
 });
 

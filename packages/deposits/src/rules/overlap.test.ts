@@ -45,13 +45,14 @@ test.each([
 test.each([
   ["is new for a new route", undefined, {}, true],
   ["is old if nothing has changed", {}, {}, false],
+  ["is old if only a later argument is filtered", where({ b: 1 }), where({ b: 1 }), false],
   ["is new after a lower start", { startBlock: 1 }, {}, true],
   ["is new after a higher end", { endBlock: 9 }, {}, true],
   ["is new after a filter is removed", where({ b: 1 }), {}, true],
   ["is new after a filter gains a common value", where({ a: 1 }), where({ a: [1, 2] }), true],
   ["is old if the filter had all common values", where({ a: [1, 2] }), where({ a: 1 }), false],
   [
-    "is old if the added blocks are not common",
+    "is old if no added block is common",
     { startBlock: 5, endBlock: 9 },
     { startBlock: 5, endBlock: 9 },
     false,
