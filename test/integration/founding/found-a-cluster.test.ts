@@ -189,7 +189,10 @@ test.each<Mode>(["etcd", "BFT"])(
     parties.words["FINGERPRINT"] = find(/^fingerprint: (\w+)/m, deployed);
     for (const name of FOUNDERS)
       parties.send("operator", "prod/cluster.json", name, "cluster.json");
-    const [joined] = await parties.play(joinAndStart);
+    // They join in turn, so each finds another number of nodes running.
+    const [joined] = await parties.play(joinAndStart, { names: ["anna"] });
+    for (const name of FOUNDERS.slice(1))
+      await parties.play({ ...joinAndStart, shown: [] }, { names: [name] });
     parties.words["CHARTER"] = find(/^first charter (\w+)/m, joined);
     for (const name of FOUNDERS)
       expect(parties.commandsOf(name)).toEqual(["trustee create", "trustee join", "node"]);
