@@ -284,7 +284,7 @@ services:
       cluster-init: { condition: service_completed_successfully }
       postgres: { condition: service_healthy }
 
-  # Pays recorded deposits: --profile relay. Its folder holds relay.json and its key. See docs/build/relay.md.
+  # Pays recorded deposits: --profile relay. Its folder holds relay.json and its key. See docs/bridge/relay.md.
   relay:
     <<: *quorate
     profiles: [relay]

@@ -147,7 +147,7 @@ test.each([...BRIDGE, ...CONSUMERS, ...ADAPTERS])(
 
 test("each bold warning in the steps of a bridge has a row", () => {
   const bold = Array.from(
-    textOf("docs/operate/bridge.md").matchAll(/\*\*(.+?)\*\*/g),
+    textOf("docs/bridge/bridge.md").matchAll(/\*\*(.+?)\*\*/g),
     ([, text]) => text,
   );
   // Shorter bold text introduces a term.
@@ -156,7 +156,7 @@ test("each bold warning in the steps of a bridge has a row", () => {
   expect(warnings.filter((text) => !BRIDGE.some(([words]) => text.includes(words)))).toEqual([]);
 });
 
-test.each(["docs/operate/bridge.md", "docs/build/adapters.md"])(
+test.each(["docs/bridge/bridge.md", "docs/bridge/adapters.md"])(
   "each bridge file in %s is strict",
   (page) => {
     const examples = read(page).match(/```json\s+\{\s+"name"[^`]*/g) ?? [];

@@ -1,4 +1,4 @@
-// Follows docs/operate/tasks.md on the bridge that run-a-bridge.test.ts has set up. It types each of
+// Follows docs/bridge/tasks.md on the bridge that run-a-bridge.test.ts has set up. It types each of
 // the page's commands, compares the output that the page shows, and does the steps without a command.
 
 import { readFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { expect } from "vitest";
 
 const POLLING = { timeout: 240_000, interval: 2_000 };
 const RECIPIENT = `0x${"cd".repeat(20)}`;
-const page = readFileSync(join(import.meta.dirname, "../../docs/operate/tasks.md"), "utf8");
+const page = readFileSync(join(import.meta.dirname, "../../docs/bridge/tasks.md"), "utf8");
 
 const blockIn = (text, language) =>
   new RegExp(`\`\`\`${language}\\n([^]*?)\\n *\`\`\``).exec(text)?.[1];

@@ -1,7 +1,7 @@
-// Plays docs/operate/bridge.md with the installed package. Four trustees and a coordinator each have
+// Plays docs/bridge/bridge.md with the installed package. Four trustees and a coordinator each have
 // a folder, and type the page's lines with their own names, addresses and endpoints. The test sends
 // their public files around, and does what people do with a wallet. Then they follow
-// docs/operate/tasks.md.
+// docs/bridge/tasks.md.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -39,7 +39,7 @@ const CONTRACTS = `import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC2
 const POLLING = { timeout: 180_000, interval: 2_000 };
 const run = promisify(execFile);
 
-const page = readFileSync(join(ROOT, "docs/operate/bridge.md"), "utf8");
+const page = readFileSync(join(ROOT, "docs/bridge/bridge.md"), "utf8");
 const commandsIn = (section) =>
   [...section.matchAll(/^```sh\n([^]*?)\n```/gm)].flatMap(([, block]) =>
     block.replaceAll(/\\\n\s*/g, "").split("\n"),

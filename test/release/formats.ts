@@ -234,7 +234,7 @@ export const STORED: readonly StoredFormat[] = [
     versions: { "0.3.0": 1 },
   },
   {
-    name: "[bridge file](../operate/bridge.md)",
+    name: "[bridge file](../bridge/bridge.md)",
     versions: { "0.4.0": 1 },
     file: "made/bridge.json",
     mark: after("quorate-bridge/"),

@@ -45,7 +45,7 @@ export function readBridgeFile(path = "bridge.json", complete?: (tree: Tree) => 
 function readBridgeText(path: string): string {
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
   if (!text.ok)
-    throw usageError(`${path} ${text.error.why}: docs/operate/bridge.md shows a bridge file`);
+    throw usageError(`${path} ${text.error.why}: docs/bridge/bridge.md shows a bridge file`);
   return text.value;
 }
 

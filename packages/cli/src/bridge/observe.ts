@@ -63,7 +63,7 @@ For several events, add a list. Each route takes what it lacks from the settings
   ]
 If the consumer is a guard, add the watch. It approves and pauses with the key in guardian.key:
   "watch": { "rpcUrls": ["https://x.example", "https://y.example", "https://z.example"], "startBlock": 38000000 }
-docs/build/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash,
+docs/bridge/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash,
 or if a route contradicts the cluster or its consumer. A consumer that is not deployed yet is a warning.`,
   run: async ({ config, set, isDry, fromBlock, liftEnd, route }, out) => {
     const file = findProcessFile({ config, set }, "observer.json");

@@ -79,7 +79,7 @@ const relay = command({
     "payerKeyFile": "relay.key"
   }
 For a consumer that is not a guard, name its function in destination.function.
-docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.
+docs/bridge/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.
 At an adapter, paid means attested: quorate deposit says whether the bridge has delivered it.`,
   run: async ({ transactionHash, follows, repeats, config, set, liftEnd, attemptsMax }, out) => {
     if ((transactionHash === undefined) === (follows === undefined))

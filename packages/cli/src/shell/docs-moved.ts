@@ -3,8 +3,15 @@
 
 /** Today's place, as `page` or `page#section`, by the former name of a page. */
 export const MOVED_PAGES: Readonly<Record<string, string>> = {
+  "build/adapters": "bridge/adapters",
+  "build/observer": "bridge/observer",
+  "build/relay": "bridge/relay",
   "build/upgrade-programs": "archive/upgrade-programs",
+  "operate/bridge": "bridge/bridge",
   "operate/migrate": "archive/migrate",
+  "operate/tasks": "bridge/tasks",
+  "operate/theft": "bridge/theft",
+  "start/tutorial": "bridge/tutorial",
 };
 
 /** For each page, the page that took over some of its sections under the same headings. */

@@ -44,6 +44,8 @@ test.each([
   ["operate/migrate", "# Migrate from the pre-charter release"],
   ["migrate.md#old-ids", "## Old ids"],
   ["operate/upgrade#what-differs-from-010", "## What differs from 0.1.0"],
+  ["operate/theft#recover", "## Recover"],
+  ["bridge", "# Run a bridge"],
   ["upgrade#roll-back", "## Roll back"],
 ])("the released name %s leads to the same text after a move", async (name, heading) => {
   expect((await done("docs", name)).split("\n")[0]).toBe(heading);

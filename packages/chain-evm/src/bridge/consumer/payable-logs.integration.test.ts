@@ -33,7 +33,10 @@ function follow({ route }, changes = {}) {
 }
 
 test("the manual's example pays the recorded deposits, past one that reverts", async () => {
-  const page = readFileSync(new URL("../../../../../docs/build/relay.md", import.meta.url), "utf8");
+  const page = readFileSync(
+    new URL("../../../../../docs/bridge/relay.md", import.meta.url),
+    "utf8",
+  );
   const example = /```js\n.*\n([^]*?)```/.exec(page)[1];
   const errors = [];
   const quiet = { error: (error) => errors.push(error) };

@@ -15,7 +15,7 @@ const MEANINGS: Readonly<Record<DeliveryState, string>> = {
 /** The next step for a message that is attested. */
 export const NEXT_DELIVERY_STEP: Readonly<Record<DeliveryState, string | null>> = {
   pending:
-    "the other verifiers attest it, and the bridge's executor delivers it. To deliver it by hand, see docs/build/adapters.md",
+    "the other verifiers attest it, and the bridge's executor delivers it. To deliver it by hand, see docs/bridge/adapters.md",
   delivered: null,
   unknown: "look it up in the bridge's explorer",
   blocked: "if this persists, see deploy/runbooks/ChannelBlocked.md",

@@ -57,7 +57,7 @@ const NEXT: Readonly<Record<Stage, string | null>> = {
   held: "it exceeds the guard's allowance. A relay presents it again after that time",
   matured: "a relay presents it again, or you do: `quorate relay` with the same hash",
   paused: "it waits until the guard's owner resumes: see `quorate guard status`",
-  displaced: "tell the guard's owner. A move makes it payable again: see docs/operate/theft.md",
+  displaced: "tell the guard's owner. A move makes it payable again: see docs/bridge/theft.md",
   paid: null,
 };
 
@@ -66,7 +66,7 @@ const NEXT_IF_REFUSED =
 const NEXT_IF_UNFUNDED =
   "the consumer lacks funds. Its owner rules out a theft with `quorate guard check`, and funds it. A relay then pays within a few minutes";
 const NEXT_IF_DISPLACED_WITHOUT_GUARD =
-  "tell the application's owner and the trustees at once, because t keys may be stolen. The consumer must be replaced: see docs/operate/theft.md";
+  "tell the application's owner and the trustees at once, because t keys may be stolen. The consumer must be replaced: see docs/bridge/theft.md";
 
 const deposit = command({
   inputs: {

@@ -30,7 +30,7 @@ export const check = command({
     "quorate guard check --guard 0x… --rpc https://… --source-rpc https://…",
   ],
   notes: `It reads one receipt for each payment, so give --from-block on an old guard.
-docs/operate/theft.md explains the verdicts. Those of a theft that is over are listed apart: in JSON "isOld".
+docs/bridge/theft.md explains the verdicts. Those of a theft that is over are listed apart: in JSON "isOld".
 Exit code 0: all are true or old, 1: one is not, can't be verified, still displaces a deposit,
 or may be hidden by the endpoints.`,
   run: ({ fromBlock, ...given }, out) =>

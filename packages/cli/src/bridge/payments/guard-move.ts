@@ -46,7 +46,7 @@ export const move = command({
   ],
   notes: `It compares the payments with the source as \`check\` does, and lists those that displace a true log.
 Their keys become unspent. It also prints the block from which observers and relays must read then:
-in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
+in JSON "startBlock". docs/bridge/theft.md has the whole recovery.`,
   run: async ({ recorder, clusterId, charter, fromBlock, skipsCheck, safe, ...given }, out) => {
     const access = await openGuard(given);
     await checkCluster(access, { recorder, clusterId, charter }, out);

@@ -118,7 +118,7 @@ function describePause({ by, hasSent }: Paused): string {
   if (by === null && !hasSent)
     return "is paused already. This guardian sent nothing, and has not spent its pause.";
   const where = by === null ? "" : ` in transaction ${by.transactionHash}, block ${by.block}`;
-  return `is paused${where}\nTell its owner. The recovery is in docs/operate/theft.md`;
+  return `is paused${where}\nTell its owner. The recovery is in docs/bridge/theft.md`;
 }
 
 /**

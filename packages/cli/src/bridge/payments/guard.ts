@@ -97,7 +97,7 @@ async function requireNoForgery(
     unverified:
       "a payment or hold can't be verified, so a theft is not ruled out. Repeat this once the source is final and its endpoints agree",
     forged:
-      "a forged payment or hold remains, and resuming would let the theft continue. Move the guard first: see docs/operate/theft.md",
+      "a forged payment or hold remains, and resuming would let the theft continue. Move the guard first: see docs/bridge/theft.md",
   }[obstacle];
   throw new CliError(`${why}. --skip-check prints the call anyway`);
 }

@@ -18,7 +18,7 @@ export const BASIC_GUARD: DoctorCheck = check(
   "guard",
   "warn",
   "it is a basic guard, which pays each hold after the delay unless a watch pauses it in time. It lacks approvals, withdraw and settle",
-  "prefer a contract that inherits QuorateApprovalGuard, as in docs/operate/bridge.md",
+  "prefer a contract that inherits QuorateApprovalGuard, as in docs/bridge/bridge.md",
 );
 
 const writtenApprovals = (bridge: Bridge): unknown =>

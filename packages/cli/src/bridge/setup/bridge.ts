@@ -47,7 +47,7 @@ With --artifact it compares the code, and with --cluster it checks the trustees'
 With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
 If the file has "checks": "strict", it fails for that, for an unknown threshold, for an owner that
 is a trustee's account, and unless the simulated deposit reaches its recipient.
-It does not ask the watches: see docs/operate/bridge.md before you fund a guard.
+It does not ask the watches: see docs/bridge/bridge.md before you fund a guard.
 Exit code 1 if anything differs, or an account can't pay for one call.`,
   run: async (given, out) => {
     const file = readBridgeFile(given.path);
@@ -82,7 +82,7 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
     if (!out.json)
       tellNext(out, isSound ? funds : [], [
         isSound
-          ? "confirm each warning above. Then make a small deposit, and follow it: see docs/operate/bridge.md"
+          ? "confirm each warning above. Then make a small deposit, and follow it: see docs/bridge/bridge.md"
           : "send no money to the contract while a check fails. After an owner's change, update the file",
       ]);
     return exitCode;

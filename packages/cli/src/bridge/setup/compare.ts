@@ -171,7 +171,7 @@ export async function checkPlan(
         "guard.delay",
         "warn",
         "the delay leaves the watches little time to detect a theft",
-        "see docs/operate/theft.md",
+        "see docs/bridge/theft.md",
       ),
     );
   return checks;

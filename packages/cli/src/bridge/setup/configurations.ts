@@ -42,7 +42,7 @@ export function observerConfig(
   const shared = ["source", "destination", "watch"].filter((key) => key in before);
   if (shared.length > 0)
     throw usageError(
-      `observer.json has ${shared.join(", ")} outside the list routes, which a new route would inherit. Move them into their routes: see docs/build/observer.md#several-routes`,
+      `observer.json has ${shared.join(", ")} outside the list routes, which a new route would inherit. Move them into their routes: see docs/bridge/observer.md#several-routes`,
     );
   const routes = routesOf(before);
   const old = routes.find((route) => route["name"] === name);

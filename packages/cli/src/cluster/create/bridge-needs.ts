@@ -19,5 +19,5 @@ export function shortDeadlineWarning({ rules }: Charter): string | null {
 /** A note on why a new cluster does not suit a bridge, or null if it does. */
 export function noteForBridges(charter: Charter): string | null {
   if (valueBitsOf(charter) === 256) return shortDeadlineWarning(charter);
-  return "this cluster can never serve a bridge. For one, create the cluster again now, with --value-bits 256 --deadline-ms 15m: see docs/operate/bridge.md";
+  return "this cluster can never serve a bridge. For one, create the cluster again now, with --value-bits 256 --deadline-ms 15m: see docs/bridge/bridge.md";
 }

@@ -102,7 +102,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         if (options.theft) {
           const theft = await playTheft(build, theatre);
           out.answer({ components, theft, ok: true }, `\n${style.good(describeTheft(theft))}`);
-          say("How to choose the limits, and to recover: docs/operate/theft.md");
+          say("How to choose the limits, and to recover: docs/bridge/theft.md");
           return EXIT.ok;
         }
         const results = options.bridge

@@ -32,7 +32,7 @@ export function nodeDirectoryAround(file: string): string | null {
   return null;
 }
 
-export const SEPARATE_KEYS_PAGE = "docs/operate/bridge.md#keep-the-keys-apart";
+export const SEPARATE_KEYS_PAGE = "docs/bridge/bridge.md#keep-the-keys-apart";
 
 /** Warns if a node's process can read a guardian's or a relay's secret. */
 export function warnIfBesideNode(file: string, warn: (text: string) => void): void {

@@ -54,7 +54,7 @@ function wordsOf(rule: Rule, { address }: OwnAdapter): string {
 export function judgeRequirement(application: Hex, rule: Rule, own: OwnAdapter): Finding {
   const { ok, fail, unknown } = findingsOn("installation.required");
   const words = wordsOf(rule, own);
-  const advice = "install the adapter with the steps in docs/build/adapters.md";
+  const advice = "install the adapter with the steps in docs/bridge/adapters.md";
   if (passes(rule, everyVerifier) === false)
     return fail(`${application} can receive no message from ${own.origin}: ${words}`, advice);
   const isBypassed = passes(rule, (one) => one.kind !== "adapter" || one.address !== own.address);
@@ -149,7 +149,7 @@ export function judgeReverse(sender: Hex, rule: Rule, destination: string): Find
   if (!isBypassed) return ok(`${sender} accepts no message from ${destination} without an adapter`);
   return warn(
     `${sender} accepts messages from ${destination} without an adapter, so a forged one can release its tokens`,
-    "protect the reverse direction with a second cluster: see docs/build/adapters.md#the-reverse-direction",
+    "protect the reverse direction with a second cluster: see docs/bridge/adapters.md#the-reverse-direction",
   );
 }
 

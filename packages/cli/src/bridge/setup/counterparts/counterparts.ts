@@ -99,7 +99,7 @@ async function checkTokens(consumer: Consumer): Promise<readonly DoctorCheck[]> 
   if (whyUnpaid === null || !isStrict(consumer.file.bridge)) return checks;
   const unproven = verdicts(UNPROVEN_KEY).fail(
     `nothing shows that a deposit reaches its recipient: ${whyUnpaid}`,
-    "docs/operate/bridge.md says what the simulation needs",
+    "docs/bridge/bridge.md says what the simulation needs",
   );
   return [...checks, unproven];
 }

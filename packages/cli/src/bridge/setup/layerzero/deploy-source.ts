@@ -66,7 +66,7 @@ const UNDEPLOYED = `0x${"1".repeat(40)}`;
  * The instruction to print once the verifier's contract on the destination chain is deployed too.
  */
 export const INSTALL_DVN =
-  "the application's owner: install both halves in the order of docs/build/adapters.md. Do not use lz:oapp:wire for that: it changes both sides at once, which blocks the channel if a packet is in flight. Afterwards add both halves to its configuration, or its next run removes them";
+  "the application's owner: install both halves in the order of docs/bridge/adapters.md. Do not use lz:oapp:wire for that: it changes both sides at once, which blocks the channel if a packet is in flight. Afterwards add both halves to its configuration, or its next run removes them";
 
 const sourceOf = ({ source }: Tree): Tree => (isRecord(source) ? source : {});
 
