@@ -14,7 +14,17 @@ export const MOVED_PAGES: Readonly<Record<string, string>> = {
   "start/tutorial": "bridge/tutorial",
 };
 
-/** For each page, the page that took over some of its sections under the same headings. */
-export const SPLIT_PAGES: Readonly<Record<string, string>> = {
-  "operate/upgrade": "archive/upgrades",
+/** For each page, the pages that took over some of its sections under the same headings. */
+export const SPLIT_PAGES: Readonly<Record<string, readonly string[]>> = {
+  "build/consumers": ["bridge/guards"],
+  "operate/upgrade": ["archive/upgrades"],
+  "reference/glossary": ["bridge/overview"],
+  "start/concepts": ["bridge/overview"],
+};
+
+/** Today's place by the former name, for sections that have a new heading. */
+export const RENAMED_SECTIONS: Readonly<Record<string, string>> = {
+  "build/clients#curl": "build/clients#curl-and-other-languages",
+  "build/clients#python": "build/clients#python-with-sqlite",
+  "operate/other-setups#observer-and-relay": "bridge/services#systemd",
 };

@@ -46,6 +46,10 @@ test.each([
   ["operate/upgrade#what-differs-from-010", "## What differs from 0.1.0"],
   ["operate/theft#recover", "## Recover"],
   ["bridge", "# Run a bridge"],
+  ["build/consumers#replace-a-consumer", "## Replace a consumer"],
+  ["other-setups#observer-and-relay", "## systemd"],
+  ["clients#python", "## Python with SQLite"],
+  ["clients#curl", "## curl and other languages"],
   ["upgrade#roll-back", "## Roll back"],
 ])("the released name %s leads to the same text after a move", async (name, heading) => {
   expect((await done("docs", name)).split("\n")[0]).toBe(heading);

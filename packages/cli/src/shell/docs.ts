@@ -2,7 +2,7 @@ import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { INSTALLATION } from "@quorate/localcluster/apps";
 import { argument, command } from "./command.ts";
-import { MOVED_PAGES, SPLIT_PAGES } from "./docs-moved.ts";
+import { MOVED_PAGES, RENAMED_SECTIONS, SPLIT_PAGES } from "./docs-moved.ts";
 import { CliError, usageError } from "./failure.ts";
 import { table } from "./table.ts";
 
@@ -67,11 +67,13 @@ function findPlace(name: string, pages: readonly string[]): Place {
   const found = names.find((one) => one === wanted || one.endsWith(`/${wanted}`));
   if (found === undefined)
     throw usageError(`there is no page ${JSON.stringify(path)}; there are ${pages.join(", ")}`);
-  const [page = "", section] = (MOVED_PAGES[found] ?? found).split("#");
-  if (anchor === undefined) return { page, anchor: section };
+  const renamed = RENAMED_SECTIONS[`${found}#${anchor ?? ""}`];
+  const [page = "", section] = (renamed ?? MOVED_PAGES[found] ?? found).split("#");
+  if (anchor === undefined || renamed !== undefined) return { page, anchor: section };
   const hasSection = (one: string): boolean =>
     headingsOf(textOf(one)).some((heading) => heading.anchor === anchor);
-  return { page: [page, SPLIT_PAGES[page] ?? page].find(hasSection) ?? page, anchor };
+  const candidates = [page, ...(SPLIT_PAGES[page] ?? [])];
+  return { page: candidates.find(hasSection) ?? page, anchor };
 }
 
 const headingsOf = (text: string): readonly Heading[] =>

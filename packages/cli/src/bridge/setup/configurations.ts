@@ -49,7 +49,7 @@ export function observerConfig(
   refuseOtherConsumer(
     file,
     old ?? {},
-    `observer.json has a route of this name for another consumer: give the new bridge another name. If it replaces that consumer, first end the old route: see docs/build/consumers.md#replace-a-consumer`,
+    `observer.json has a route of this name for another consumer: give the new bridge another name. If it replaces that consumer, first end the old route: see docs/bridge/guards.md#replace-a-consumer`,
   );
   for (const other of routes.filter((route) => route !== old)) {
     if (isSameConsumer(file, other))
