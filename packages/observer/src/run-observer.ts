@@ -80,9 +80,10 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     const { watch } = settings;
     countRpcCalls({ source: settings.source, watch }, environment);
     const openWatch = (watched: WatchedSettings): WatchRunner => {
-      const objectionToRoute = (firstSourceBlock: number): string | null =>
-        approvals.objectionTo(watched, firstSourceBlock);
-      const runner = new WatchRunner(name, watched, { ...environment, objectionToRoute });
+      const runner = new WatchRunner(name, watched, {
+        ...environment,
+        enrolRoute: (firstSourceBlock) => approvals.enrol(watched, firstSourceBlock),
+      });
       runner.open();
       Object.assign(reports, guardTasks(watched, runner, environment));
       return runner;

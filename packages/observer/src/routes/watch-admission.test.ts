@@ -23,11 +23,10 @@ function setUp(standalone: boolean, changeOfNext = {}) {
   const stateFile = scratchFile("observer.db");
   const voting = new RouteAdmission([stateFile]);
   const watches = new WatchAdmission([next, old], voting);
-  const objections = (firstOfNext = 0) => [
-    watches.objectionTo(next, firstOfNext),
-    watches.objectionTo(old, 0),
-  ];
-  return { next, old, voting, objections, history: new RouteHistory(dirname(stateFile)) };
+  const objections = (firstOfNext = 0) =>
+    [watches.enrol(next, firstOfNext), watches.enrol(old, 0)].map((objection) => objection());
+  const history = new RouteHistory(dirname(stateFile));
+  return { next, old, voting, watches, objections, history };
 }
 
 describe("beside an observer", () => {
@@ -69,6 +68,14 @@ describe("without a node", () => {
     ["declares the overlap", { sharedWith: [OLD] }, 0],
   ])("both get approvals if the new route %s", (_, change, firstSourceBlock) => {
     expect(setUp(true, change).objections(firstSourceBlock)).toEqual([null, null]);
+  });
+
+  test("a basic guard, which never asks for approval, still ends an apparent overlap", () => {
+    const { next, old, watches } = setUp(true);
+    const objectionToOld = watches.enrol(old, 0);
+    expect(objectionToOld()).toEqual(TWICE);
+    watches.enrol(next, 101);
+    expect(objectionToOld()).toBeNull();
   });
 
   test("an invalid filter stops only its own route", () => {

@@ -11,6 +11,12 @@ import type { ObserverSettings } from "@quorate/settings";
 import type { RouteAdmission } from "./route-admission.ts";
 
 /**
+ * Why a route's watch must not approve now, or null. It never throws, because a damaged route history
+ * must not stop the watch from pausing.
+ */
+export type Objection = () => string | null;
+
+/**
  * Decides which watches of a process may approve holds. A deposit that two routes cover is genuine
  * for both guards, so a thief could replay it at the second one, and get it approved.
  *
@@ -35,20 +41,27 @@ export class WatchAdmission {
   }
 
   /**
-   * Why the watch of this route must not approve, or null. It never throws, because a damaged route
-   * history must not stop the watch from pausing.
+   * Registers a route whose guard has been read. Call it for a basic guard too, because the guard's
+   * first block can show that its route does not overlap another.
    * @param firstSourceBlock the guard's, which may be later than `source.startBlock`
    */
-  objectionTo(settings: ObserverSettings, firstSourceBlock: number): string | null {
+  enrol(settings: ObserverSettings, firstSourceBlock: number): Objection {
     try {
       const startBlock = Math.max(settings.source.startBlock, firstSourceBlock);
       const route = { ...coverageOf(settings), startBlock };
       this.#configured.set(routeKeyOf(route), route);
-      const overlap =
-        settings.watch?.standalone === true ? this.#overlapOf(route) : this.#refusalOf(route);
+      return () => this.#objectionTo(route, settings.watch?.standalone === true);
+    } catch (error) {
+      return () => describeDoubt(error);
+    }
+  }
+
+  #objectionTo(route: Coverage, isStandalone: boolean): string | null {
+    try {
+      const overlap = isStandalone ? this.#overlapOf(route) : this.#refusalOf(route);
       return overlap && `the watch approves no hold, because ${overlap}`;
     } catch (error) {
-      return `the watch approves no hold, because it cannot rule out an overlapping route: ${messageOf(error)}`;
+      return describeDoubt(error);
     }
   }
 
@@ -61,4 +74,8 @@ export class WatchAdmission {
     const problem = this.#voting.problemOf(route);
     return problem?.isRefused === true ? problem.detail : null;
   }
+}
+
+function describeDoubt(error: unknown): string {
+  return `the watch approves no hold, because it cannot rule out an overlapping route: ${messageOf(error)}`;
 }

@@ -42,3 +42,27 @@ test.each([0, 8])(
     expect((await stateAfter(polls + 6)).approvals).toMatchObject({ waiting: 1 });
   },
 );
+
+test("a basic guard's first source block is passed on, for the overlap rule of other routes", async () => {
+  const stage = new WatchStage([], scratchFile("observer.db"));
+  const { clock, guard, settings } = stage;
+  guard.firstSourceBlock = 101;
+  settings.watch.keyFile = scratchFile("guardian.key");
+  writeFileSync(settings.watch.keyFile, word(7), { mode: 0o600 });
+  const enrolled = [];
+  const runner = new WatchRunner(null, settings, {
+    clock,
+    logger: memoryLogger(),
+    metrics: quietMetrics,
+    post: postTo(() => [...stage.sourceProviders, ...stage.guardProviders], clock),
+    enrolRoute: (firstSourceBlock) => void enrolled.push(firstSourceBlock),
+  });
+  const stop = new AbortController();
+  runner.open();
+  const running = runner.run(stop.signal);
+  await inSimulatedTime(clock, () => clock.sleep(3 * settings.watch.pollMs, {}));
+  const { approvals } = runner.state();
+  stop.abort();
+  await inSimulatedTime(clock, () => running);
+  expect([approvals, enrolled]).toEqual([undefined, [101]]);
+});

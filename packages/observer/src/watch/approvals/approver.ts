@@ -18,7 +18,7 @@ export interface ApproverDependencies extends WatchConnections {
   readonly sourceBlockOf: VerifierDependencies["sourceBlockOf"];
   readonly onRefuted: VerifierDependencies["onRefuted"];
   /** Why no hold of this route may be approved, such as an overlap with another route, or null. */
-  readonly objectionToRoute?: ((firstSourceBlock: number) => string | null) | undefined;
+  readonly objectionToRoute?: (() => string | null) | undefined;
 }
 
 /** The guard's chain, as all checks of one round see it. */
@@ -148,7 +148,7 @@ export class Approver {
   }
 
   #objectionToRoute(): string | null {
-    return this.#deps.objectionToRoute?.(this.#deps.firstSourceBlock) ?? null;
+    return this.#deps.objectionToRoute?.() ?? null;
   }
 
   #lastingOutage(): string | null {
