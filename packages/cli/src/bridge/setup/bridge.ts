@@ -45,8 +45,8 @@ const check = command({
 other half, and simulates one deposit. It looks for overlapping routes in the file's directory.
 With --artifact it compares the code, and with --cluster it checks the trustees' accounts.
 With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
-If the file has "checks": "strict", it fails for that, for an unknown threshold, for an owner that
-is a trustee's account, and unless the simulated deposit reaches its recipient.
+If the file has "checks": "strict", it fails for that, for an unknown threshold, and unless the simulated
+deposit reaches its recipient. With --cluster it then also fails if a trustee's account is the owner.
 It does not ask the watches: see docs/bridge/bridge.md before you fund a guard.
 Exit code 1 if anything differs, or an account can't pay for one call.`,
   run: async (given, out) => {

@@ -1,7 +1,7 @@
 import { readWords } from "@quorate/chain-evm/internal/bridge";
 import { type Charter, valueBitsOf } from "@quorate/core";
 import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
-import { check, type DoctorCheck } from "../../doctor/check.ts";
+import { check, type DoctorCheck, notChecked } from "../../doctor/check.ts";
 import { flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError } from "../../shell/failure.ts";
@@ -112,12 +112,15 @@ export function refuseCharterKeys(file: BridgeFile, trustees: readonly Account[]
 /**
  * Finds an owner that is a trustee's charter account. That key is on a node, which faces the network,
  * and the owner can take all funds. It fails in a strict file, and otherwise warns.
+ * @param trustees undefined without `--cluster`
  */
 export function checkOwnerKey(
   bridge: Bridge,
-  trustees: readonly Account[] = [],
+  trustees: readonly Account[] | undefined,
 ): readonly DoctorCheck[] {
-  const trustee = trustees.find(({ address }) => address === bridge.guard?.owner);
+  if (trustees === undefined && bridge.guard !== undefined && isStrict(bridge))
+    return [notChecked("guard.owner", "whether it is a trustee's account. Give --cluster")];
+  const trustee = trustees?.find(({ address }) => address === bridge.guard?.owner);
   if (trustee === undefined) return [];
   return [
     check(
