@@ -11,6 +11,7 @@ export {
 } from "./guard/compare-with-source.ts";
 export { findStartBlock } from "./guard/find-start-block.ts";
 export { type OpenHold, OpenHolds } from "./guard/open-holds.ts";
+export { type BookEntry, openPaymentBook, type PaymentBook } from "./guard/payment-book.ts";
 export {
   inTurns,
   type OnProgress,
@@ -18,7 +19,6 @@ export {
   type Search,
   type Searched,
   searchGuardEvents,
-  settledHashOf,
 } from "./guard/search-events.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
@@ -56,7 +56,6 @@ export { isAfterEnd, isExcluded } from "./rules/stage.ts";
 export type { CheckVerdict } from "./rules/theft.ts";
 export {
   type Claim,
-  paymentsAmong,
   type ClaimVerdict,
   type FinalTransaction,
 } from "./rules/verdict.ts";

@@ -6,6 +6,8 @@ import {
   type FinalLog,
   findTransaction,
   inTurns,
+  openPaymentBook,
+  type PaymentBook,
   readDeposits,
   routeOf,
   withIds,
@@ -25,7 +27,6 @@ import {
   verifyCursor,
 } from "./export/cursor.ts";
 import { DAY_SECONDS, firstBlockSince, parseDay } from "./export/dates.ts";
-import { openPaymentBook, type PaymentBook } from "./export/payment-book.ts";
 import { COLUMNS, type Listed, readRow, type Row } from "./export/rows.ts";
 import { describeTotal, Totals } from "./export/totals.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
@@ -110,7 +111,8 @@ async function run(given: Given, out: Output): Promise<void> {
   const cursorAt = await cursorsAt(access, access.block);
   const sourceChain = openSourceChain(place);
   const range = await rangeOf(given, { access, place, source, sourceChain }, out);
-  const book = await openPaymentBook(access, given.fromBlock, out);
+  const book = await openPaymentBook(access, given.fromBlock, pacedNotes(out));
+  for (const warning of book.warnings) out.warn(warning);
   const depositedUnit = await depositedUnitOf(sourceChain, place.source.address);
   const sources = { access, place, sourceChain, depositedUnit };
 

@@ -5,11 +5,10 @@ import {
   readSender,
   UNKNOWN_UNIT,
 } from "@quorate/chain-evm/internal/bridge";
-import { decimalOf, type FinalLog } from "@quorate/deposits/internal";
+import { type BookEntry, decimalOf, type FinalLog } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { type GuardAccess, type RoutePlace, transferIn } from "../route-access.ts";
 import { assetOf, timeOf } from "../words.ts";
-import type { BookEntry } from "./payment-book.ts";
 import type { Counted } from "./totals.ts";
 
 /**

@@ -1,16 +1,18 @@
-// Whether the guard has paid, held or settled each deposit, as of one block.
+// Whether the guard has paid, held or settled each deposit, as of one block, for `quorate guard
+// export`. It works from the guard's events, because `standing/reader.ts` costs requests for each
+// deposit.
 
 import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import {
-  type FinalLog,
-  openHoldsAmong,
-  paymentsAmong,
-  settledHashOf,
-} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
-import type { Output } from "../../../shell/terminal.ts";
-import { searchEvents } from "../guard-events.ts";
-import type { GuardAccess } from "../route-access.ts";
+import { paymentsAmong } from "../rules/verdict.ts";
+import type { FinalLog } from "../standing/read-deposits.ts";
+import type { SearchedGuard } from "./completeness.ts";
+import {
+  type OnProgress,
+  openHoldsAmong,
+  searchGuardEvents,
+  settledHashOf,
+} from "./search-events.ts";
 
 export interface BookEntry {
   readonly state: "paid" | "held" | "displaced" | "unpaid";
@@ -28,6 +30,8 @@ export type Closing = PaymentEvent | Extract<GuardEvent, { kind: "settled" }>;
 export interface PaymentBook {
   /** False if the endpoints have omitted events. */
   readonly isComplete: boolean;
+  /** Every reason to doubt the list of events. */
+  readonly warnings: readonly string[];
   /** The payments and settlements that `take` has not yet matched to a deposit, by log hash. */
   readonly unlisted: Map<Hex, Closing>;
   take(log: FinalLog): Promise<BookEntry>;
@@ -35,17 +39,18 @@ export interface PaymentBook {
 
 /** @throws ChainError */
 export async function openPaymentBook(
-  access: GuardAccess,
+  guard: SearchedGuard,
   fromBlock: number | undefined,
-  out: Output,
+  onProgress: OnProgress,
 ): Promise<PaymentBook> {
-  const { history, block } = access;
+  const { history, block } = guard;
   const kinds = ["paid", "unspent", "held", "moved", "settled"] as const;
-  const { events, omission } = await searchEvents(access, { kinds, fromBlock }, out);
+  const searched = await searchGuardEvents(guard, { kinds, fromBlock }, onProgress);
+  const { events, omission, warnings } = searched;
   const byHash = <Event extends Closing>(list: readonly Event[]): Map<Hex, Event> =>
     new Map(list.map((event) => [event.logHash, event]));
   const payments = byHash(paymentsAmong(events));
-  const holds = byHash(await openHoldsAmong(events, access));
+  const holds = byHash(await openHoldsAmong(events, guard));
   const settlements = events.filter((event) => event.kind === "settled");
   const unlisted = byHash([...settlements, ...payments.values()]);
 
@@ -64,7 +69,7 @@ export async function openPaymentBook(
 
   async function take(log: FinalLog): Promise<BookEntry> {
     const payment = payments.get(log.hash);
-    const settledHash = payment ? null : await settledHashOf(access, log.key);
+    const settledHash = payment ? null : await settledHashOf(guard, log.key);
     unlisted.delete(log.hash);
     return {
       state: await stateOf(log, settledHash),
@@ -73,5 +78,5 @@ export async function openPaymentBook(
     };
   }
 
-  return { isComplete: omission === null, unlisted, take };
+  return { isComplete: omission === null, warnings, unlisted, take };
 }
