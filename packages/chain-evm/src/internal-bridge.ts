@@ -120,7 +120,7 @@ export {
 } from "./bridge/setup/transaction-facts.ts";
 export {
   type Overpayment,
-  type SimulatedPayment,
+  type PaymentTrialResult,
   simulateDelivery,
   simulateDeposit,
   simulatePayment,

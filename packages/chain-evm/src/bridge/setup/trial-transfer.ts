@@ -75,7 +75,7 @@ export interface Overpayment {
   readonly moved: bigint;
 }
 
-export interface SimulatedPayment {
+export interface PaymentTrialResult {
   readonly outcome: TrialOutcome | TrialHold;
   readonly overpayment: Overpayment | null;
 }
@@ -194,7 +194,7 @@ export async function simulatePayment(
   chain: AgreedChain,
   { route, consumer, recorder, functionName, assets, delaySeconds, guardians }: PaymentTrial,
   log: ObservedLog,
-): Promise<SimulatedPayment> {
+): Promise<PaymentTrialResult> {
   const isPlanned = "creationData" in consumer;
   const address = isPlanned
     ? getContractAddress({ from: CREATOR, nonce: 1n }).toLowerCase()
@@ -218,7 +218,7 @@ export async function simulatePayment(
     { stateOverrides, calls: [presentation] },
     { blockOverrides, calls: [...approvals, presentation] },
   ];
-  const simulated = await simulate<SimulatedPayment>(chain, blocks, (all) => {
+  const simulated = await simulate<PaymentTrialResult>(chain, blocks, (all) => {
     const results = all.slice(creation.length);
     return {
       outcome: outcomeOf(results, address, assets.length > 0),
@@ -233,7 +233,7 @@ function outcomeOf(
   results: readonly SimulatedCall[],
   consumer: string,
   areTokensReplaced: boolean,
-): SimulatedPayment["outcome"] {
+): PaymentTrialResult["outcome"] {
   const logs = logsOf(results);
   const payment = paymentIn(logs, consumer);
   if (payment !== undefined) return payment;

@@ -5,7 +5,7 @@ import {
   isKept,
   type Overpayment,
   readAssetUnit,
-  type SimulatedPayment,
+  type PaymentTrialResult,
   simulateDelivery,
   simulateDeposit,
   simulatePayment,
@@ -164,7 +164,7 @@ async function checkOfOverpayment(
   );
 }
 
-function paymentOf(outcome: SimulatedPayment["outcome"]): Trial["payment"] {
+function paymentOf(outcome: PaymentTrialResult["outcome"]): Trial["payment"] {
   if (outcome?.kind === "paid" || outcome?.kind === "held") return outcome;
   const why =
     outcome === null
