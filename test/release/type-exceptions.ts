@@ -88,10 +88,12 @@ export const TYPE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "0.5.0 @quorate/engine OrderedNode.metrics.feedWaiting is new and required",
   ],
 
-  "The release said that `ExactNodeClient` may gain methods. Its `NodeClient` had no `outcomes`, and only seems to require it, because it is derived from today's `ExactNodeClient` here.":
+  "The release said that `ExactNodeClient` may gain methods. Its `NodeClient` had no `outcomes` or `recordKey`, and only seems to require them, because it is derived from today's `ExactNodeClient` here.":
     [
       "0.5.0 @quorate/api ExactNodeClient.outcomes is new and required",
+      "0.5.0 @quorate/api ExactNodeClient.recordKey is new and required",
       "0.5.0 @quorate/api NodeClient.outcomes is now optional",
+      "0.5.0 @quorate/api NodeClient.recordKey is now optional",
     ],
 
   "Only Quorate calls these, with values that only Quorate makes.": [

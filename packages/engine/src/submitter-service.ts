@@ -47,7 +47,7 @@ export interface SubmitterDependencies
   /**
    * The garbage collector. It runs in every process, but normally only the elected one collects.
    */
-  readonly collector?: Collector | undefined;
+  readonly collector?: Collector;
   /** Tells which results were removed from etcd. Omitted if no result is ever removed. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
   /**

@@ -13,3 +13,14 @@ export {
   type MemberBox,
   parseClusterFile,
 } from "./cluster-file.ts";
+export { hasStarted } from "./journals/outcome-check.ts";
+export {
+  isOriginalMarker,
+  journalsMarker,
+  keysMarker,
+  keysMarkerPath,
+  markerState,
+  refuseCopiedJournals,
+  removeMarker,
+  writeMarker,
+} from "./journals/unused-marker.ts";

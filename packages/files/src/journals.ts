@@ -4,7 +4,6 @@ export { ACCUSATIONS_REMEDY, readAccusations } from "./journals/accusations.ts";
 export {
   bansPathOf,
   hasRunBefore,
-  hasStarted,
   type NodeFiles,
   verifyOutcomeJournal,
 } from "./journals/outcome-check.ts";
@@ -19,13 +18,3 @@ export {
   verifyDatabase,
 } from "./journals/databases.ts";
 export { VOTE_JOURNAL } from "./journals/vote-journal.ts";
-export {
-  isOriginalMarker,
-  journalsMarker,
-  keysMarker,
-  keysMarkerPath,
-  markerState,
-  refuseCopiedJournals,
-  removeMarker,
-  writeMarker,
-} from "./journals/unused-marker.ts";

@@ -1,15 +1,17 @@
 import { NewerFormatError } from "@quorate/core";
 import {
-  bansPathOf,
-  hasRunBefore,
   isOriginalMarker,
   journalsMarker,
   keysMarkerPath,
+  refuseCopiedJournals,
+  removeMarker,
+} from "@quorate/files/internal";
+import {
+  bansPathOf,
+  hasRunBefore,
   OutcomeReader,
   readAccusations,
-  refuseCopiedJournals,
   refusePrecharterJournal,
-  removeMarker,
 } from "@quorate/files/journals";
 import { findLedgerDamage } from "@quorate/ledger-io";
 import type { Logger } from "@quorate/ports";

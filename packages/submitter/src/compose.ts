@@ -265,7 +265,7 @@ async function compose(
       ...elected,
       ...ports,
       recover: recoverSigner,
-      collector,
+      ...(collector !== undefined && { collector }),
       history: thread,
       retirer,
       abortRequests: store,

@@ -10,6 +10,7 @@ import {
   submitterWatchMetrics,
   trusteeMetrics,
 } from "@quorate/engine";
+import { historyStallGauge } from "@quorate/engine/internal";
 import { createGossipMetrics } from "@quorate/network-libp2p";
 import { observerCounters, observerGauges } from "@quorate/observer";
 import {
@@ -77,6 +78,7 @@ const SOURCES: readonly Source[] = [
   { subject: "Disks", apps: ["node"], declare: diskMetrics },
   { subject: "Growth of the stores", apps: ["node", "submitter"], declare: storageMetrics },
   { subject: "Submission and history", apps: ["submitter"], declare: submitterMetrics },
+  { subject: "Submission and history", apps: ["submitter"], declare: historyStallGauge },
   { subject: "Account, chain and queue", apps: ["submitter"], declare: submitterWatchMetrics },
   { subject: "Retention", apps: ["submitter"], declare: garbageMetrics },
   { subject: "Ledger, where it is kept", apps: ["node", "submitter"], declare: ledgerMetrics },

@@ -1,12 +1,17 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { FEED_FILE, feedPathOf, REVIEW_FILE, reviewPathOf } from "@quorate/files/internal";
+import {
+  FEED_FILE,
+  feedPathOf,
+  refuseCopiedJournals,
+  REVIEW_FILE,
+  reviewPathOf,
+} from "@quorate/files/internal";
 import {
   ACCUSATIONS_REMEDY,
   bansPathOf,
   hasRunBefore,
   readAccusations,
-  refuseCopiedJournals,
   SENDER_FILE,
   SPENT_INDEX,
   spentIndexPathOf,

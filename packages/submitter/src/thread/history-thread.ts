@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { assert } from "@quorate/core";
 import { submitterMetrics } from "@quorate/engine";
-import type { History, HistoryStatus } from "@quorate/engine/internal";
+import { type History, historyStallGauge, type HistoryStatus } from "@quorate/engine/internal";
 import type { LedgerReader } from "@quorate/ledger-io/internal";
-import type { AbortOptions, ChangeSet, Clock, ClusterConfig, Logger } from "@quorate/ports";
+import type { AbortOptions, ChangeSet, Clock, ClusterConfig, Gauge, Logger } from "@quorate/ports";
 import { checkOf, News, type Options } from "@quorate/runtime";
 import { errorOf, Tasks } from "@quorate/runtime/internal";
 import { Link } from "./link.ts";
@@ -67,6 +67,7 @@ export class HistoryThread implements History {
   /** The tasks that watch the thread, until `close`. */
   readonly #supervising: Tasks;
   readonly #gauges: ReturnType<typeof submitterMetrics>;
+  readonly #stalled: Gauge<never>;
   #worker: Worker | null = null;
   #config: ClusterConfig | null = null;
   #newestRevision = 0n;
@@ -82,6 +83,7 @@ export class HistoryThread implements History {
     this.#feeding = new Tasks(dependencies);
     this.#supervising = new Tasks(dependencies);
     this.#gauges = submitterMetrics(dependencies.metrics);
+    this.#stalled = historyStallGauge(dependencies.metrics);
   }
 
   get isCopying(): boolean {
@@ -233,7 +235,7 @@ export class HistoryThread implements History {
         continue;
       }
       this.#pollsMissed++;
-      this.#gauges.historyStalled.set({}, this.#silentSeconds);
+      this.#stalled.set({}, this.#silentSeconds);
       const limit = this.#isStopping ? POLLS_MISSED.stalled : POLLS_MISSED.fatal;
       if (this.#pollsMissed >= limit) throw new Error(this.#stallText);
       if (this.#pollsMissed === POLLS_MISSED.stalled)
@@ -257,7 +259,7 @@ export class HistoryThread implements History {
   #take(report: ThreadReport): void {
     if (this.#isStalled) this.#deps.logger.info("the history thread answers again");
     this.#pollsMissed = 0;
-    this.#gauges.historyStalled.set({}, 0);
+    this.#stalled.set({}, 0);
     this.#report = report;
     this.#deps.metrics.apply(report.metrics);
     if (this.#hasNews) this.#news.tell();

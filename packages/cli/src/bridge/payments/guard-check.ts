@@ -58,7 +58,11 @@ export async function runComparison(
   return found;
 }
 
-const jsonOf = ({ fromBlock, compared, findings, incomplete }: Comparison): object => ({
+interface CheckJson extends Pick<Comparison, "fromBlock" | "compared" | "incomplete"> {
+  readonly findings: readonly (Omit<Finding, "timeSeconds"> & { readonly time: string | null })[];
+}
+
+const jsonOf = ({ fromBlock, compared, findings, incomplete }: Comparison): CheckJson => ({
   fromBlock,
   compared,
   findings: findings.map(({ timeSeconds, ...finding }) => ({

@@ -3,17 +3,16 @@ import { mkdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { PeerId } from "@quorate/core";
 import {
-  hasRunBefore,
   hasStarted,
   journalsMarker,
   keysMarker,
   keysMarkerPath,
   markerState,
-  OutcomeReader,
   refuseCopiedJournals,
   removeMarker,
   writeMarker,
-} from "@quorate/files/journals";
+} from "@quorate/files/internal";
+import { hasRunBefore, OutcomeReader } from "@quorate/files/journals";
 import { NEW_LOG } from "@quorate/provision/internal";
 import { type NodeSettings, replaceFile } from "@quorate/settings";
 import { beginJournal } from "@quorate/settings/internal";

@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
 import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/files";
-import { keysMarker, writeMarker } from "@quorate/files/journals";
+import { keysMarker, writeMarker } from "@quorate/files/internal";
 import { listenAddressFor } from "@quorate/ports";
 import { LIST_FILE } from "@quorate/precharter/old-ids";
 import { type ClusterPlace, type Member, makeMember, writeCluster } from "@quorate/provision";

@@ -214,10 +214,6 @@ export function submitterMetrics(factory: MetricsFactory) {
       name: "projector_lag_revisions",
       help: "etcd revisions that are not in PostgreSQL yet.",
     }),
-    historyStalled: factory.gauge({
-      name: "history_thread_stalled_seconds",
-      help: "How long the thread that writes history and the ledger has not answered.",
-    }),
     historyRestarts: factory.counter({
       name: "history_restarts_total",
       help: "Times that the projection of history restarted, because etcd was replaced or restored, or had compacted revisions that were not projected yet.",
