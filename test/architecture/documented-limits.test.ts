@@ -21,7 +21,8 @@ function sizeOf(constant: string, source: string): number {
 }
 
 test("each size in the table of limits is that of its constant", () => {
-  const lines = read("docs/reference/limits.md").match(/^\| (?!Limit \|).*$/gm);
+  const [, tables] = read("docs/reference/limits.md").split("\n## Queues and batches\n");
+  const lines = tables.match(/^\| (?!Limit \|).*$/gm);
   const rows = lines.map((line) => {
     const [, size, constant, path] = /\| ([\d,]+) \|.*\| `(.+)` \| `(.+)` \|$/.exec(line);
     return { constant, path, size: Number(size.replaceAll(",", "")) };

@@ -212,7 +212,9 @@ test("the tables of docs/reference/settings.md are what the schemas say", async 
   });
   const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
   const page = join(import.meta.dirname, "../../../docs/reference/settings.md");
-  const [introduction] = readFileSync(page, "utf8").split("\n## ");
+  const text = readFileSync(page, "utf8");
+  const [introduction] = text.split("\n## ");
+  const polling = text.slice(text.indexOf("\n## Polling\n"));
   const sections = tables.map(([title, rows]) => `\n## ${title}\n\n${head}${rows.join("")}`);
-  await expect(introduction + sections.join("")).toMatchFileSnapshot(page);
+  await expect(introduction + sections.join("") + polling).toMatchFileSnapshot(page);
 });

@@ -11,13 +11,18 @@ export const MOVED_PAGES: Readonly<Record<string, string>> = {
   "operate/migrate": "archive/migrate",
   "operate/tasks": "bridge/tasks",
   "operate/theft": "bridge/theft",
+  "reference/files": "reference/limits#files-that-you-save",
+  "reference/polling": "reference/settings#polling",
   "start/tutorial": "bridge/tutorial",
 };
 
 /** For each page, the pages that took over some of its sections under the same headings. */
 export const SPLIT_PAGES: Readonly<Record<string, readonly string[]>> = {
+  "build/clients": ["build/command-line", "reference/limits"],
   "build/consumers": ["bridge/guards"],
+  "operate/cluster": ["reference/limits"],
   "operate/upgrade": ["archive/upgrades"],
+  "reference/api": ["reference/limits"],
   "reference/glossary": ["bridge/overview"],
   "start/concepts": ["bridge/overview"],
 };
@@ -27,4 +32,5 @@ export const RENAMED_SECTIONS: Readonly<Record<string, string>> = {
   "build/clients#curl": "build/clients#curl-and-other-languages",
   "build/clients#python": "build/clients#python-with-sqlite",
   "operate/other-setups#observer-and-relay": "bridge/services#systemd",
+  "reference/api#limits": "reference/limits#requests",
 };

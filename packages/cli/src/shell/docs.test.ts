@@ -8,9 +8,9 @@ test("the manual's pages are listed, and found by each spelling", async () => {
 });
 
 test("a section comes with its subsections, and without the next one", async () => {
-  const text = await done("docs", "build/clients#a-file-of-votes");
-  expect(text).toMatch(/^### A file of votes\n[^]*#### Repeat a file/);
-  expect(text).not.toContain("### Export results");
+  const text = await done("docs", "build/command-line#a-file-of-votes");
+  expect(text).toMatch(/^## A file of votes\n[^]*### Repeat a file/);
+  expect(text).not.toContain("## Export results");
 });
 
 test("an unknown page or section is answered with those that exist", async () => {
@@ -50,6 +50,9 @@ test.each([
   ["other-setups#observer-and-relay", "## systemd"],
   ["clients#python", "## Python with SQLite"],
   ["clients#curl", "## curl and other languages"],
+  ["build/clients#a-file-of-votes", "## A file of votes"],
+  ["reference/api#overload", "## Overload"],
+  ["polling", "## Polling"],
   ["upgrade#roll-back", "## Roll back"],
 ])("the released name %s leads to the same text after a move", async (name, heading) => {
   expect((await done("docs", name)).split("\n")[0]).toBe(heading);
