@@ -45,3 +45,21 @@ test.each([
   const deposit = { key: word(9), logHash: OWN, log: null, block: null, attempts: [1] };
   expect(await readerOf(paidHash, settledHash).standingOf(deposit)).toMatchObject({ stage });
 });
+
+// The key is spent, and the recorder has the deposit's own hash. So only the adapter can tell.
+test.each([
+  ["has attested it", "paid", true, false],
+  ["has attested another message", "displaced", false, false],
+  ["has attested another message, and accepts this one too", "recorded", false, true],
+  ["no longer shows what it attested", "paid", null, false],
+])("a deposit whose adapter %s is %s", async (_, stage, isAttested, isRepeatable) => {
+  const consumer = {
+    facts: { isGuard: false },
+    isSpent: async () => true,
+    findAttempt: async () => 1,
+  };
+  const adapter = { isRepeatable, hasAttested: async () => isAttested };
+  const reader = new StandingReader({ head: { number: 5n }, consumer, adapter });
+  const deposit = { key: word(9), logHash: OWN, log: {}, block: null, attempts: [1] };
+  expect(await reader.standingOf(deposit)).toMatchObject({ stage });
+});
