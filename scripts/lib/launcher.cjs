@@ -20,11 +20,14 @@ const MIB = 2 ** 20;
  */
 const HEAPS = {
   service: { youngBytes: 64 * MIB, oldBytes: 130 * MIB },
+  // Its history thread has a heap of its own.
+  submitter: { youngBytes: 32 * MIB, oldBytes: 100 * MIB },
   command: { youngBytes: 32 * MIB, oldBytes: 48 * MIB },
   vote: { youngBytes: 8 * MIB, oldBytes: 24 * MIB },
 };
 const COMMAND_HEAP = process.argv.includes("vote") ? HEAPS.vote : HEAPS.command;
-const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename) ? COMMAND_HEAP : HEAPS.service;
+const SERVICE_HEAP = __filename.endsWith("submitter.cjs") ? HEAPS.submitter : HEAPS.service;
+const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename) ? COMMAND_HEAP : SERVICE_HEAP;
 /** How far the old generation may outgrow its live objects. The least keeps a large heap from collecting all the time. */
 const GROWTH_PERCENT = { least: 25, most: 100 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
