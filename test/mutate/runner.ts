@@ -16,7 +16,7 @@ const cpuMs = (): number => (process.cpuUsage().user + process.cpuUsage().system
 const stryker = (globalThis["__stryker__"] ??= {});
 const coverage = (stryker.mutantCoverage = { static: {}, perTest: {} });
 
-const socket = connect(process.env["QUORATE_MUTATE_SOCKET"]);
+const socket = connect(process.env["MUTATE_SOCKET"]);
 const requests = createInterface({ input: socket })[Symbol.asyncIterator]();
 socket.write(`${process.pid}\n`);
 

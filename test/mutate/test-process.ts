@@ -71,7 +71,7 @@ async function startWorker({ root, scratch }: Copy): Promise<Worker> {
     cwd: root,
     env: {
       ...process.env,
-      QUORATE_MUTATE_SOCKET: path,
+      MUTATE_SOCKET: path,
       TMPDIR: scratch,
       NODE_COMPILE_CACHE: join(scratch, "compiled"),
     },
