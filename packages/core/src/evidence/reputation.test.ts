@@ -140,6 +140,26 @@ describe("reputation, in figures", () => {
     expect(fold(good.slice(0, 1_300), worst).penalty).toBeGreaterThan(0);
   });
 
+  const stillAbsent = (atMs: number): ReputationEvent => ({ kind: "still-absent", atMs });
+  const day = (number: number): number => T0_MS + number * DAY_MS;
+  const twice = [silence(day(0)), silence(day(0))];
+  test.for([
+    ["a new trustee has the full score", [], 0, 1],
+    ["the penalty halves every 7 days", twice, 14, 0.95],
+    ["a new absence adds to the decayed penalty", [...twice, silence(day(7))], 7, 0.8],
+    ["a further silence adds nothing", [...twice, stillAbsent(day(0))], 0, 0.8],
+    ["a further silence keeps the penalty at 0.1", [...twice, stillAbsent(day(14))], 14, 0.9],
+    ["a further silence is not backdated", [...twice, stillAbsent(day(-7))], 0, 0.8],
+    ["a good vote multiplies the penalty by 0.99", [...twice, { kind: "good-conduct" }], 0, 0.802],
+  ] as const)("%s", ([, list, days, score]) => {
+    expect(scoreAt(fold(list), day(days))).toBeCloseTo(score, 12);
+  });
+
+  test("a penalty after a clean record decays from its own time", () => {
+    const state = fold([silence(day(0))], { ...SPOTLESS, penaltyAtMs: day(7) });
+    expect(scoreAt(state, day(7))).toBeCloseTo(0.95, 12);
+  });
+
   test("an event that is dated before the last one counts as at the last one", () => {
     const inOrder = fold([silence(T0_MS + DAY_MS), silence(T0_MS + DAY_MS)]);
     expect(fold([silence(T0_MS + DAY_MS), silence(T0_MS)])).toEqual(inOrder);

@@ -53,4 +53,6 @@ test("compaction never passes the projector, nor the newest revisions", () => {
   expect(compactionTarget({ revision: 1_000n, position: 1_000n }, 0)).toBe(1_000n);
   expect(compactionTarget({ revision: 1_000n, position: null }, 0)).toBeNull();
   expect(compactionTarget({ revision: 50n, position: 50n }, 100)).toBeNull();
+  expect(compactionTarget({ revision: 101n, position: 50n }, 100)).toBeNull();
+  expect(compactionTarget({ revision: 102n, position: 50n }, 100)).toBe(2n);
 });
