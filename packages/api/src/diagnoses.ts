@@ -15,7 +15,7 @@ export const DIAGNOSED_REMEDIES = {
   "etcd-full":
     "etcd runs, but is full, and refuses all writes. A running submitter frees what it can, and reports if that is too little. See docs/operate/recovery.md#when-etcd-is-full",
   "etcd-no-quorum":
-    "This etcd member runs, but can't reach a majority. Start the other members, or reconnect their peer ports.",
+    "This etcd member runs, but may not reach a majority. Start the other members, or reconnect their peer ports. If they are connected, check the load on their machines and on this one.",
   "etcd-no-users":
     "If other members have users, replace this stray one: docs/operate/etcd.md#replace-a-member. If all have lost their data, restore a backup. If etcd is new, run quorate cluster secure-etcd DIR, or remove etcd.userName and etcd.passwordFile.",
   "etcd-outdated-hosts":

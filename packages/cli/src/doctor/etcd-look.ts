@@ -39,9 +39,10 @@ export async function lookAtEtcd(
   self: PeerId | null,
 ) {
   let uninitialised = false;
-  const [etcdVersions, faults, etcdClocks, config] = await Promise.all([
+  const findFaults = () => findMemberFaults(settings, clock, peekEtcdSize(settings));
+  const [etcdVersions, firstFaults, etcdClocks, config] = await Promise.all([
     checkEtcdVersions(settings.etcd),
-    findMemberFaults(settings, clock, peekEtcdSize(settings)),
+    findFaults(),
     // Over TLS, reading etcd's clock works only if `fetch` trusts its CA. The other nodes' clocks
     // are read too.
     Promise.all(
@@ -57,6 +58,9 @@ export async function lookAtEtcd(
       }
     }),
   ]);
+  // If etcd has served the charters, the members' probe may only have timed out on a busy machine.
+  const isDoubtful = config.ok && firstFaults.some(({ stopsWork }) => stopsWork);
+  const faults = isDoubtful ? await findFaults() : firstFaults;
   const isUp = faults.every(({ stopsWork }) => !stopsWork) || config.ok || uninitialised;
   const presence = config.ok
     ? await probe((signal) => tally.readPresence({ signal }))

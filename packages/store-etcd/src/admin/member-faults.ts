@@ -99,11 +99,14 @@ function outageOf({ failures, strays }: Survey, running: readonly string[]): Mem
 
 /**
  * Diagnoses a host's failure. A member without a quorum times out just like an unreachable one, so
- * `running` tells the two apart.
+ * `running` tells the two apart. It does not prove a lost quorum, because an overloaded member
+ * times out too.
  */
 function causeOf({ url, error }: HostFailure, running: readonly string[]) {
-  if (error.diagnosis === "etcd-no-quorum" || running.includes(url))
+  if (error.diagnosis === "etcd-no-quorum")
     return { diagnosis: "etcd-no-quorum", reason: "it runs, but has no quorum" };
+  if (running.includes(url))
+    return { diagnosis: "etcd-no-quorum", reason: "it runs, but has no quorum or is too slow" };
   // Use a fixed text, because gRPC's timeout message differs at each poll.
   const reason = error.code === "TIMEOUT" ? "timeout" : reasonOf(error);
   return { diagnosis: error.diagnosis ?? "etcd-unreachable", reason };
