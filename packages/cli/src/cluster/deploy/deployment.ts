@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { SubmitterSettings } from "@quorate/settings";
 import { CliError } from "../../shell/failure.ts";
 import { type ClusterDirectory, openClusterDirectory } from "../create/cluster-directory.ts";
+import { CLUSTER_FILE } from "../join/publish.ts";
 
 /** A cluster's directory in etcd mode, as it is after the steps so far. */
 export interface EtcdDeployment extends ClusterDirectory {
@@ -26,6 +27,6 @@ export async function openEtcdDeployment(directory: string): Promise<EtcdDeploym
     settings,
     submitterFile,
     nodeFiles: [...configs.values()].filter((file) => file !== submitterFile),
-    mayBeInUse: existsSync(join(directory, "cluster.json")) || existsSync(settings.chartersFile),
+    mayBeInUse: existsSync(join(directory, CLUSTER_FILE)) || existsSync(settings.chartersFile),
   };
 }

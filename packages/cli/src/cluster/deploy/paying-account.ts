@@ -53,14 +53,10 @@ async function payerOf({ charter, settings }: ClusterDirectory) {
 
 /** Runs `doctor`'s check of the balance, so that both commands agree on what is enough. */
 async function readBalance({ charter, settings }: ClusterDirectory, address: EvmAddress) {
-  const { rpcUrls, chainId, contractAddress, finality, pollMs, leastTipGwei = 0 } = settings.chain;
+  const { rpcUrls, chainId, contractAddress, finality, pollMs, timeoutMs } = settings.chain;
   const clock = systemClock();
-  const feePolicy = { minPriorityFeeWei: weiOfGwei(leastTipGwei) };
-  const {
-    clusterId,
-    chain: { timeoutMs },
-  } = settings;
-  const place = { chainId, contractAddress, clusterId, timeoutMs, feePolicy };
+  const feePolicy = { minPriorityFeeWei: weiOfGwei(settings.chain.leastTipGwei ?? 0) };
+  const place = { chainId, contractAddress, clusterId: settings.clusterId, timeoutMs, feePolicy };
   const open = (urls: readonly string[]) =>
     createEvmChain({ ...place, rpcUrls: urls }, { clock, logger: SILENT });
   const chain = open(rpcUrls);

@@ -83,7 +83,8 @@ function bftSettings({ file, earlierFile }: Joining, existing: Config): Config {
     ...groupOf(existing["sender"]),
   };
   const peers = updatedList(consensus["peers"], peersOf(earlierFile), peersOf(file));
-  return { order: "trustees", consensus: { ...consensus, peers }, ...unlessEmpty({ sender }) };
+  const hasSender = Object.keys(sender).length > 0;
+  return { order: "trustees", consensus: { ...consensus, peers }, ...(hasSender && { sender }) };
 }
 
 const peersOf = (file: ClusterFile | null): readonly string[] =>
@@ -154,6 +155,3 @@ const stated = (settings: Config): Config =>
   Object.fromEntries(
     Object.entries(settings).filter(([, value]) => value !== undefined && value !== null),
   );
-
-const unlessEmpty = (groups: Readonly<Record<string, Config>>): Config =>
-  Object.fromEntries(Object.entries(groups).filter(([, group]) => Object.keys(group).length > 0));

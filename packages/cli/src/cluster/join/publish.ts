@@ -61,7 +61,7 @@ export async function publishClusterFile(
   const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
   const path = join(directory, CLUSTER_FILE);
   const earlier = readEarlierFile(path, charter);
-  const cards = await readMembers(directory, charter);
+  const cards = await readCards(directory, charter);
   const [firstNodeFile = ""] = configs.values();
   const chain = chainOf(settings, configs.get("submitter") ?? firstNodeFile);
   if ("nodeId" in settings)
@@ -127,7 +127,7 @@ export async function keepAdmittedCard(folder: string, cardFile: string): Promis
  * The founders, and then the later trustees. An admitted card overrides the first charter, so a
  * replaced key gets no box even if cluster.json was deleted.
  */
-async function readMembers(directory: string, charter: Charter): Promise<readonly Card[]> {
+async function readCards(directory: string, charter: Charter): Promise<readonly Card[]> {
   const members = new Map<string, Card>();
   for (const trustee of charter.trustees)
     members.set(trustee.nodeId, { trustee, address: plannedAddress(directory, trustee.nodeId) });
