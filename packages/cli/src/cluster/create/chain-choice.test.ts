@@ -144,5 +144,5 @@ test("a node that gets no URL of the submitter is named", async () => {
   await done("trustee", "create", "emil", "--address", "/ip4/192.0.2.5/tcp/4001", "--out", at("e"));
   const words = ["cluster", "create", at("e/card.json"), "-t", "1", "--out", at("y")];
   const { stderr } = await quorate(...words, "--etcd=http://192.0.2.1", ...(await rpcOf(MAINNET)));
-  expect(stderr).toContain("the node.json of emil has no URL of the submitter");
+  expect(stderr).toContain("note: the node.json of emil has no URL of the submitter");
 });

@@ -45,7 +45,7 @@ import {
   hasSubmitter,
   writeComposeFiles,
 } from "./compose-files.ts";
-import { handOutWarnings } from "./hand-out.ts";
+import { adviseOnHandOut } from "./hand-out.ts";
 import { VALUE_BITS } from "./value-bits.ts";
 
 /** The local servers that a new cluster uses unless flags name others. */
@@ -179,8 +179,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     terminal.warn(
       "your RPC headers file is not in the configurations, because other trustees receive them. Set rpcHeadersFile for each process that needs it",
     );
-  if (!isRehearsal)
-    for (const text of handOutWarnings(place, planned.value.files)) terminal.warn(text);
+  if (!isRehearsal) adviseOnHandOut(place, planned.value.files, terminal);
   if (isRehearsal && !isCompose)
     terminal.warn(
       `${options.out} holds the keys of all trustees, so this machine alone can decide anything. For a real cluster, each trustee runs: ${COMMAND} trustee create`,

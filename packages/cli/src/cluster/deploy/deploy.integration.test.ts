@@ -112,7 +112,7 @@ describe("in etcd mode", () => {
     expect(stdout).toMatch(/^ledger +done/m);
     expect(stderr).toContain("http://one.example:7600 is plain HTTP");
     expect(stderr).toContain("give --submitter-listen 0.0.0.0:7600");
-    expect(stderr).toContain("Give --node-urls");
+    expect(stdout).toContain("add --node-urls");
     expect(stderr).toContain("Add --pay-with FILE");
   });
 

@@ -134,7 +134,7 @@ async function* etcdSteps(inputs: Inputs, out: Output): AsyncGenerator<Step> {
   const open = () => openEtcdDeployment(inputs.directory);
   if (inputs.etcdHosts !== undefined) await nameMembers(await open(), inputs.etcdHosts);
   yield await placeSubmitter(await open(), inputs, out);
-  yield await ensureLedger(await open(), inputs, out);
+  yield await ensureLedger(await open(), inputs);
   yield await ensureCertificates(await open(), out);
   yield await writeMemberConfigs(await open(), inputs.quotaBytes);
   const users = await ensureUsers(await open(), out);
@@ -188,7 +188,7 @@ function nextSteps(directory: string, clusterFile: string, hasSubmitter: boolean
       ? [`- Start the submitter: ${COMMAND} submitter --config ${submitterFile}`]
       : []),
     `- Send ${clusterFile} to each trustee. Tell it the fingerprint by another channel, such as a call.`,
-    `- Each trustee runs in its directory: ${COMMAND} trustee join cluster.json --fingerprint FINGERPRINT --rpc ITS_ENDPOINTS`,
+    `- Each trustee runs: ${COMMAND} trustee join cluster.json --dir ITS_DIRECTORY --fingerprint FINGERPRINT --rpc ITS_ENDPOINTS`,
     ...(offline.length > 0 ? [`- Keep ${offline.join(" and ")} offline.`] : []),
   ].join("\n");
 }

@@ -101,7 +101,6 @@ export async function placeSubmitter(
 export async function ensureLedger(
   cluster: EtcdDeployment,
   choices: SubmitterChoices,
-  out: Output,
 ): Promise<Step> {
   const { done, skipped } = outcomesOf("ledger");
   const { submitterFile, nodeFiles, settings } = cluster;
@@ -119,11 +118,11 @@ export async function ensureLedger(
     await updateConfig(submitterFile, "ledger", { keyFile: LEDGER_KEY_FILE, sources });
   } else if (choices.nodeUrls !== undefined)
     await updateConfig(submitterFile, "ledger", { sources });
-  if (sources.length === 0)
-    out.warn(
-      "the submitter knows no node's URL, so after a restore of PostgreSQL it can't fetch the ledger's missing entries. Give --node-urls, now or later",
-    );
-  return done("on");
+  return done(
+    sources.length === 0
+      ? "on. To recover it after a restore of PostgreSQL, add --node-urls"
+      : "on",
+  );
 }
 
 /** Warns if PostgreSQL does not answer. That stops no step, because it may run elsewhere. */

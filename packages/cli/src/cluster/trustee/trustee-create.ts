@@ -157,6 +157,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
       ? [
           `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
           `or, if the cluster runs already, hand it to a trustee, who proposes it: ${COMMAND} trustee add card.json`,
+          `in that case also hand it to the operator, who adds you to cluster.json: ${COMMAND} cluster admit DIR card.json`,
           `once you have cluster.json and its fingerprint: ${joinCommand(out, signer)}`,
           `if you get a directory instead, copy all of it into ${out}, without overwriting any of your files`,
           ...(signer === null ? [] : [setSignerStep(signer, out)]),
@@ -258,7 +259,9 @@ export function checkAddress(address: string): void {
   if (/^\/\w+\/[0.:]+\//.test(address))
     throw usageError("--address is what the others dial: give this machine's name or IP address");
   if (!/^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/.test(address))
-    throw usageError("--address must be like /dns4/node.example/tcp/4001, without a peer id");
+    throw usageError(
+      "--address must be like /dns4/node.example/tcp/4001 or /ip4/203.0.113.7/tcp/4001, without a peer id",
+    );
   const [, kind, host = ""] = address.split("/");
   if ((kind === "ip4" || kind === "ip6") && kind !== `ip${isIP(host)}`)
     throw usageError(
