@@ -12,6 +12,7 @@ export {
 export { findStartBlock } from "./guard/find-start-block.ts";
 export { type OpenHold, OpenHolds } from "./guard/open-holds.ts";
 export { type BookEntry, openPaymentBook, type PaymentBook } from "./guard/payment-book.ts";
+export { findReleasedHolds } from "./guard/released-holds.ts";
 export {
   inTurns,
   type OnProgress,
@@ -20,6 +21,7 @@ export {
   type Searched,
   searchGuardEvents,
 } from "./guard/search-events.ts";
+export { judgeSettlement, type SettlementRefusal } from "./guard/settlement.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
 export { describeMissingGuard } from "./pause/channel.ts";

@@ -1,7 +1,7 @@
 // The owner's commands that change who approves holds, and how many approvals a hold needs.
 
 import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { inTurns, openHoldsAmong } from "@quorate/deposits/internal";
+import { findReleasedHolds } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
@@ -65,10 +65,7 @@ export const setApprovals = printing(
   "A higher number applies at once. A lower one needs an announcement, and --threshold to check it.",
 );
 
-/**
- * Refuses to lower the number of required approvals if that would release a held payment. A payment
- * that only some guardians have approved may be a forgery that the others reject.
- */
+/** Refuses to lower the number of required approvals if that may release a held payment. */
 async function refuseRelease(
   access: GuardAccess,
   change: {
@@ -80,20 +77,13 @@ async function refuseRelease(
 ): Promise<void> {
   const { required, before, fromBlock } = change;
   const advice = "Verify the holds with `quorate guard check`, and then add --release-holds";
-  const { events, omission } = await searchEvents(
-    access,
-    { kinds: ["held", "moved"], fromBlock },
-    out,
-  );
-  if (omission !== null)
+  const searched = await searchEvents(access, { kinds: ["held", "moved"], fromBlock }, out);
+  const found = await findReleasedHolds(access, searched, { required, before });
+  if (found.kind === "incomplete")
     throw new CliError(
       `the list of holds is incomplete, so a lower k (the number of approvals that release a hold) may release a forgery. ${advice}`,
     );
-  const judged = await inTurns(await openHoldsAmong(events, access), async ({ logHash }) => {
-    const { length } = await access.history.guard.approversOf(logHash, access.block);
-    return length >= required && length < before ? [logHash] : [];
-  });
-  const released = judged.flat();
+  const released = found.logHashes;
   if (released.length > 0)
     throw new CliError(
       `the approval threshold k = ${required} would release holds that lack approvals now, and may be forged: ${released.length} in all, such as ${released[0]}. ${advice}`,
