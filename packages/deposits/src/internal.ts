@@ -17,8 +17,7 @@ export {
   inTurns,
   type OnProgress,
   openHoldsAmong,
-  type Search,
-  type Searched,
+  type Reporter,
   searchGuardEvents,
 } from "./guard/search-events.ts";
 export { judgeSettlement, type SettlementRefusal } from "./guard/settlement.ts";

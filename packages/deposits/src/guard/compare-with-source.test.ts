@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isClean, obstacleToResume } from "./compare-with-source.ts";
+import { compareWithSource, isClean, obstacleToResume } from "./compare-with-source.ts";
 
 const recent = (verdict) => ({ verdict, isOld: false, isSettled: false });
 const old = (verdict, isSettled = false) => ({ verdict, isOld: true, isSettled });
@@ -19,3 +19,22 @@ test.each([
     expect([isClean(comparison), obstacleToResume(comparison)]).toEqual([clean, obstacle]);
   },
 );
+
+test("a comparison that fails has already reported the search's warnings", async () => {
+  const held = { kind: "held", logHash: "0x01", at: { block: 6 } };
+  const history = {
+    listingProblems: ["an endpoint omits logs"],
+    events: () => [{ from: 5, found: [held] }],
+    guard: { holdOf: () => Promise.reject(new Error("the endpoint is down")) },
+  };
+  const guard = { history, status: { isPaused: true } };
+  const warnings = [];
+  const reporter = { onProgress: () => {}, onWarning: (text) => warnings.push(text) };
+  const comparison = compareWithSource(guard, {}, { fromBlock: 1, stall: null }, reporter);
+  await expect(comparison).rejects.toThrow("the endpoint is down");
+  expect(warnings).toEqual([
+    expect.stringContaining("events before block 5 are not searched"),
+    "an endpoint omits logs",
+    expect.stringContaining("present pause is not listed"),
+  ]);
+});

@@ -12,8 +12,8 @@ import type { Units } from "../standing/units.ts";
 import type { SearchedGuard } from "./completeness.ts";
 import {
   inTurns,
-  type OnProgress,
   openHoldsAmong,
+  type Reporter,
   searchGuardEvents,
   settledHashOf,
 } from "./search-events.ts";
@@ -53,7 +53,6 @@ export interface Comparison {
   readonly findings: readonly Finding[];
   /** Why the endpoints may have omitted payments or holds. Null if there is no sign of that. */
   readonly incomplete: string | null;
-  readonly warnings: readonly string[];
   /**
    * The block of a move whose earlier recorder the endpoints cannot name, so that everything before
    * it is treated as old. Null if there is no such move.
@@ -82,12 +81,13 @@ export async function compareWithSource(
   guard: ComparedGuard,
   source: GuardSource,
   { fromBlock, isOfPresentCluster = false, stall }: Scope,
-  onProgress: OnProgress,
+  reporter: Reporter,
 ): Promise<Comparison> {
   const kinds = ["paid", "unspent", "held", "moved", "resumed"] as const;
-  const searched = await searchGuardEvents(guard, { kinds, fromBlock }, onProgress);
+  const searched = await searchGuardEvents(guard, { kinds, fromBlock }, reporter);
   const { events, omission } = searched;
   const lateStart = omission === null ? whyStartIsLate(events, guard, fromBlock) : null;
+  if (lateStart !== null) reporter.onWarning(lateStart);
   // If the event search started too late, `guard resume` treats the check as incomplete instead of
   // only warning. After a resume, watches ignore all earlier payments.
   const incomplete = stall ?? omission ?? (isOfPresentCluster ? lateStart : null);
@@ -101,7 +101,7 @@ export async function compareWithSource(
   let compared = 0;
   const judged = await inTurns(claims, async (claim): Promise<Finding[]> => {
     const verdict = await judge(claim, guard, source);
-    onProgress(`compared ${++compared} of ${claims.length}`);
+    reporter.onProgress(`compared ${++compared} of ${claims.length}`);
     if (verdict === "true") return [];
     const timeSeconds = await guard.history.timeOf(claim.at.block);
     const unit = await guard.units.of(claim.asset);
@@ -113,7 +113,6 @@ export async function compareWithSource(
     compared,
     findings: judged.flat(),
     incomplete,
-    warnings: lateStart === null ? searched.warnings : [...searched.warnings, lateStart],
     unreadMoveBlock: firstRecorder === null ? moveBlock : null,
   };
 }

@@ -25,7 +25,9 @@ test.each([
   [{ paid: FORGED, settled: OWN }, "paid", true],
   [{ paid: OWN, settled: FORGED }, "paid", false],
 ])("a deposit at a guard with %j is %s", async (views, state, isSettled) => {
-  const book = await openPaymentBook(guardWith(views), 0, () => {});
+  const warnings = [];
+  const reporter = { onProgress: () => {}, onWarning: (text) => warnings.push(text) };
+  const book = await openPaymentBook(guardWith(views), 0, reporter);
   expect(await book.take({ key: "0x0a", hash: OWN })).toEqual({ state, isSettled });
-  expect(book.warnings).toContain("an endpoint omits logs");
+  expect(warnings).toContain("an endpoint omits logs");
 });

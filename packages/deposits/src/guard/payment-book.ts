@@ -8,8 +8,8 @@ import { paymentsAmong } from "../rules/verdict.ts";
 import type { FinalLog } from "../standing/read-deposits.ts";
 import type { SearchedGuard } from "./completeness.ts";
 import {
-  type OnProgress,
   openHoldsAmong,
+  type Reporter,
   searchGuardEvents,
   settledHashOf,
 } from "./search-events.ts";
@@ -30,8 +30,6 @@ export type Closing = PaymentEvent | Extract<GuardEvent, { kind: "settled" }>;
 export interface PaymentBook {
   /** False if the endpoints have omitted events. */
   readonly isComplete: boolean;
-  /** Every reason to doubt the list of events. */
-  readonly warnings: readonly string[];
   /** The payments and settlements that `take` has not yet matched to a deposit, by log hash. */
   readonly unlisted: Map<Hex, Closing>;
   take(log: FinalLog): Promise<BookEntry>;
@@ -41,12 +39,11 @@ export interface PaymentBook {
 export async function openPaymentBook(
   guard: SearchedGuard,
   fromBlock: number | undefined,
-  onProgress: OnProgress,
+  reporter: Reporter,
 ): Promise<PaymentBook> {
   const { history, block } = guard;
   const kinds = ["paid", "unspent", "held", "moved", "settled"] as const;
-  const searched = await searchGuardEvents(guard, { kinds, fromBlock }, onProgress);
-  const { events, omission, warnings } = searched;
+  const { events, omission } = await searchGuardEvents(guard, { kinds, fromBlock }, reporter);
   const byHash = <Event extends Closing>(list: readonly Event[]): Map<Hex, Event> =>
     new Map(list.map((event) => [event.logHash, event]));
   const payments = byHash(paymentsAmong(events));
@@ -78,5 +75,5 @@ export async function openPaymentBook(
     };
   }
 
-  return { isComplete: omission === null, warnings, unlisted, take };
+  return { isComplete: omission === null, unlisted, take };
 }

@@ -17,6 +17,13 @@ export interface Search {
 /** Receives a line of progress after each step of a long search. */
 export type OnProgress = (text: string) => void;
 
+/** Receives what a search has to say while it runs, so that a later failure loses none of it. */
+export interface Reporter {
+  readonly onProgress: OnProgress;
+  /** Receives each reason to doubt the result, including an early end of a brief search. */
+  readonly onWarning: (text: string) => void;
+}
+
 /** A brief search stops once it has both read this many pages and run this long. */
 const BRIEF = { pages: 500, ms: 20_000 } as const;
 
@@ -29,15 +36,13 @@ export interface Searched {
   readonly events: readonly GuardEvent[];
   /** Why the list of events must be incomplete. Null if there is no sign of that. */
   readonly omission: string | null;
-  /** Every reason to doubt the list, including `omission` and an early end of a brief search. */
-  readonly warnings: readonly string[];
 }
 
 /** Searches the guard's events, newest first. @throws ChainError */
 export async function searchGuardEvents(
   guard: SearchedGuard,
   { kinds, fromBlock: given, isBrief = false }: Search,
-  onProgress: OnProgress,
+  { onProgress, onWarning }: Reporter,
 ): Promise<Searched> {
   const { history, origin } = guard;
   const first = given ?? (await history.firstBlockOf(origin));
@@ -52,20 +57,22 @@ export async function searchGuardEvents(
     onProgress(`searching events: ${fromBlock - first} blocks are left`);
   }
   const events = pages.reverse().flat();
-  const warnings = [...history.listingProblems];
-  if (fromBlock > first) {
-    const early = `events before block ${fromBlock} are not searched. --from-block ${first} searches all`;
-    return { fromBlock, events, omission: null, warnings: [early, ...warnings] };
-  }
+  const isCutShort = fromBlock > first;
+  if (isCutShort)
+    onWarning(
+      `events before block ${fromBlock} are not searched. --from-block ${first} searches all`,
+    );
+  for (const problem of history.listingProblems) onWarning(problem);
+  if (isCutShort) return { fromBlock, events, omission: null };
   const found = await checkCompleteness(guard, events, given ?? 0);
-  if (found.kind === "consistent") return { fromBlock, events, omission: null, warnings };
+  if (found.kind === "consistent") return { fromBlock, events, omission: null };
   const alternative =
     given === undefined
       ? ". If they have pruned old logs, give a --from-block that they still have"
       : ", or an earlier --from-block or none";
   const problem = `${found.problem}. Give other endpoints with --rpc${alternative}`;
-  const omission = found.kind === "incomplete" ? problem : null;
-  return { fromBlock, events, omission, warnings: [...warnings, problem] };
+  onWarning(problem);
+  return { fromBlock, events, omission: found.kind === "incomplete" ? problem : null };
 }
 
 /**

@@ -11,7 +11,7 @@ import { command } from "../../shell/command.ts";
 import { table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { forEachRoute } from "./each-route.ts";
-import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
+import { FROM_BLOCK, reporterOf } from "./guard-events.ts";
 import {
   GUARD,
   type GuardAccess,
@@ -49,8 +49,7 @@ export async function runComparison(
 ): Promise<Comparison> {
   const source = openSourceOf(access, "all");
   const stall = await warnOfStalls(access, out);
-  const found = await compareWithSource(access, source, { ...scope, stall }, pacedNotes(out));
-  for (const warning of found.warnings) out.warn(warning);
+  const found = await compareWithSource(access, source, { ...scope, stall }, reporterOf(out));
   if (found.unreadMoveBlock !== null)
     out.note(
       `The endpoints lack the state before the move of block ${found.unreadMoveBlock}. Everything before the move is treated as old, which is wrong if the recorder was ${access.status.recorder} then too.`,

@@ -1,13 +1,7 @@
-import {
-  type OnProgress,
-  type Search,
-  type Searched,
-  searchGuardEvents,
-} from "@quorate/deposits/internal";
+import type { OnProgress, Reporter } from "@quorate/deposits/internal";
 import { flag } from "../../shell/command.ts";
 import { wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
-import type { GuardAccess } from "./route-access.ts";
 
 export const FROM_BLOCK = flag(
   "--from-block <number>",
@@ -30,13 +24,7 @@ export function pacedNotes(out: Output): OnProgress {
   };
 }
 
-/** Searches the guard's events, and prints the progress and each warning. */
-export async function searchEvents(
-  access: GuardAccess,
-  search: Search,
-  out: Output,
-): Promise<Searched> {
-  const searched = await searchGuardEvents(access, search, pacedNotes(out));
-  for (const warning of searched.warnings) out.warn(warning);
-  return searched;
+/** Prints the progress of a search, and each warning as it arises. */
+export function reporterOf(out: Output): Reporter {
+  return { onProgress: pacedNotes(out), onWarning: (text) => out.warn(text) };
 }

@@ -29,7 +29,7 @@ import {
 import { DAY_SECONDS, firstBlockSince, parseDay } from "./export/dates.ts";
 import { COLUMNS, type Listed, readRow, type Row } from "./export/rows.ts";
 import { describeTotal, Totals } from "./export/totals.ts";
-import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
+import { FROM_BLOCK, pacedNotes, reporterOf } from "./guard-events.ts";
 import {
   GUARD,
   type GuardAccess,
@@ -111,8 +111,7 @@ async function run(given: Given, out: Output): Promise<void> {
   const cursorAt = await cursorsAt(access, access.block);
   const sourceChain = openSourceChain(place);
   const range = await rangeOf(given, { access, place, source, sourceChain }, out);
-  const book = await openPaymentBook(access, given.fromBlock, pacedNotes(out));
-  for (const warning of book.warnings) out.warn(warning);
+  const book = await openPaymentBook(access, given.fromBlock, reporterOf(out));
   const depositedUnit = await depositedUnitOf(sourceChain, place.source.address);
   const sources = { access, place, sourceChain, depositedUnit };
 

@@ -5,6 +5,7 @@ import {
   inTurns,
   isLowBalance,
   openHoldsAmong,
+  searchGuardEvents,
 } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { command, type ValuesOf } from "../../shell/command.ts";
@@ -12,7 +13,7 @@ import { fields, table } from "../../shell/table.ts";
 import type { Output, Style } from "../../shell/terminal.ts";
 import { describeApprovals, readApprovalRule } from "./approvals.ts";
 import { forEachRoute } from "./each-route.ts";
-import { FROM_BLOCK, searchEvents } from "./guard-events.ts";
+import { FROM_BLOCK, reporterOf } from "./guard-events.ts";
 import {
   GUARD,
   type GuardAccess,
@@ -78,10 +79,10 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
   const { isPaused, recorder, clusterId, moves, owner, delaySeconds } = access.status;
   await warnOfStalls(access, out);
   const kinds = ["held", "moved", "paused", "announced", "settled"] as const;
-  const searched = await searchEvents(
+  const searched = await searchGuardEvents(
     access,
     { kinds, fromBlock, isBrief: fromBlock === undefined },
-    out,
+    reporterOf(out),
   );
   const pause = searched.events.findLast(({ kind }) => kind === "paused");
   const holds = await openHoldsAmong(searched.events, access);

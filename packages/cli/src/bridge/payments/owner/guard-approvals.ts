@@ -1,7 +1,7 @@
 // The owner's commands that change who approves holds, and how many approvals a hold needs.
 
 import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { findReleasedHolds } from "@quorate/deposits/internal";
+import { findReleasedHolds, searchGuardEvents } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
@@ -16,7 +16,7 @@ import {
   whyTooFew,
 } from "../approval-count.ts";
 import { requireApprovalGuard } from "../approvals.ts";
-import { FROM_BLOCK, searchEvents } from "../guard-events.ts";
+import { FROM_BLOCK, reporterOf } from "../guard-events.ts";
 import { announced, atOnce } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
 import type { GuardAccess } from "../route-access.ts";
@@ -77,7 +77,11 @@ async function refuseRelease(
 ): Promise<void> {
   const { required, before, fromBlock } = change;
   const advice = "Verify the holds with `quorate guard check`, and then add --release-holds";
-  const searched = await searchEvents(access, { kinds: ["held", "moved"], fromBlock }, out);
+  const searched = await searchGuardEvents(
+    access,
+    { kinds: ["held", "moved"], fromBlock },
+    reporterOf(out),
+  );
   const found = await findReleasedHolds(access, searched, { required, before });
   if (found.kind === "incomplete")
     throw new CliError(
