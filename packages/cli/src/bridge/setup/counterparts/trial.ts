@@ -158,7 +158,8 @@ async function checkOfOverpayment(
   { asset, named, moved }: Overpayment,
 ): Promise<DoctorCheck> {
   const unit = await readAssetUnit(chains.at(asset));
-  return verdicts("guard.allowances").fail(
+  // It has its own key, so that allowing another mismatch of the allowances does not allow this one.
+  return verdicts("guard.overpayment").fail(
     `a simulated deposit takes ${formatAmount(moved, unit)}, but the guard's Paid event names ${formatAmount(named, unit)}, so the allowance does not limit a theft to its capacity`,
     "work out the whole amount in _paymentOf, and let _pay give away no more than that",
   );
