@@ -219,7 +219,8 @@ test.each([
   await world.work();
   expect(world.entryOf(deposit).stage).toBe("displaced");
   const cause = expect.stringContaining("1 displaced by a forged payment");
-  expect(world.problems()).toMatchObject([{ alert: "DepositsOverdue", cause }]);
+  const diagnosis = "deposit-displaced";
+  expect(world.problems()).toMatchObject([{ alert: "DepositsOverdue", diagnosis, cause }]);
 });
 
 test("a held deposit stays listed when the start block is raised past it", async () => {

@@ -4,6 +4,8 @@
  * submitter can't make a node show arbitrary advice.
  */
 export const DIAGNOSED_REMEDIES = {
+  "deposit-displaced":
+    "Unless this theft is already known, treat the keys of t trustees as stolen. Call the consumer's owner and all trustees now, and follow docs/bridge/theft.md. Do not pay the deposit by hand.",
   "endpoint-unusable":
     "The endpoint answers, but with errors or wrong data. Check chain.rpcUrls, ask the provider, or add another endpoint.",
   "etcd-certificate":

@@ -51,6 +51,9 @@ const HEADLINES: Readonly<Record<string, string>> = {
   TransactionAborted: "Working, but ids were aborted",
 };
 
+/** A displaced deposit shares the alert DepositsOverdue, but is a sign of theft. */
+const isDisplacement = ({ diagnosis }: Problem): boolean => diagnosis === "deposit-displaced";
+
 const FAILING_STAGES = new Set(["reverts", "displaced"]);
 
 const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
@@ -68,21 +71,23 @@ export function verdictOf(
   const named = Object.keys(HEADLINES).flatMap((name) =>
     gravest.filter(({ alert }) => alert === name),
   );
-  const [worst] = [...named, ...gravest];
+  const [worst] = [...gravest.filter(isDisplacement), ...named, ...gravest];
   if (worst === undefined) return calmVerdictOf(status, rows, nowMs);
   const tone = critical.length > 0 ? "bad" : "warn";
   const fallback =
     tone === "bad" ? "Not working" : `Working, with ${plural(problems.length, "warning")}`;
   const detail = (status && detailOf(worst.alert, status, rows, nowMs)) || sentence(worst.cause);
-  const headline = headlineOf(worst.alert, status, rows) ?? fallback;
+  const headline = headlineOf(worst, status, rows) ?? fallback;
   return { tone, headline, detail, problem: worst };
 }
 
 function headlineOf(
-  alert: string,
+  problem: Problem,
   status: NodeStatus | null,
   rows: readonly BridgeRow[],
 ): string | undefined {
+  if (isDisplacement(problem)) return "Theft suspected: a deposit is displaced";
+  const { alert } = problem;
   if (alert === "GuardPaused") return headlineOfPause(rows);
   const isBanned = status?.trustees.some(
     ({ peerId, banned }) => banned && peerId === status.peerId,

@@ -4,6 +4,7 @@ import {
   bridgeName,
   describeStages,
   describeUnpaid,
+  diagnosed,
   guardOfBridge,
   type ObservedGuard,
   type TrackedBridge,
@@ -45,8 +46,13 @@ function problemsOfBridge(
   const problems: Problem[] = [];
   const overdue = overdueOf(bridge, nowMs);
   if (overdue !== null) {
-    const cause = `${name} has overdue deposits: ${describeOverdue(overdue, nowMs)}`;
-    problems.push(problemOf("warning", "DepositsOverdue", cause, overdue.since));
+    const isDisplaced = has("displaced");
+    const what = isDisplaced
+      ? "a deposit whose KEY was spent on other content"
+      : "overdue deposits";
+    const cause = `${name} has ${what}: ${describeOverdue(overdue, nowMs)}`;
+    const problem = problemOf("warning", "DepositsOverdue", cause, overdue.since);
+    problems.push(isDisplaced ? diagnosed(problem, "deposit-displaced") : problem);
   }
   if (bridge.isLate) {
     const cause = `a deposit of ${name} looks payable, but no relay has paid it: ${figures}`;

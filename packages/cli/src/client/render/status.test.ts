@@ -120,6 +120,15 @@ test("deposits that revert are not called an outage, because any depositor can m
   expect(verdictOf({ problems })).toBe("The payments of the newest deposits revert");
 });
 
+test("a displaced deposit is called a sign of theft, before deposits that are only overdue", () => {
+  const overdue = problemOf("warning", "DepositsOverdue", "x");
+  const displaced = { ...overdue, diagnosis: "deposit-displaced" };
+  expect(verdictOf({ problems: [overdue] })).toBe("Deposits are overdue");
+  expect(verdictOf({ problems: [overdue, displaced] })).toBe(
+    "Theft suspected: a deposit is displaced",
+  );
+});
+
 test("outdated figures never say that no deposit is waiting", () => {
   const bridges = [bridgeOf("dollars", "a", { failingSince: "2030-01-01T11:58:00Z" })];
   expect(verdictOf({ bridges, guards: [guardOf("a")] })).not.toContain("deposit");
