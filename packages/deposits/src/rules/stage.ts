@@ -35,7 +35,10 @@ export interface LazyFacts {
   readonly isRecorded: boolean;
   /** Whether an adapter has attested this exact message. Null if no adapter can tell. */
   readonly isAttested: boolean | null;
-  /** Whether the recorder has other hashes under the deposit's key, but not the deposit's own. */
+  /**
+   * Whether the recorder has other hashes under the deposit's key, but not the deposit's own. It is
+   * also true if the deposit's own hash came after an earlier read had found the key spent.
+   */
   readonly hasOnlyOtherRecords: boolean;
 }
 

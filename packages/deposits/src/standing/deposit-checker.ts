@@ -30,6 +30,8 @@ export interface DepositToCheck {
   readonly to: Hex | null;
   /** True if the deposit has been payable for a long time, and a later one was submitted. */
   readonly isOvertaken: boolean;
+  /** True if the last check found the deposit displaced. */
+  readonly wasDisplaced?: boolean;
 }
 
 export interface DepositFinding {

@@ -34,6 +34,11 @@ export interface KnownDeposit {
   readonly attempts: readonly number[];
   /** The attempt under which an earlier read found it in the recorder. */
   readonly recordedAttempt?: number | null;
+  /**
+   * Whether an earlier read found it displaced. Without a guard, the evidence fades: the recorder
+   * may get the deposit's own hash later, and an adapter's event grows too old to find.
+   */
+  readonly wasDisplaced?: boolean;
 }
 
 export interface DepositStanding {
@@ -63,8 +68,8 @@ export interface ReaderParameters extends AbortOptions {
   readonly adapter: Adapter | null;
   readonly endBlock?: number | undefined;
   /**
-   * Whether to search an adapter's events once its state no longer shows what it attested. That can
-   * take dozens of requests.
+   * Whether to search an adapter's events whenever its state no longer shows what it attested. That
+   * can take dozens of requests, so by default they are searched only if a forgery is recorded.
    */
   readonly searchesEvents?: boolean;
 }
@@ -77,6 +82,9 @@ interface StateAndHold {
 
 /** The minimum number of voting attempts that are searched for a forgery. They fit in one call. */
 const DISPLACEMENT_ATTEMPTS = 32;
+const attemptsOfForgery = ({ attempts }: KnownDeposit): number[] => [
+  ...new Set([...attempts, ...firstAttempts(DISPLACEMENT_ATTEMPTS)]),
+];
 /** Anyone may submit a deposit for payment, so the simulation needs no real account. */
 const SIMULATED_SENDER: Hex = "0x000000000000000000000000000000000000dead";
 
@@ -106,9 +114,9 @@ export class StandingReader {
       isRecorded: async () => (await findAttempt()) !== null,
       isAttested: () => this.#isAttested(deposit),
       hasOnlyOtherRecords: async () => {
+        if (deposit.wasDisplaced) return await this.#hasOtherRecord(deposit);
         if ((deposit.recordedAttempt ?? (await findAttempt())) !== null) return false;
-        const attempts = new Set([...deposit.attempts, ...firstAttempts(DISPLACEMENT_ATTEMPTS)]);
-        return await this.#consumer.hasOnlyOtherRecords(deposit, [...attempts]);
+        return await this.#consumer.hasOnlyOtherRecords(deposit, attemptsOfForgery(deposit));
       },
     };
     const { state, heldUntil } = await this.#readState(deposit);
@@ -221,11 +229,17 @@ export class StandingReader {
     return confirmed ?? (await consumer.findAttempt(deposit, attempts));
   }
 
-  async #isAttested({ key, log }: KnownDeposit): Promise<boolean | null> {
+  #hasOtherRecord(deposit: KnownDeposit): Promise<boolean> {
+    return this.#consumer.hasOtherRecord(deposit, attemptsOfForgery(deposit));
+  }
+
+  async #isAttested(deposit: KnownDeposit): Promise<boolean | null> {
+    const { key, log, wasDisplaced = false } = deposit;
     const { chain, adapter, searchesEvents = false } = this.#parameters;
     if (adapter === null || log === null) return null;
     const isAttested = await adapter.hasAttested(log, this.#at);
-    if (isAttested !== null || !searchesEvents) return isAttested;
+    if (isAttested !== null || wasDisplaced) return isAttested;
+    if (!searchesEvents && !(await this.#hasOtherRecord(deposit))) return null;
     const wanted = { address: this.#consumer.facts.route.consumer, key, messageId: null };
     const attestation = await findAttestation(chain, wanted, this.#at);
     return attestation && attestation.messageId === adapter.messageIdOf(log);

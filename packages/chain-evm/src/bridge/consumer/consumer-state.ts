@@ -155,6 +155,12 @@ export class ConsumerAt {
     return results.some((result) => result !== null) && !results.includes(BigInt(logHash));
   }
 
+  /** Whether these voting attempts have recorded another hash under the event log's key. */
+  async hasOtherRecord({ key, logHash }: LogIds, attempts: readonly number[]): Promise<boolean> {
+    const results = await this.#resultsOf(key, attempts);
+    return results.some((result) => result !== null && result !== BigInt(logHash));
+  }
+
   async #resultsOf(key: Hex, attempts: readonly number[]): Promise<readonly (bigint | null)[]> {
     const rpc = {
       request: ({ params }: { readonly params: Parameters<ReadContract> }) =>
