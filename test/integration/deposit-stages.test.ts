@@ -14,6 +14,7 @@ import { composeChains } from "../../packages/observer/src/tracker/chains.ts";
 import { composeRelay } from "../../packages/relay/src/compose.ts";
 import { relayTransaction } from "../../packages/relay/src/relay-transaction.ts";
 import { REVERTS, useChains } from "../../packages/relay/src/testing/stage.ts";
+import { ADAPTERS, setAdapterStage } from "./adapter-stage.ts";
 
 const chains = await useChains();
 const { account, rpc } = chains.destination;
@@ -38,11 +39,16 @@ const holdAndPause = async (stage, log) => {
   await pay(stage, log);
   await pause(stage);
 };
-/** Pays another amount under the deposit's key. */
-const displace = async (stage, log) => {
-  const forged = { ...log, data: toHex(1n, { size: 32 }) };
+/** Records another amount or message under the deposit's key. */
+const forge = async (stage, log) => {
+  const forged = { ...log, data: stage.forgedData ?? toHex(1n, { size: 32 }) };
   await stage.record(forged, { attempt: 2 });
-  await pay(stage, forged, 2);
+  return forged;
+};
+const displace = async (stage, log) => pay(stage, await forge(stage, log), 2);
+const forgeAndPay = async (stage, log) => {
+  await forge(stage, log);
+  await pay(stage, log);
 };
 const settle = async ({ bridge }, log) => {
   const call = guardCalls.settle(log);
@@ -58,13 +64,16 @@ const displaceAndSettle = async (stage, log) => {
 const UNRECORDED = { attempt: null };
 const LARGE = { amount: 500n };
 
-// The stages are those of the command, the relay and the tracker.
+// The stages are those of the command, the relay and the tracker. A fourth is the tracker's without
+// the log, which it needs to ask an adapter.
 // biome-ignore format: a table
 const CASES = [
   ["not recorded",           "no guard",          UNRECORDED,        null,              "unrecorded unrecorded voting"],
   ["recorded",               "no guard",          {},                null,              "recorded recorded payable"],
   ["paid",                   "no guard",          {},                pay,               "paid paid paid"],
   ["displaced",              "no guard",          UNRECORDED,        displace,          "displaced displaced displaced"],
+  // The consumer does not show which of the two recorded logs has spent the key.
+  ["recorded and displaced", "no guard",          {},                displace,          "paid paid paid"],
   ["not recorded",           "a basic guard",     UNRECORDED,        null,              "unrecorded unrecorded voting"],
   ["recorded after aborts",  "a basic guard",     { attempt: 3 },    null,              "recorded recorded payable"],
   ["refused by its account", "a basic guard",     { code: REVERTS }, null,              "recorded refused reverts"],
@@ -78,6 +87,16 @@ const CASES = [
   ["displaced",              "an approval guard", {},                displace,          "displaced displaced displaced"],
   ["settled",                "an approval guard", {},                settle,            "paid paid paid"],
   ["displaced and settled",  "an approval guard", {},                displaceAndSettle, "paid paid paid"],
+  ["not recorded",           "an ISM",            UNRECORDED,        null,              "unrecorded unrecorded voting"],
+  ["recorded",               "an ISM",            {},                null,              "recorded recorded payable"],
+  ["attested",               "an ISM",            {},                pay,               "paid paid paid"],
+  ["displaced",              "an ISM",            UNRECORDED,        displace,          "displaced displaced displaced"],
+  ["recorded and displaced", "an ISM",            {},                displace,          "displaced displaced displaced paid"],
+  ["attested",               "a DVN",             {},                pay,               "paid paid paid"],
+  ["attested, also forged",  "a DVN",             {},                forgeAndPay,       "paid paid paid"],
+  ["recorded and displaced", "a DVN",             {},                displace,          "displaced displaced displaced paid"],
+  ["displaced",              "a repeatable DVN",  UNRECORDED,        displace,          "displaced displaced displaced"],
+  ["recorded and displaced", "a repeatable DVN",  {},                displace,          "recorded recorded payable paid"],
 ];
 
 const environment = () => ({ clock: systemClock(), logger: SILENT, metrics: createMetrics() });
@@ -121,13 +140,16 @@ async function askTracker({ config }, route, log) {
 }
 
 test.each(CASES)("a deposit that is %s, at %s", async (_, consumer, options, act, stages) => {
-  const stage = await chains.setStage(CONSUMERS[consumer]);
+  const stage = await (consumer in ADAPTERS
+    ? setAdapterStage(chains, ADAPTERS[consumer])
+    : chains.setStage(CONSUMERS[consumer]));
   const { log } = await stage.deposit(options.amount ?? 5n, options);
   await act?.(stage, log);
   const relay = await stage.configure();
   const command = await askCommand(relay, log);
   const [tracker, withoutLog] = await askTracker(relay, stage.route, log);
-  expect([command, await askRelay(relay, log), tracker].join(" ")).toBe(stages);
+  const expected = stages.split(" ");
+  expect([command, await askRelay(relay, log), tracker]).toEqual(expected.slice(0, 3));
   // A payment can't be simulated without the log.
-  expect(withoutLog).toBe(tracker === "reverts" ? "payable" : tracker);
+  expect(withoutLog).toBe(expected[3] ?? (tracker === "reverts" ? "payable" : tracker));
 });
