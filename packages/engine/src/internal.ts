@@ -21,4 +21,4 @@ export {
   type PackedChanges,
   unpackChanges,
 } from "./submitter/history/packed-changes.ts";
-export { historyStallGauge } from "./submitter/history/stall-gauge.ts";
+export { historyStallGauge } from "./shared/monitoring/metrics.ts";

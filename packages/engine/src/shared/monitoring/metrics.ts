@@ -5,7 +5,7 @@ import {
   SUBMISSION_STATES,
   VIOLATION_TYPES,
 } from "@quorate/core";
-import { type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
+import { type Gauge, type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
 
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
@@ -225,3 +225,10 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
   };
 }
+
+/** The gauge that a submitter sets if its history runs in another thread. */
+export const historyStallGauge = (factory: MetricsFactory): Gauge<never> =>
+  factory.gauge({
+    name: "history_thread_stalled_seconds",
+    help: "How long the thread that writes history and the ledger has not answered.",
+  });
