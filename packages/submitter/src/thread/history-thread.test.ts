@@ -9,15 +9,17 @@ import { SharedMetrics } from "./shared-metrics.ts";
 const PROGRAM = `
   const { port, settings } = require("node:worker_threads").workerData;
   const events = [];
+  const samples = [];
   const status = { position: 5n, isCatchingUp: false, checks: [{ name: "projector", ok: true }] };
   const files = {
     events: () => events,
     exit: () => process.exit(3),
     crash: () => { throw new Error("a bug"); },
+    garble: () => void samples.push({ name: "undefined_total", labels: {}, value: 1 }),
     stall: () => Atomics.wait(settings.gate, 0, 0),
   };
   const methods = {
-    report: () => ({ status, isCopying: true, metrics: { definitions: [], samples: [] } }),
+    report: () => ({ status, isCopying: true, metrics: { definitions: [], samples } }),
     take: (batch) => void events.push(...batch.events),
     file: (path) => files[path](),
   };
@@ -30,12 +32,13 @@ async function start() {
   const gate = new Int32Array(new SharedArrayBuffer(4));
   const clock = new SimClock();
   const registry = createMetrics();
+  const logger = memoryLogger();
   const fatal = Promise.withResolvers();
   const thread = new HistoryThread(
     { program, setup: { settings: { gate } } },
     {
       clock,
-      logger: memoryLogger(),
+      logger,
       metrics: new SharedMetrics(registry),
       methods: {},
       bookmark: async () => null,
@@ -56,7 +59,7 @@ async function start() {
   thread.onConfig({});
   thread.start(5n);
   const stall = () => void thread.ledger.file("stall").catch(() => {});
-  return { thread, clock, registry, fatal: fatal.promise, stall, resume };
+  return { thread, clock, logger, registry, fatal: fatal.promise, stall, resume };
 }
 
 const setOf = (revision, text = "") => ({ revision, changes: [{ kind: "ledger", text }] });
@@ -91,6 +94,18 @@ test("a stall of two minutes ends the process", async () => {
   stall();
   await clock.advance(121_000);
   expect((await fatal).message).toContain("not answered for 120 s");
+});
+
+test("a report that can't be used is logged with its cause", async () => {
+  const { thread, logger } = await start();
+  await thread.ledger.file("garble");
+  await thread.refresh();
+  expect(logger.records).toMatchObject([
+    {
+      level: "error",
+      fields: { error: { message: expect.stringContaining("metric is defined") } },
+    },
+  ]);
 });
 
 test("a stalled thread does not block the shutdown", async () => {

@@ -9,12 +9,14 @@ import { checkOf, News, type Options } from "@quorate/runtime";
 import { errorOf, Tasks } from "@quorate/runtime/internal";
 import { Link } from "./link.ts";
 import { Outbox } from "./outbox.ts";
-import type {
-  HistoryMethods,
-  MainMethods,
-  PoolCounts,
-  ThreadReport,
-  ThreadSetup,
+import {
+  type HistoryMethods,
+  type MainMethods,
+  POLL_MS,
+  POLLS_MISSED,
+  type PoolCounts,
+  type ThreadReport,
+  type ThreadSetup,
 } from "./protocol.ts";
 import type { SharedMetrics } from "./shared-metrics.ts";
 
@@ -36,14 +38,8 @@ export interface ThreadDependencies {
 
 /** How long changes are collected for one message, in ms. Each message wakes both threads. */
 const BATCH_MS = 25;
-const POLL_MS = 1_000;
 /** A scrape of the metrics waits this long for the thread's newest values, in ms. */
 const SCRAPE_WAIT_MS = 250;
-/**
- * After how many unanswered polls the thread counts as stalled, and after how many the process
- * exits. Counting polls, not time, keeps a pause of the whole process from looking like a stall.
- */
-const POLLS_MISSED = { stalled: 10, fatal: 120 };
 /** V8's default would let the thread's young objects alone take 100 MiB or more. */
 const YOUNG_GENERATION_MIB = 24;
 const NO_CONNECTIONS: PoolCounts = { totalCount: 0, idleCount: 0, waitingCount: 0 };
@@ -251,7 +247,10 @@ export class HistoryThread implements History {
   #poll(): Promise<void> {
     this.#polling ??= this.loaded({}).then(
       () => void (this.#polling = null),
-      (error: unknown) => this.#deps.logger.debug("the history thread sent no report", { error }),
+      (error: unknown) => {
+        if (!this.#isStopping)
+          this.#deps.logger.error("the history thread's report failed", { error });
+      },
     );
     return this.#polling;
   }

@@ -17,6 +17,14 @@ import type { PoolShare } from "../compose-stores.ts";
 import type { MetricsUpdate } from "./shared-metrics.ts";
 import type { Thrown } from "./thrown.ts";
 
+/** How often the main thread asks the history thread for a report, in ms. */
+export const POLL_MS = 1_000;
+/**
+ * After how many missed polls a thread counts as stalled, and after how many the other one gives up.
+ * Counting polls, not time, keeps a pause of the whole process from looking like a stall.
+ */
+export const POLLS_MISSED = { stalled: 10, fatal: 120 };
+
 /** What the history thread is started with. */
 export interface ThreadSetup {
   readonly port: MessagePort;

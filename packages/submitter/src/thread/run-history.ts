@@ -5,6 +5,7 @@ import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { submitterMetrics } from "@quorate/engine";
 import { HistoryService, recoverOnce, unpackChanges, verifyOnce } from "@quorate/engine/internal";
 import { ledgerReader } from "@quorate/ledger-io/internal";
+import type { Clock } from "@quorate/ports";
 import { logNodeWarnings } from "@quorate/settings/internal";
 import { configureNode } from "@quorate/settings/internal/configure-node";
 import { createAuditLog, createLedgerDatabase } from "@quorate/store-postgres";
@@ -14,19 +15,22 @@ import { composeStores } from "../compose-stores.ts";
 import { Link } from "./link.ts";
 import type { AnchorPorts } from "./main-methods.ts";
 import { mainChain, mainCharters, type MainLink, mainLogger, MainProblems } from "./main-ports.ts";
-import type { HistoryEvent, ThreadSetup } from "./protocol.ts";
+import { type HistoryEvent, POLL_MS, POLLS_MISSED, type ThreadSetup } from "./protocol.ts";
 import { MetricsBuffer } from "./shared-metrics.ts";
 import { packThrown } from "./thrown.ts";
 
 /**
  * The program of the history thread. It has its own connections to etcd and PostgreSQL, and opens
  * nothing until the main thread calls.
+ * @throws once the main thread has stalled, which must end this thread. It would otherwise renew its
+ * leases while it gets no changes, and no standby could take over
  */
-export async function runHistory(setup: ThreadSetup): Promise<void> {
+export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock()): Promise<never> {
   configureNode();
   await hashesCompiled();
   const link: MainLink = new Link(setup.port);
-  const { history, store, pool, metrics, verify } = compose(setup, link);
+  const { history, store, pool, metrics, verify } = compose(setup, link, clock);
+  let pollsMissed = 0;
   const take = (event: HistoryEvent): void => {
     if (event.kind === "changes") history.onChanges(unpackChanges(event.packed, verify));
     else if (event.kind === "gap") history.onGap(event.revision);
@@ -51,6 +55,7 @@ export async function runHistory(setup: ThreadSetup): Promise<void> {
       for (const event of events) take(event);
     },
     report: () => {
+      pollsMissed = 0;
       const { totalCount, idleCount, waitingCount } = pool;
       return {
         status: history.status(),
@@ -65,10 +70,12 @@ export async function runHistory(setup: ThreadSetup): Promise<void> {
     },
     close: () => pool.end(),
   });
+  for (; pollsMissed < POLLS_MISSED.fatal; pollsMissed++) await clock.sleep(POLL_MS);
+  throw new Error(`the main thread has stalled for ${(pollsMissed * POLL_MS) / 1_000} s`);
 }
 
-function compose({ settings, candidate, domain, poolShare, ledger }: ThreadSetup, link: MainLink) {
-  const clock = systemClock();
+function compose(setup: ThreadSetup, link: MainLink, clock: Clock) {
+  const { settings, candidate, domain, poolShare, ledger } = setup;
   const logger = mainLogger(link, settings.log.level === "debug");
   logNodeWarnings(logger);
   const metrics = new MetricsBuffer();
