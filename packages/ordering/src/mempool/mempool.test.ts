@@ -1,8 +1,9 @@
-import { vote, votes } from "@quorate/testkit";
+import { renewCharter, unwrap } from "@quorate/core";
+import { signedCharter, vote, votes } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { PAYLOAD_MAX } from "../replicated/payload.ts";
 import { TALLY_MAX } from "../replicated/tally-state.ts";
-import { clusterOf, openBench } from "../testing/bench.ts";
+import { clusterOf, DOMAIN, openBench } from "../testing/bench.ts";
 
 test("a backlog of confirmations costs a block's worth of reads, and each awaited one is proposed in turn", async () => {
   const { mempool, tally } = (await openBench(clusterOf({ trustees: 4, threshold: 3 }))).at(0);
@@ -57,5 +58,32 @@ test("a full quota holds back its trustee's waiting votes on all new ids", async
   onTestFinished(() => void Object.assign(TALLY_MAX, { lone }));
   const { mempool, order } = await withBacklog();
   order({ 4: 1 });
+  expect(mempool.pendingVotes).toBe(0);
+});
+
+/** Node 0 has a waiting vote of this trustee. No other node has it, and the log adopts a new charter. */
+async function withStaleVote(voter: number, isNodeBehind: () => boolean) {
+  const cluster = clusterOf({ trustees: 4, threshold: 3 });
+  const bench = await openBench(Object.assign(cluster, { isNodeBehind }));
+  bench.hear([vote(cluster, voter, "stale", 1)], [0]);
+  const charter = unwrap(renewCharter(cluster.set, { validUntilSeconds: 1 }));
+  for (const index of [1, 2]) {
+    bench.at(index).mempool.attest([], signedCharter(cluster, charter, DOMAIN));
+    bench.finalize(bench.propose(index));
+  }
+  expect(bench.at(0).tally.charter.epoch).toBe(2);
+  return bench.at(0).mempool;
+}
+
+test("a new charter refuses the waiting votes that would open an id under the old one", async () => {
+  expect((await withStaleVote(3, () => true)).pendingVotes).toBe(0);
+});
+
+test("a node's own stale vote waits until the node has seen the log's charter", async () => {
+  const isNodeBehind = vi.fn(() => true);
+  const mempool = await withStaleVote(0, isNodeBehind);
+  expect(mempool.pendingVotes).toBe(1);
+  isNodeBehind.mockReturnValue(false);
+  mempool.onCharters();
   expect(mempool.pendingVotes).toBe(0);
 });

@@ -10,16 +10,18 @@ const PROGRAM = `
   const { port, settings } = require("node:worker_threads").workerData;
   const events = [];
   const samples = [];
+  let isCopying = true;
   const status = { position: 5n, isCatchingUp: false, checks: [{ name: "projector", ok: true }] };
   const files = {
     events: () => events,
     exit: () => process.exit(3),
     crash: () => { throw new Error("a bug"); },
     garble: () => void samples.push({ name: "undefined_total", labels: {}, value: 1 }),
+    toggle: () => void (isCopying = !isCopying),
     stall: () => Atomics.wait(settings.gate, 0, 0),
   };
   const methods = {
-    report: () => ({ status, isCopying: true, metrics: { definitions: [], samples } }),
+    report: () => ({ status, isCopying, metrics: { definitions: [], samples } }),
     take: (batch) => void events.push(...batch.events),
     file: (path) => files[path](),
   };
@@ -127,6 +129,23 @@ test("changes that do not fit in memory are replaced by a gap, and later ones fo
       { kind: "config" },
       { kind: "gap", revision: 9n },
       { kind: "changes", packed: { revision: 10n } },
+    ]);
+  }, 10_000);
+});
+
+test("a thread that copies history again is told of the revisions that it missed as a standby", async () => {
+  const { thread, clock } = await start();
+  for (const revision of [6n, 7n]) {
+    await thread.ledger.file("toggle");
+    await thread.refresh();
+    thread.onChanges(setOf(revision));
+  }
+  await vi.waitFor(async () => {
+    await clock.advance(25);
+    expect(await thread.ledger.file("events")).toMatchObject([
+      { kind: "config" },
+      { kind: "gap", revision: 6n },
+      { kind: "changes", packed: { revision: 7n } },
     ]);
   }, 10_000);
 });

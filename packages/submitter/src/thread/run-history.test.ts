@@ -19,7 +19,8 @@ const SETTINGS = {
   },
 };
 
-test("the history thread ends once the main thread has not polled for two minutes", async () => {
+/** Runs the thread's program in this thread. */
+function start() {
   const { port1, port2 } = new MessageChannel();
   const main = new Link(port1);
   main.listen({});
@@ -34,6 +35,11 @@ test("the history thread ends once the main thread has not polled for two minute
   const clock = new SimClock();
   const onEnd = vi.fn();
   runHistory(setup, clock).catch(onEnd);
+  return { main, clock, onEnd };
+}
+
+test("the history thread ends once the main thread has not polled for two minutes", async () => {
+  const { main, clock, onEnd } = start();
   for (let poll = 0; poll < 3; poll++) {
     await main.call("report", null);
     await clock.advance(119_000);
@@ -41,4 +47,14 @@ test("the history thread ends once the main thread has not polled for two minute
   expect(onEnd).not.toHaveBeenCalled();
   await clock.advance(1_000);
   expect(onEnd).toHaveBeenCalledWith(new Error("the main thread has stalled for 120 s"));
+});
+
+test("history's client of etcd reads the bookmark of the main thread's watch", async () => {
+  const { main } = start();
+  const take = (revision: unknown) => {
+    const bookmark = JSON.stringify({ samples: [{ revision, key: "a", digest: null }] });
+    return main.call("take", { events: [], bookmark });
+  };
+  await take(7);
+  await expect(take("seven")).rejects.toThrow("the bookmark");
 });
