@@ -3,7 +3,7 @@
 
 import { ensureFromNpm, NODE_RUNTIME } from "@quorate/devkit";
 import { configureNode } from "@quorate/settings/internal/configure-node";
-import { runAttached } from "./shell/app.ts";
+import { runOwnProgram } from "./shell/app.ts";
 import { EXIT, messageOf } from "./shell/failure.ts";
 import { interruptible } from "./shell/signals.ts";
 
@@ -25,7 +25,7 @@ async function relaunch(): Promise<number> {
     note(`This is Node ${process.versions.node}. Try again, or install Node 24 or later.`);
     return EXIT.failed;
   }
-  return await runAttached(process.argv.slice(1), node);
+  return await runOwnProgram(process.argv.slice(1), node);
 }
 
 configureNode();

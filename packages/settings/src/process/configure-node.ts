@@ -3,6 +3,9 @@
 import inspector from "node:inspector";
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { isMainThread } from "node:worker_threads";
+import { followParent } from "./follow-parent.ts";
+
+export { attachedEnvironment } from "./follow-parent.ts";
 
 /**
  * How long each address of a host name, except the last, gets to accept a connection. Node.js
@@ -23,7 +26,9 @@ const LATE_SIGNAL_MS = 1_000;
 export function configureNode(): void {
   if (!hasNodeFlag(/^--network.family.autoselection.attempt.timeout\b/))
     setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_TIMEOUT_MS);
-  if (isMainThread) disableDebugSignal();
+  if (!isMainThread) return;
+  disableDebugSignal();
+  followParent();
 }
 
 /**
