@@ -5,7 +5,15 @@ import { readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { WELL_KNOWN_FACTORY } from "@quorate/chain-evm";
-import { type AnvilServer, askRpc, freePort, startAnvil, stopAll } from "@quorate/devkit";
+import {
+  type AnvilServer,
+  askRpc,
+  freePort,
+  startAnvil,
+  startEtcd,
+  stopAll,
+} from "@quorate/devkit";
+import { withClusterStore } from "@quorate/provision";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { useEtcdMembers } from "../../testing/etcd-members.ts";
 import {
@@ -19,7 +27,7 @@ import {
   serve,
   useScratch,
 } from "../../testing/fixtures.ts";
-import { updateConfig } from "../create/cluster-directory.ts";
+import { openClusterDirectory, updateConfig } from "../create/cluster-directory.ts";
 
 const at = useScratch();
 let anvil: AnvilServer;
@@ -180,6 +188,29 @@ describe("in etcd mode", () => {
     await done("cluster", "init", at("prod"));
     expect((await deploy()).code).toBe(0);
   });
+});
+
+it("a running cluster without etcd's users is not locked out of etcd", async () => {
+  const { endpoints: hosts } = await startEtcd({ dataDir: at("open-etcd"), members: 1 });
+  await create("open", "--trustees", "3", "--etcd", hosts.join());
+  await done("cluster", "init", at("open"));
+  const deploy = () => quorate("cluster", "deploy", at("open"), "--no-ledger");
+  const { charter } = await openClusterDirectory(at("open"));
+  const { nodeId, peerId } = charter.trustees[0] ?? expect.fail();
+  const presence = { nodeId, peerId, addresses: [], apiUrl: null, version: "", startedAtMs: 1 };
+
+  const place = { clusterId: charter.clusterId, etcdHosts: hosts };
+  await withClusterStore(place, async (store) => {
+    const stop = new AbortController();
+    const announcing = store.announce(presence, 60, { signal: stop.signal });
+    await expect.poll(() => store.readPresence()).toHaveLength(1);
+    expect((await deploy()).stdout).toMatch(/^etcd users +waiting +the nodes of trustee-1 /m);
+    expect(await store.readPresence()).toHaveLength(1);
+    stop.abort();
+    await announcing.catch(() => {});
+    await expect.poll(() => store.readPresence()).toEqual([]);
+  });
+  expect((await deploy()).stdout).toMatch(/^etcd users +done/m);
 });
 
 describe("after a kill", () => {

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { remedyFor } from "@quorate/api/internal";
-import { hostOf } from "@quorate/core";
+import { hostOf, type NodeId } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
 import { withClusterStore } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
@@ -29,12 +29,32 @@ export async function ensureUsers(cluster: EtcdDeployment, out: Output): Promise
   // The submitter's configuration is the last one to get its user.
   if (cluster.settings.etcd.userName !== undefined) return created;
   try {
+    const running = await findRunningNodes(cluster);
+    if (running.length > 0)
+      return waiting(
+        `the nodes of ${running.join(", ")} use etcd without a password, and its authentication would lock them out`,
+        "Have all nodes stopped, and stop the submitter. The nodes get their passwords when they join with cluster.json.",
+      );
     const { rolesHold } = await createUsers(cluster.directory, cluster);
     if (!rolesHold) out.warn(ROLES_NOT_ENFORCED);
     return created;
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return waiting(error.message, actionFor(error, cluster));
+  }
+}
+
+/** The nodes of a cluster that was set up by the single steps, and has no users in etcd. */
+async function findRunningNodes({ settings }: EtcdDeployment): Promise<readonly NodeId[]> {
+  const { clusterId, etcd } = settings;
+  const place = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
+  try {
+    const online = await withClusterStore(place, (store) => store.readPresence());
+    return online.map(({ nodeId }) => nodeId);
+  } catch (error) {
+    // etcd refuses this read if a killed run has turned its authentication on already.
+    if (error instanceof StoreError && !error.retryable) return [];
+    throw error;
   }
 }
 
@@ -89,5 +109,6 @@ function actionFor(error: StoreError, cluster: EtcdDeployment): string {
         `  cd ${shellWord(folderOf(cluster, member))} && etcd --config-file ${member.configFile}`,
     ),
     "  If etcd runs already, check that this machine reaches each member's port, and that the members reach each other on the port after it.",
+    "  Under TLS, a member must also connect from the address of its own host name, so no NAT or proxy may change that address.",
   ].join("\n");
 }

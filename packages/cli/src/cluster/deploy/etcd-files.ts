@@ -55,7 +55,7 @@ export async function ensureCertificates(cluster: EtcdDeployment, out: Output): 
     return skipped("etcd's URLs begin with http://");
   }
   const { caFile, certFile, userName } = settings.etcd;
-  const isSetUp = (caFile ?? certFile ?? userName) !== undefined;
+  const isSetUp = (caFile ?? certFile ?? userName) !== undefined || cluster.mayBeInUse;
   if (isSetUp && !existsSync(join(directory, AUTHORITIES)))
     return skipped(`the present ones stay, because ${AUTHORITIES} is not in ${directory}`);
   const { length } = await writeCertificates(directory, cluster);
