@@ -55,10 +55,13 @@ if [ ! -e "$directory/outcomes.journal" ] && [ ! -e "$directory/blocks/new" ] &&
   fail "$directory has no outcomes.journal. If a node has run with this key, stop it and bring its" \
     "state here. With etcd, a key that has never run needs --new. $LOST"
 fi
-# `trustee join` records the marker's inode in it. A copy, such as the Secret's, has another one.
+# `trustee join` records the marker's inode and birth time in it. A copy, such as the Secret's, has
+# another inode. A restored file may get the same inode, but is born later.
 if [ -e "$directory/journals.unused" ] && [ ! -e "$directory/votes.journal" ]; then
   read -r inode _ < <(ls -i -- "$directory/journals.unused")
-  grep -Eq "^[^ ]+ [^ ]+ $inode(:|$)" "$directory/journals.unused" ||
+  born=$(stat -c %W -- "$directory/journals.unused" 2>/dev/null || stat -f %B -- "$directory/journals.unused") || true
+  [[ $born =~ ^[1-9][0-9]*$ ]] || born=
+  grep -Eq "^[^ ]+ [^ ]+ $inode:$born" "$directory/journals.unused" ||
     fail "$directory was copied before the node's first start, and another copy may have signed:" \
       "see docs/operate/trustee.md#copies-of-the-directory"
 fi

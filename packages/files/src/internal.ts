@@ -21,6 +21,7 @@ export {
   keysMarkerPath,
   markerState,
   refuseCopiedJournals,
+  refuseLostJournals,
   removeMarker,
   writeMarker,
 } from "./journals/unused-marker.ts";

@@ -4,6 +4,7 @@ import {
   journalsMarker,
   keysMarkerPath,
   refuseCopiedJournals,
+  refuseLostJournals,
   removeMarker,
 } from "@quorate/files/internal";
 import {
@@ -27,6 +28,7 @@ export async function prepareKeptFiles(settings: NodeSettings, logger: Logger): 
   const { outcomesFile, accusationsFile, charter: cluster } = settings;
   refusePrecharterJournal(settings.journalFile);
   refuseCopiedJournals(settings);
+  refuseLostJournals(settings);
   if (!hasRunBefore(settings)) await beginJournal(outcomesFile, { cluster });
   // Check the journal first: if it is lost, the remedies for the other files would not help.
   await using _journal = await OutcomeReader.open(outcomesFile, cluster);

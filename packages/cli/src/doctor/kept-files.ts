@@ -4,6 +4,7 @@ import {
   FEED_FILE,
   feedPathOf,
   refuseCopiedJournals,
+  refuseLostJournals,
   REVIEW_FILE,
   reviewPathOf,
 } from "@quorate/files/internal";
@@ -49,6 +50,7 @@ export async function checkKeptFiles(
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       refuseCopiedJournals(settings);
+      refuseLostJournals(settings);
       if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);
     }),
     await checkAccusations("accusation journal", accusationsFile),

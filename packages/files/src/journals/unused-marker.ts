@@ -2,9 +2,10 @@ import { type BigIntStats, existsSync, statSync } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Bytes32, PeerId } from "@quorate/core";
+import { loadClusterFile } from "../cluster-file.ts";
 import { FILE_BYTES_MAX } from "../limits.ts";
 import { readText } from "../read-file.ts";
-import { hasStarted, type NodeFiles } from "./outcome-check.ts";
+import { hasRunBefore, hasStarted, type NodeFiles } from "./outcome-check.ts";
 
 // A key that has signed must never get empty journals. Two markers say that it has not:
 //
@@ -12,10 +13,14 @@ import { hasStarted, type NodeFiles } from "./outcome-check.ts";
 //   ── keys.unused ────▶── journals.unused ──▶── no marker
 //
 // A copy of the directory would keep its marker after the original has signed. So a marker records
-// its own inode and birth time, which a copy does not keep.
+// its own inode and birth time, which a copy does not keep. A snapshot of the disk keeps both, and
+// can't be recognized.
 
 const FORMAT = "quorate-unused/1";
 const EXPLANATION = "Nothing has been signed with these keys yet. Never copy or restore this file.";
+const NEW_KEYS = "create new keys (docs/operate/trustee.md#replace-the-keys)";
+/** How long after its creation a marker's content may reach the disk: ten seconds. */
+const WRITE_NS_MAX = 10_000_000_000n;
 
 export interface UnusedMarker {
   readonly path: string;
@@ -44,28 +49,37 @@ export const journalsMarker = ({ outcomesFile, charter }: Journals): UnusedMarke
   subject: charter,
 });
 
-const identityOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}:${birthtimeNs}`;
+type Status = Pick<BigIntStats, "ino" | "birthtimeNs" | "ctimeNs">;
+
+/**
+ * A file system without birth times reports either zero or the last change. The inode alone would
+ * not do there, because a restored file often gets the inode of the deleted one.
+ */
+const birthOf = ({ birthtimeNs, ctimeNs }: Status): bigint => birthtimeNs || ctimeNs;
+
+export const identityOf = (status: Status): string => `${status.ino}:${birthOf(status)}`;
+
+/** Whether a file is the one that had this identity when it was created. */
+export function hasIdentity(status: Status, identity: string): boolean {
+  const [, inode, birth] = /^(\d+):(\d+)$/.exec(identity) ?? [];
+  if (inode !== `${status.ino}` || birth === undefined) return false;
+  const laterNs = birthOf(status) - BigInt(birth);
+  const isLastChange = birthOf(status) === status.ctimeNs;
+  return laterNs === 0n || (isLastChange && laterNs > 0n && laterNs <= WRITE_NS_MAX);
+}
 
 export async function writeMarker({ path, subject }: UnusedMarker): Promise<void> {
   await using file = await open(path, "w", 0o600);
-  const write = async (identity: string): Promise<void> => {
-    await file.truncate();
-    await file.write(`${FORMAT} ${subject} ${identity}\n${EXPLANATION}\n`, 0);
-    await file.sync();
-  };
-  const created = await file.stat({ bigint: true });
-  await write(identityOf(created));
-  // A file system without birth times may report the last change instead.
-  if (identityOf(await file.stat({ bigint: true })) !== identityOf(created))
-    await write(`${created.ino}`);
+  const identity = identityOf(await file.stat({ bigint: true }));
+  await file.writeFile(`${FORMAT} ${subject} ${identity}\n${EXPLANATION}\n`);
+  await file.sync();
 }
 
 function readMarker(path: string): { subject: string; isOriginal: boolean } | null {
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.secret });
-  const [format, subject = "", identity] = text.ok ? text.value.split(/\s+/) : [];
+  const [format, subject = "", identity = ""] = text.ok ? text.value.split(/\s+/) : [];
   if (format !== FORMAT) return null;
-  const status = statSync(path, { bigint: true });
-  return { subject, isOriginal: identity === identityOf(status) || identity === `${status.ino}` };
+  return { subject, isOriginal: hasIdentity(statSync(path, { bigint: true }), identity) };
 }
 
 export const isOriginalMarker = (path: string): boolean => readMarker(path)?.isOriginal === true;
@@ -94,11 +108,33 @@ export async function removeMarker(path: string): Promise<void> {
 
 /** @throws if the journals were copied between `trustee join` and the first start */
 export function refuseCopiedJournals(journals: Journals): void {
-  const marker = journalsMarker(journals);
-  if (!existsSync(marker.path) || isOriginalMarker(marker.path)) return;
+  const { path } = journalsMarker(journals);
+  if (!existsSync(path) || isOriginalMarker(path)) return;
   // A release without markers may have started here, and left this one behind.
   if (hasStarted(journals)) return;
+  const text = readText(path, { bytesMax: FILE_BYTES_MAX.secret });
+  if (!text.ok) throw new Error(`${path} ${text.error.why}`);
+  const copied = `${dirname(path)} was copied before the node's first start`;
+  // The first start has emptied the marker through a hard link.
+  if (text.value === "")
+    throw new Error(
+      `${copied}, and a node has started in another copy since. Use that node's directory, or ${NEW_KEYS}`,
+    );
   throw new Error(
-    `${dirname(marker.path)} was copied before the node's first start, so its journals lack whatever another copy has signed since. If a node has ever run with these keys, use that node's directory, or create new keys (docs/operate/trustee.md#replace-the-keys). If none has, delete every other copy, and then remove ${marker.path}`,
+    `${copied}, or its files look so after a move or a new mount. Its journals lack whatever another copy has signed. If a node has ever run with these keys, use that node's directory, or ${NEW_KEYS}. If none has, delete every other copy, and then remove ${path}`,
+  );
+}
+
+/**
+ * Only a node that was set up without `trustee join` creates its own outcome journal.
+ * @throws if the keys have joined this cluster, and none of the node's journals is there
+ */
+export function refuseLostJournals(node: Journals & { readonly keyFile: string }): void {
+  if (hasRunBefore(node) || isOriginalMarker(keysMarkerPath(node.keyFile))) return;
+  const directory = dirname(node.keyFile);
+  const kept = loadClusterFile(join(directory, "cluster.json"));
+  if (!kept.ok || kept.value.charter.fingerprint !== node.charter) return;
+  throw new Error(
+    `${directory} has the cluster.json of \`trustee join\`, but the outcome journal ${node.outcomesFile} is missing. Without it the node could sign a second outcome for an id. Put the node's present journals there, never those of a backup, or ${NEW_KEYS}`,
   );
 }

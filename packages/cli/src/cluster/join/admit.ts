@@ -83,6 +83,7 @@ async function admitAtOperator(
   const cluster = await openClusterDirectory(directory, "chain");
   // Fail before anything changes, if the file could not be written in the end.
   const earlier = readEarlierFile(join(directory, CLUSTER_FILE), cluster.charter);
+  refuseUsedAccount(card, [...cluster.charter.trustees, ...(earlier?.members ?? [])]);
   if (cluster.configs.has("submitter")) {
     await grantAccess(directory, cluster, cardFile, out);
     if ((submitterUrl ?? earlier?.servers?.submitterUrl ?? null) === null)
@@ -113,6 +114,7 @@ async function admitAtMember(directory: string, card: Card): Promise<PublishedFi
     return { ...member, address: peer?.slice(0, -suffix.length) ?? member.address };
   };
   const known = (readEarlierFile(path, charter)?.members ?? founders).map(withKnownAddress);
+  refuseUsedAccount(card, [...founders, ...known]);
   const members = new Map(known.map((member) => [member.nodeId, member]));
   members.set(card.trustee.nodeId, memberOf(card));
   return await writeClusterFile(path, {
@@ -121,4 +123,22 @@ async function admitAtMember(directory: string, card: Card): Promise<PublishedFi
     servers: null,
     members: [...members.values()],
   });
+}
+
+/**
+ * A remote signer keeps its key when the node's disk is lost, so a new card may name it again.
+ * `join` sees that only for a founder, because the new card replaces the old one in the file.
+ */
+function refuseUsedAccount(
+  { trustee }: Card,
+  known: readonly Pick<ClusterMember, "nodeId" | "publicKey" | "evmAddress">[],
+): void {
+  const holder = known.find(
+    ({ publicKey, evmAddress }) =>
+      evmAddress === trustee.evmAddress && peerIdOf(publicKey) !== trustee.peerId,
+  );
+  if (holder === undefined) return;
+  throw new CliError(
+    `nothing was changed: the card has a new node key, but its account ${trustee.evmAddress} may have signed for ${holder.nodeId}. With empty journals it could sign a second outcome for an id. Ask for a card with a new EVM account too`,
+  );
 }

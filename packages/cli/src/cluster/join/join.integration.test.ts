@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import * as fs from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -7,8 +7,15 @@ import { freePort, startAnvil, stopAll } from "@quorate/devkit";
 import { clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
 import { composeNode } from "@quorate/node";
 import { loadSettings, nodeSchema } from "@quorate/settings";
-import { beforeAll, describe, expect, it } from "vitest";
-import { done, failure, quorate, readJson, useScratch } from "../../testing/fixtures.ts";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import {
+  done,
+  failure,
+  quorate,
+  quorateProgram,
+  readJson,
+  useScratch,
+} from "../../testing/fixtures.ts";
 import { startSigner } from "../../testing/web3signer.ts";
 import { publishClusterFile } from "./publish.ts";
 
@@ -205,6 +212,26 @@ describe("keys that have run", () => {
     },
   );
 
+  it("get no advice to remove a marker that shows a start", async () => {
+    expect((await join("before-start")).stderr).toContain("and then remove");
+    const { stderr } = await join("linked-before-start");
+    expect(stderr).toContain("a node has started in another copy");
+    expect(stderr).not.toContain("remove");
+  });
+
+  it("do not start from a backup of keys and configuration", async () => {
+    fs.mkdirSync(at("configuration"));
+    const names = fs.readdirSync(at("ben")).filter((name) => /\.(key|json)$/.test(name));
+    for (const name of names.filter((one) => one !== "charters.json"))
+      copy(`ben/${name}`, "configuration");
+    await expectRefusal("configuration", "create new keys");
+    const cause = "has the cluster.json of `trustee join`";
+    await expect(startAndStop("configuration")).rejects.toThrow(cause);
+    const doctor = await quorate("doctor", "--config", at("configuration/node.json"));
+    expect(doctor.stdout).toContain(cause);
+    await expect(startAndStop("configuration")).rejects.toThrow(cause);
+  });
+
   it("get no journals in a new directory, even with --moved", async () => {
     await create("ben", "restored");
     for (const name of ["node.key", "evm.key", "card.json"]) copy(`ben/${name}`, "restored");
@@ -243,6 +270,10 @@ describe("keys that have run", () => {
     for (const name of ["before-start", "linked-before-start"])
       expect(moveIn(name).stderr).toContain("was copied before the node's first start");
     expect(moveIn("waiting").stderr).toContain("does not wait for its state");
+    // A marker that was restored onto its old inode is younger than it says.
+    const marker = at("waiting/journals.unused");
+    fs.writeFileSync(marker, fs.readFileSync(marker, "utf8").replace(/:\d+/, ":1000000000"));
+    expect(moveIn("waiting").stderr).toContain("was copied before the node's first start");
   });
 
   it("lose their marker also at a first start without join", async () => {
@@ -257,7 +288,9 @@ describe("keys that have run", () => {
 it("unused keys join on another machine with --moved", async () => {
   copy("dora", "server");
   fs.rmSync(at("dora/keys.unused"));
-  expect((await join("server", "ours/cluster.json", "--moved")).code).toBe(0);
+  const { code, stderr } = await join("server", "ours/cluster.json", "--moved");
+  expect(code).toBe(0);
+  expect(stderr).toContain("delete keys.unused in the directory that this one was copied from");
   await expectRefusal("dora", "create new keys");
 });
 
@@ -282,6 +315,28 @@ it("any member admits a later trustee, whose remote signer needs only its URL", 
   expect((await join("frida", ...file)).code).toBe(0);
 });
 
+it("the node stops when `quorate node` is killed, and until then no second one starts", async () => {
+  await admitted("killed");
+  await join("killed");
+  const [program = "", ...args] = quorateProgram();
+  const argv = ["node", "--config", at("killed/node.json")];
+  const parent = spawn(program, [...args, ...argv], { stdio: "pipe", detached: true });
+  let log = "";
+  let isOver = false;
+  for (const stream of [parent.stdout, parent.stderr]) stream.on("data", (text) => (log += text));
+  // The child has the same pipes, so they close only when it has ended too.
+  parent.on("close", () => (isOver = true));
+  onTestFinished(() => void (isOver || process.kill(-Number(parent.pid), "SIGKILL")));
+  await expect.poll(() => log, { timeout: 90_000 }).toContain("node started");
+
+  const config = { ...readJson(at("killed/node.json")), api: { port: 0 } };
+  fs.writeFileSync(at("killed/node.json"), JSON.stringify(config));
+  await expect(startAndStop("killed")).rejects.toThrow("is locked");
+  parent.kill("SIGKILL");
+  await expect.poll(() => isOver, { timeout: 60_000 }).toBe(true);
+  expect(log).toContain("stopping");
+});
+
 it("a new node key does not make a founder's EVM key look unused", async () => {
   await admitted("successor");
   copy("ben/evm.key", "successor");
@@ -290,4 +345,17 @@ it("a new node key does not make a founder's EVM key look unused", async () => {
     successor.evmAddress = members[1].evmAddress;
   });
   await expectRefusal("successor", "may have signed for ben", ...file);
+});
+
+it("a later trustee's account in a remote signer is not admitted with a new node key", async () => {
+  const { flags } = await startSigner(31_337);
+  await create("gus", "gus", ...flags);
+  await create("gus", "gus-again", ...flags);
+  for (const directory of ["ours", "ben"]) {
+    await done("cluster", "admit", at(directory), at("gus/card.json"));
+    const before = contentOf(directory);
+    const again = await quorate("cluster", "admit", at(directory), at("gus-again/card.json"));
+    expect(again).toEqual(failure(1, "may have signed for gus"));
+    expect(contentOf(directory)).toEqual(before);
+  }
 });

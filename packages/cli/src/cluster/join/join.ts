@@ -124,6 +124,10 @@ async function run(given: JoinOptions, out: Output): Promise<number> {
   const copy = await writeClusterFile(join(directory, CLUSTER_FILE), plan.file);
   if (copy.isChanged) written.push(copy.path);
 
+  if (given.isMoved && plan.use === "unused")
+    out.warn(
+      "delete keys.unused in the directory that this one was copied from, or `join` would give the same keys empty journals there. If a node has ever run with these keys, do not start this one: replace the keys",
+    );
   return await report(plan, configPath, written, out);
 }
 
