@@ -25,7 +25,6 @@ const finals = (block) => ({ kind: "finals", finals: [certified("COMMIT", block)
 test.for([
   ["a statement that the journal has", say(A, "COMMIT", 2, X), "signing"],
   ["one of an earlier round", say(A, "COMMIT", 1, Y), "signing"],
-  ["one of an earlier height", say(A, "COMMIT", 5, { ...X, height: 0 }), "signing"],
   ["another trustee's statement", say(B, "COMMIT", 5, X), "signing"],
   ["one of a later round", say(A, "COMMIT", 3, X), "rejoining"],
   ["one for another block", say(A, "COMMIT", 2, Y), "rejoining"],
@@ -36,6 +35,12 @@ test.for([
   const own = trustee({ journal: { ...LOCKED, statements }, recalledBy: [B] });
   own.hear(C, recall(newest));
   expect(own.state().standing).toBe(standing);
+});
+
+test("a recalled statement of an earlier height does not outdate the journal", () => {
+  const own = trustee({ height: 2, journal: emptyJournal(2) });
+  own.hear(D, recall(say(A, "COMMIT", 5, X)));
+  expect(own.state().standing).toBe("signing");
 });
 
 test.for([
@@ -49,10 +54,10 @@ test.for([
   expect(own.state().standing).toBe("asking");
 });
 
-test("a trustee without a journal announces its rejoin at once, and only once", () => {
-  const own = trustee({ journal: null, recalledBy: [] });
+test("a trustee drops an outdated journal and announces its rejoin at once, and only once", () => {
+  const own = trustee();
   const packet = head(1, { standing: "rejoining", nonce: "n" });
-  expect(own.tick(0).slice(0, 2)).toEqual([
+  expect(own.hear(D, recall(say(A, "PREPARE", 1, X)))).toEqual([
     { kind: "persist", journal: null },
     { kind: "send", to: null, packet },
   ]);

@@ -105,6 +105,12 @@ describe("the leader of round 3", () => {
     expect(proposals(own)).toMatchObject(expected);
   });
 
+  test("keeps no lock for a round that another trustee leads", () => {
+    const own = trustee();
+    own.hear(B, { ...bare(say(B, "CHANGE", 2, X, 1)), lock: lockX });
+    expect(own.state().locks.size).toBe(0);
+  });
+
   test("shows exactly c CHANGEs", () => {
     const own = trustee({ recalledBy: [B] });
     own.tell(...all("CHANGE", 3));
