@@ -155,6 +155,11 @@ describe("reputation, in figures", () => {
     expect(scoreAt(fold(list), day(days))).toBeCloseTo(score, 12);
   });
 
+  test.for([-0.1, 1.1])("a stored penalty of %d is refused", (penalty) => {
+    const proof = { kind: "violation", type: "DOUBLE_VOTING", atMs: T0_MS } as const;
+    expect(() => reputationAfter({ ...SPOTLESS, penalty }, proof)).toThrow();
+  });
+
   test("a penalty after a clean record decays from its own time", () => {
     const state = fold([silence(day(0))], { ...SPOTLESS, penaltyAtMs: day(7) });
     expect(scoreAt(state, day(7))).toBeCloseTo(0.95, 12);

@@ -270,6 +270,7 @@ describe("R7, R10 and R11", () => {
     ["a banned trustee's vote is refused", "OPINION:1 1=7", { ...UNCHANGED, outcomes: "BANNED" }],
     ["its recorded vote is a duplicate", "1=7 | PROOF:1 1=7", { outcomes: "DUPLICATE" }],
     ["a proof upgrades a ban", "1=7 | OPINION:1 1=8", { banned: ["t-1 PROOF"] }],
+    ["also a dissenter's, after the abort", "1=7 2=7 3=7 4=8 | 4=9", { banned: ["t-4 PROOF"] }],
     ["a permanent ban is written once", "1=7 | PROOF:1 1=8", { offenders: ["t-1"], banned: [] }],
     ["an opinion leaves a proof", "4=8 | PROOF:4 1=7 2=7 3=7", { offenders: ["t-4"], banned: [] }],
   ])("%s", check);
@@ -371,6 +372,18 @@ describe("R2 and R3, with stored data that may be forged", () => {
       holding("1=7 2=7 3=7", { status: "SUBMITTED", record: null }),
       "4=8",
       { status: "SUBMITTED", banned: ["t-4 OPINION"] },
+    ],
+    ...["SUBMITTED", "CONFIRMED"].map((status) => [
+      `a vote for a ${status} value is never a minority vote`,
+      holding("1=8 2=8 3=8", { status, record: result }),
+      "4=7",
+      { status, value: 7n, ...NO_BLAME },
+    ]),
+    [
+      "a lost record is not taken for unanimous",
+      holding("1=7 2=7 3=8 4=8", { record: null }),
+      "deadline",
+      { absent: [] },
     ],
     [
       "only trustees are offenders",

@@ -339,10 +339,7 @@ function nextStatus(
     value: null,
     abort: reason,
   });
-  if (isSettled(status)) {
-    if (draft.violations.length > 0) status = transition(status, "ByzantineDetected");
-    return { status, value: record.value, abort: record.reason };
-  }
+  if (isSettled(status)) return { status, value: record.value, abort: record.reason };
   if (set.rules.policy === "strict-abort") {
     const crimes = new Set([...draft.guilty.values()].flatMap((types) => [...types]));
     if (crimes.has("DOUBLE_VOTING")) return abort("DOUBLE_VOTING", "ByzantineDetected");

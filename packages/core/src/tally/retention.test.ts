@@ -2,8 +2,7 @@ import { expect, test } from "vitest";
 import { parseNodeId, parseTxId, parseValue } from "../ids.ts";
 import { unwrap } from "../result.ts";
 import { compactionTarget, DEFAULT_RETENTION, decisionOf, isArchived } from "./retention.ts";
-import { emptySnapshot, type TxRecord, type TxSnapshot } from "./tally.ts";
-import { TX_STATUSES } from "./vote-fsm.ts";
+import { emptySnapshot } from "./tally.ts";
 
 const DAY_MS = 86_400_000;
 const SEVEN = unwrap(parseValue(7n));
@@ -29,22 +28,26 @@ test("a decision without votes is archived, and nothing else is", () => {
   expect(isArchived({ decision: null, votes })).toBe(false);
 });
 
-test("only what is confirmed with its value, or aborted with its reason, has its decision from its record", () => {
-  const record = (change: Partial<TxRecord>): TxRecord =>
-    ({ value: null, reason: null, ...change }) as TxRecord;
-  const decided = (claim: TxSnapshot["claim"]): readonly unknown[] =>
-    TX_STATUSES.flatMap((status) =>
-      [record({ value: SEVEN }), record({ reason: "SPLIT_VOTE" }), null].flatMap((of) => {
-        const decision = decisionOf({ status, record: of, claim });
-        return decision === null ? [] : [[status, decision.kind]];
-      }),
-    );
-  expect(decided(null)).toEqual([
-    ["CONFIRMED", "SUBMIT"],
-    ["ABORTED_BYZANTINE", "ABORT"],
-  ]);
-  // Whatever the record says by now.
-  expect(new Set(decided(SEVEN).map(String))).toEqual(new Set(["CONFIRMED,SUBMIT"]));
+const result = { value: SEVEN, reason: null };
+const split = { value: null, reason: "SPLIT_VOTE" };
+test.for([
+  ["a confirmed id keeps its value", "CONFIRMED", result, null, { kind: "SUBMIT", value: 7n }],
+  ["a claim overrules the record", "CONFIRMED", result, 8n, { kind: "SUBMIT", value: 8n }],
+  [
+    "an abort keeps its reason",
+    "ABORTED_BYZANTINE",
+    split,
+    null,
+    { kind: "ABORT", reason: "SPLIT_VOTE" },
+  ],
+  ["a claimed id is never an abort", "ABORTED_BYZANTINE", split, 7n, null],
+  ["a result needs a value", "CONFIRMED", split, null, null],
+  ["an abort needs a reason", "ABORTED_BYZANTINE", result, null, null],
+  ["a decision needs a record", "CONFIRMED", null, 7n, null],
+  ["a result must be confirmed", "SUBMITTED", result, 7n, null],
+  ["an open id has no decision", "COLLECTING", split, null, null],
+])("R13: %s", ([, status, record, claim, decision]) => {
+  expect(decisionOf({ status, record, claim })).toEqual(decision);
 });
 
 test("compaction never passes the projector, nor the newest revisions", () => {
