@@ -40,7 +40,7 @@ test.for([
   ["the timeout stays if those that remain are a quorum", slow, [], changes(2, D), 1, 4_000],
   ["it stays if no trustee has left", slow, [B, D], [], 1, 4_000],
   ["it falls back if the connected rest is no quorum", slow, [B], changes(2, D), 1, 1_000],
-])("%s", ([, start, away, heard, round, timeoutMs]) => {
+] as const)("%s", ([, start, away, heard, round, timeoutMs]) => {
   const own = trustee({ ...start, host: { ...BUSY, ...offline(...away) } });
   own.tell(...heard);
   expectRoundToEnd(own, round, timeoutMs);

@@ -12,7 +12,7 @@ import {
 import { type Event, restore, step } from "../replica.ts";
 import { type Context, type Effect, emptyJournal, type Journal, type Replica } from "../state.ts";
 
-export const [A, B, C, D, E] = [..."abcde"] as [PeerId, PeerId, PeerId, PeerId, PeerId];
+export const [A, B, C, D, E] = "abcde".split("") as [PeerId, PeerId, PeerId, PeerId, PeerId];
 /** At height 1, C leads round 1, D round 2, A round 3 and B round 4. E is not a trustee. */
 export const committee = [A, B, C, D];
 
