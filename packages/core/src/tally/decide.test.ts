@@ -162,7 +162,11 @@ describe("rule 3 and R5", () => {
       "1=7 2=7 | 3=7",
       { ...reached(7n), unanimous: false, thresholdAtMs: 2_000, writes: { decision: null } },
     ],
-    ["all votes are unanimous", "1=7 2=7 3=7 | 4=7", { ...unanimous, thresholdAtMs: 1_000 }],
+    [
+      "all votes are unanimous",
+      "1=7 2=7 3=7 | 4=7",
+      { ...unanimous, thresholdAtMs: 1_000, more: false },
+    ],
     ["a banned trustee is not awaited", "PROOF:4 1=7 2=7 3=7", { ...unanimous, excluded: ["t-4"] }],
     ["a later ban does not end the wait", "1=7 | PROOF:4 2=7 3=7", { unanimous: false }],
     ["a trustee is awaited after its ban", "OPINION:4 1=7 | free:4 2=7 3=7", { unanimous: false }],
@@ -329,7 +333,7 @@ describe("R2 and R3, with stored data that may be forged", () => {
       "1=7",
       { ...NO_BLAME, outcomes: "RECORDED", counts: ["0 for 8", "1 for 7"] },
     ],
-    ["a forgery does not block the same vote", holding("1=7!"), "1=7 2=7", { counts: ["2 for 7"] }],
+    ["a forgery does not block the same vote", holding("1=7!"), "1=7", { outcomes: "RECORDED" }],
     [
       "a replaced forgery leaves other votes",
       holding("1=8! 2=8"),
@@ -343,7 +347,12 @@ describe("R2 and R3, with stored data that may be forged", () => {
       "deadline",
       COLLECTING,
     ],
-    ["an id without a real vote has no deadline", holding("1=7! 2=7!"), "deadline", UNCHANGED],
+    [
+      "an id without a real vote has no deadline",
+      holding("1=7! 2=7!", { record: null }),
+      "deadline",
+      UNCHANGED,
+    ],
     ["agreeing votes are left for the claim to verify", holding("1=7! 2=7"), "3=7", reached(7n)],
     [
       "so they are at a deadline after the threshold",
@@ -353,7 +362,12 @@ describe("R2 and R3, with stored data that may be forged", () => {
     ],
     ["a forged threshold is undone", holding("1=7", { status: REACHED }), "", COLLECTING],
     ["a missed threshold is restored", holding("1=7 2=7 3=7", { record: result }), "", reached(7n)],
-    ["votes without a status open nothing", holding("1=7 2=7", { status: null }), "", UNCHANGED],
+    [
+      "votes without a status open nothing",
+      holding("1=7 2=7 3=7", { status: null }),
+      "",
+      UNCHANGED,
+    ],
     ["a lost record is written again", holding("1=7", { record: null }), "", OPENED],
     [
       "no abort follows a claim",
@@ -384,6 +398,12 @@ describe("R2 and R3, with stored data that may be forged", () => {
       holding("1=7 2=7 3=8 4=8", { record: null }),
       "deadline",
       { absent: [] },
+    ],
+    [
+      "a forged reason does not abort a submitted id",
+      holding("1=7 2=7 3=7", { status: "SUBMITTED", record: { ...result, reason: "SPLIT_VOTE" } }),
+      "4=7",
+      { status: "SUBMITTED", writes: { decision: null } },
     ],
     [
       "only trustees are offenders",
