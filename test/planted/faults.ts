@@ -13,6 +13,7 @@ const TALLY = "packages/ordering/src/replicated/tally.test.ts";
 const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
 const WATCH = "packages/observer/src/watch/watch.test.ts";
+const PAUSING = "packages/observer/src/watch/pausing.test.ts";
 const APPROVER = "packages/observer/src/watch/approvals/approver.test.ts";
 const WATCH_OMISSIONS = "packages/observer/src/watch/omissions/omissions.test.ts";
 const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
@@ -848,7 +849,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "deposits/src/rules/judge.ts",
       text: "standing.atMs < resumedAtMs",
       instead: "standing.atMs <= resumedAtMs",
-      test: [WATCH, "excuses no payment of the same block"],
+      test: [PAUSING, "excuses no payment of the same block"],
     },
     {
       name: "watch-voids-at-an-earlier-block",
@@ -872,7 +873,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "observer/src/watch/chain-follower.ts",
       text: 'this.#forget("block > ?", mark.block);',
       instead: "",
-      test: [WATCH, "may run a transaction that was read again"],
+      test: [PAUSING, "may run a transaction that was read again"],
     },
     {
       name: "watch-counts-with-a-failed-pause",
@@ -880,7 +881,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "observer/src/watch/watch.ts",
       text: "else if (pauseProblem !== null)",
       instead: "else if (false)",
-      test: [WATCH, "a pause that fails is named"],
+      test: [PAUSING, "a pause that fails is named"],
     },
     {
       name: "watch-believes-one-absence",
@@ -896,7 +897,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "observer/src/watch/claim-judge.ts",
       text: "if (hasChanged) this.#claims.wakeAll();",
       instead: "",
-      test: [WATCH, "may undo a resumption"],
+      test: [PAUSING, "may undo a resumption"],
     },
     {
       name: "watch-counts-without-receipts",

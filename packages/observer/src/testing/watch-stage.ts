@@ -27,6 +27,8 @@ export const STEP_MS = 20_000;
 export const MARGIN_MS = 3 * STEP_MS;
 /** The source's final block is so many steps old. */
 export const FINALITY_STEPS = 2;
+/** After so many steps the source's final block is later than a payment by more than the margin. */
+export const MARGIN_STEPS = FINALITY_STEPS + MARGIN_MS / STEP_MS + 1;
 const FIRST_FINAL = 3;
 
 export function claimOn(log: RawLog, ordinal = 0): Claim {
@@ -119,10 +121,14 @@ export class WatchStage {
     for (const chain of lost) rmSync(watchFileOf(this.settings.stateFile, chain), { force: true });
   }
 
-  open() {
-    const { clock, guard } = this;
+  get environment() {
+    const { clock } = this;
     const post = postTo(() => [...this.sourceProviders, ...this.guardProviders], clock);
-    const environment = { clock, logger: memoryLogger(), metrics: quietMetrics, post };
+    return { clock, logger: memoryLogger(), metrics: quietMetrics, post };
+  }
+
+  open() {
+    const { environment, guard } = this;
     const guardian: ApprovingGuardian = {
       address: GUARDIAN,
       pause: async () => this.#pause(),

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { inSimulatedTime, postTo, rawLog, word } from "@quorate/deposits/internal/testing";
-import { memoryLogger, quietMetrics, scratchFile } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { memoryLogger, memoryMetrics, quietMetrics, scratchFile } from "@quorate/testkit";
+import { expect, onTestFinished, test } from "vitest";
 import { claimOn, GUARDIAN, WatchStage } from "../testing/watch-stage.ts";
 import { watchFileOf } from "./watch-file.ts";
 import { WatchRunner } from "./watch-runner.ts";
@@ -43,26 +43,65 @@ test.each([0, 8])(
   },
 );
 
-test("a basic guard's first source block is passed on, for the overlap rule of other routes", async () => {
-  const stage = new WatchStage([], scratchFile("observer.db"));
-  const { clock, guard, settings } = stage;
-  guard.firstSourceBlock = 101;
+/** A runner on a stage, with a key unless `hasKey` is false. It runs until the test ends. */
+function startRunner(stage, { hasKey = true, ...more } = {}) {
+  const { clock, settings } = stage;
   settings.watch.keyFile = scratchFile("guardian.key");
-  writeFileSync(settings.watch.keyFile, word(7), { mode: 0o600 });
-  const enrolled = [];
-  const runner = new WatchRunner(null, settings, {
-    clock,
-    logger: memoryLogger(),
-    metrics: quietMetrics,
-    post: postTo(() => [...stage.sourceProviders, ...stage.guardProviders], clock),
-    enrolRoute: (firstSourceBlock) => void enrolled.push(firstSourceBlock),
-  });
+  if (hasKey) writeFileSync(settings.watch.keyFile, word(7), { mode: 0o600 });
+  const metrics = memoryMetrics();
+  const post = postTo(() => [...stage.sourceProviders, ...stage.guardProviders], clock);
+  const environment = { clock, logger: memoryLogger(), metrics, post, ...more };
+  const runner = new WatchRunner("usdc", settings, environment);
   const stop = new AbortController();
   runner.open();
   const running = runner.run(stop.signal);
-  await inSimulatedTime(clock, () => clock.sleep(3 * settings.watch.pollMs, {}));
-  const { approvals } = runner.state();
-  stop.abort();
-  await inSimulatedTime(clock, () => running);
-  expect([approvals, enrolled]).toEqual([undefined, [101]]);
+  onTestFinished(() => (stop.abort(), inSimulatedTime(clock, () => running)));
+  return {
+    runner,
+    metric: (name, labels) => metrics.value(`observer_watch_${name}`, labels),
+    poll: (count) => inSimulatedTime(clock, () => clock.sleep(count * settings.watch.pollMs, {})),
+    failing: () => runner.checks().flatMap(({ name, ok }) => (ok ? [] : name)),
+  };
+}
+
+test("a runner waits for its guard, and then passes on its first source block and events", async () => {
+  const log = rawLog(2, 1);
+  const stage = new WatchStage([log], scratchFile("observer.db"));
+  stage.guard.firstSourceBlock = 1;
+  stage.guard.mine({ kind: "paid", claim: claimOn(log) });
+  for (const provider of stage.guardProviders) provider.serveBlock = () => null;
+  const [enrolled, passed] = [[], []];
+  const { runner, metric, poll, failing } = startRunner(stage, {
+    enrolRoute: (firstSourceBlock) => void enrolled.push(firstSourceBlock),
+    onGuardTransaction: ({ block }) => passed.push(block),
+  });
+  expect(runner.state().lapses).toMatchObject([{ reason: "behind" }]);
+  await poll(2);
+  expect(runner.state()).toMatchObject({ lapses: [{ reason: "destination" }], isBlind: false });
+  expect(failing()).toContain("usdc watch guard");
+  expect([runner.hasVerified(claimOn(log)), metric("lag_seconds")]).toEqual([false, 4]);
+
+  for (const provider of stage.guardProviders) provider.serveBlock = (block) => block;
+  await poll(4);
+  expect([enrolled, passed, runner.guardTransactions]).toEqual([[1], [1], 1]);
+  expect(runner.state()).toMatchObject({ isPaused: false, approvals: undefined });
+  const claims = [claimOn(log), claimOn(log, 1), claimOn(rawLog(2, 777))];
+  expect(claims.map((claim) => runner.hasVerified(claim))).toEqual([true, false, false]);
+  // The scripted chain can't simulate a pause.
+  expect(failing()).toEqual(["usdc watch counts", "usdc watch guardian"]);
+  expect([runner.fault, metric("refuted"), metric("can_pause")]).toEqual([null, 0, 0]);
+});
+
+test.each([
+  ["without its key", { hasKey: false }],
+  ["whose consumer is not a guard", {}],
+])("a runner %s stops, and is blind", async (_, options) => {
+  const stage = new WatchStage([], scratchFile("observer.db"));
+  for (const provider of stage.guardProviders) provider.serveCall = () => "0x";
+  const { runner, poll, failing } = startRunner(stage, options);
+  await poll(1);
+  expect(runner.fault).toBeInstanceOf(Error);
+  expect(failing()).toEqual(["usdc watch"]);
+  const lapses = [{ reason: "stopped", detail: runner.fault.message }];
+  expect(runner.state()).toMatchObject({ lapses, isBlind: true, guardian: null });
 });

@@ -1,5 +1,5 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { BatchScheduler } from "./batch-scheduler.ts";
 
 const SURCHARGE = 86_000n;
@@ -34,4 +34,26 @@ test.each([
   ["under an explicit budget", { approvalGasPerHour: 10_000_000 }, SURCHARGE, firstApprovals, 322],
 ])("ten million gas limit approvals %s", async (_which, settings, surcharge, gasOf, holds) => {
   expect(await approvedBy(settings, surcharge, gasOf)).toBe(holds);
+});
+
+test("failures back off, and approvals that stay unmined are reported until one is mined", async () => {
+  const clock = new SimClock();
+  const guardian = { readSlotSurcharge: async () => 0n, approve: vi.fn() };
+  const holds = { toApprove: () => ["0x01", "0x02"], noteApproved: () => {} };
+  const counters = { approvals: { inc: vi.fn() } };
+  const dependencies = { guardian, counters, clock, logger: memoryLogger() };
+  const scheduler = new BatchScheduler({ pollMs: 10 }, holds, dependencies);
+  const after = async (ms, outcome) => {
+    await clock.advance(ms);
+    guardian.approve.mockResolvedValue({ ...outcome, logHashes: holds.toApprove(), gasUsed: 0n });
+    return [await scheduler.sendBatch(), scheduler.problem];
+  };
+  const [failed, pending] = [{ kind: "failed", problem: "no funds" }, { kind: "pending" }];
+  expect(await after(5, failed)).toEqual([10, "no funds"]);
+  expect(await after(0, failed)).toEqual([20, "no funds"]);
+  expect(await after(119_999, pending)).toEqual([10, null]);
+  expect(await after(1, pending)).toEqual([10, expect.any(String)]);
+  expect(await after(0, { kind: "approved" })).toEqual([10, null]);
+  expect(await after(0, failed)).toEqual([10, "no funds"]);
+  expect(counters.approvals.inc.mock.calls).toEqual([[{}, 2]]);
 });

@@ -207,23 +207,17 @@ describe("a guard that was deployed in block 3", () => {
     data: word(1),
   };
 
-  // `named` is the guard's `deployedAtBlock`, which on a rollup may be lower or higher.
+  // `named` is the guard's `deployedAtBlock`. start-check.test.ts has the other verdicts.
   test.each([
-    [{ startBlock: 3, named: 3 }, "works"],
-    [{ startBlock: 2, named: 3 }, "works"],
     [{ startBlock: 4, named: 3 }, "Set it to 3,"],
-    [{ startBlock: 3, named: 1 }, "works"],
     [{ startBlock: 4, named: 1 }, "do not show the guard's deployment"],
-    [{ startBlock: 2, named: 1, isArchive: true }, "works"],
-    [{ startBlock: 4, named: 900, isArchive: true }, "Set it to the block"],
-  ])("is watched with %j: %s", async ({ startBlock, named, isArchive }, words) => {
+  ])("is watched with %j: %s", async ({ startBlock, named }, words) => {
     const stage = setUp();
     stage.settings.watch.startBlock = startBlock;
     stage.guard.deployedAtBlock = named;
     for (let block = 0; block < 5; block++) stage.guard.mine();
     intercept(stage, (method, [first, second]) => {
-      if (method === "eth_getCode" && second !== "latest")
-        return isArchive ? { result: Number(second) < DEPLOYED ? "0x" : "0x60" } : NO_STATE;
+      if (method === "eth_getCode" && second !== "latest") return NO_STATE;
       if (method !== "eth_getLogs" || !first.topics.flat().includes(OWNER_SET)) return null;
       return { result: Number(first.fromBlock) === DEPLOYED ? [CONSTRUCTED] : [] };
     });
