@@ -30,6 +30,7 @@ async function setUp(nodeId = "t1") {
   const outcomes = memoryOutcomeJournal();
   const server = testServer();
   const world = {
+    clock,
     chain,
     outcomes,
     path: scratchFile("feed"),
@@ -540,4 +541,65 @@ test("a node that is stuck behind the log says so, because it hears of no abort"
   expect((await world.get()).problem).toMatch(/behind the log/);
   world.feed.onChanges({ changes: [] });
   expect(await world.get()).toMatchObject({ caughtUp: false, problem: null });
+});
+
+test("results of many blocks are listed once each, in the chain's order, with their places", async () => {
+  const world = await setUp();
+  const first = world.chain.tip.number + 1n;
+  const record = (txIds) => {
+    for (const txId of txIds) world.record(txId);
+    return world.pass();
+  };
+  await record(["c", "a"]);
+  // These ids reach the file long before their records.
+  const claims = ["e", "b"].map((txId) => ({ kind: "claim", txId, value: 7n }));
+  world.feed.onChanges({ changes: claims });
+  await world.pass();
+  await world.stop();
+  for (const { txId } of claims) world.chain.plant(txId, 7n);
+  await world.start();
+  await record(["d"]);
+  const { outcomes } = await world.get();
+  expect(
+    outcomes.map(({ txId, chain }) => [txId, Number(chain.blockNumber) - Number(first)]),
+  ).toEqual(["c", "a", "e", "b", "d"].map((txId, at) => [txId, at]));
+  expect(world.metrics.value("outcome_feed_entries", {})).toBe(5);
+});
+
+test("an abort names a record that waits for its id, and forgeries are reported for a day", async () => {
+  const world = await setUp();
+  world.isBehind = true;
+  for (const txId of ["a", "b"]) world.chain.plant(txId, 9n);
+  await world.pass();
+  expect(world.metrics.value("outcome_feed_waiting", { kind: "result" })).toBe(2);
+  for (const txId of ["a", "b"]) await world.finishAbort(txId);
+  world.isBehind = false;
+  await world.pass();
+  expect((await world.names()).toSorted()).toEqual(["abort a", "abort b", "result a", "result b"]);
+  const forgedAfter = async (hours) => {
+    world.clock.jump(hours * 3_600_000);
+    await world.pass();
+    return [world.metrics.value("outcome_feed_forged", {}), world.feed.checks().length];
+  };
+  expect([await forgedAfter(23), await forgedAfter(1)]).toEqual([
+    [2, 1],
+    [0, 0],
+  ]);
+});
+
+test("the search for ids stops at the page and the source that name the last record", async () => {
+  const world = await setUp();
+  const read = [];
+  const pagesOf = (...pages) =>
+    sourceOf(async function* () {
+      for (const page of pages) yield (read.push(page), [page]);
+    });
+  world.sources.push(pagesOf("x", "a"), pagesOf("b", "y"), pagesOf("z"));
+  await world.start();
+  for (const txId of ["a", "b"]) world.chain.plant(txId, 7n);
+  await world.pass(60);
+  expect([await world.names(), read]).toEqual([
+    ["result a", "result b"],
+    ["x", "a", "b"],
+  ]);
 });

@@ -4,10 +4,10 @@ import { Refusal, refuse } from "@quorate/api";
 import { ChainError, StoreError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Link } from "./link.ts";
 import { mainMethods } from "./main-methods.ts";
-import { mainLogger, MainProblems } from "./main-ports.ts";
+import { mainChain, mainCharters, mainLogger, MainProblems } from "./main-ports.ts";
 
 /** A link to these methods. */
 function linkTo(methods) {
@@ -74,4 +74,70 @@ test("the thread's problems and log lines are the process's own", async () => {
   there.noteTask("projecting history", null);
   await link.call("ping", null);
   expect(problems.all).toEqual([]);
+});
+
+test("an abort that crosses its answer is ignored", async () => {
+  const stop = new AbortController();
+  const link = linkTo({ work: () => queueMicrotask(() => stop.abort()) });
+  await link.call("work", null, stop).catch(() => {});
+  expect(await link.call("ping", null)).toBe("pong");
+});
+
+test("advice stays advisory, and a task that never failed sends nothing", async () => {
+  const problems = { advise: vi.fn(), noteTask: vi.fn() };
+  const link = linkTo(mainMethods({ problems }));
+  const there = new MainProblems(link, new SimClock());
+  there.noteTask("projecting history", null);
+  for (const advice of ["it is slow", null, null]) there.advise("keeping up", advice);
+  await link.call("ping", null);
+  expect(problems.advise.mock.calls).toMatchObject([
+    ["keeping up", { message: "it is slow" }],
+    ["keeping up", null],
+  ]);
+  expect(problems.noteTask).not.toHaveBeenCalled();
+});
+
+test.each([
+  [false, { error: true, warn: true, info: false }],
+  [true, { error: true, warn: true, info: true, debug: true }],
+])("with debugging %s, the levels and their stacks are %j", async (isDebugging, expected) => {
+  const logger = memoryLogger();
+  const link = linkTo(mainMethods({ logger }));
+  for (const level of ["error", "warn", "info", "debug"])
+    mainLogger(link, isDebugging)[level]("it has failed", { error: new Error("a bug") });
+  await link.call("ping", null);
+  const hasStack = ({ level, fields }) => [level, JSON.stringify(fields).includes("link.test.ts")];
+  expect(Object.fromEntries(logger.records.map(hasStack))).toEqual(expected);
+});
+
+test.each([
+  ["finalizedHead", [{ kind: "finalized" }]],
+  ["blockAt", [7n]],
+  ["recordsOf", [["a", "b"], 7n]],
+  ["receipt", ["0x01"]],
+])("the chain's %s keeps its arguments and its quorum", async (name, given) => {
+  const chain = { [name]: (...all) => [...all.slice(0, -1), all.at(-1).agreed] };
+  const there = mainChain(linkTo(mainMethods({ chain })), {});
+  expect(await there[name](...given, { agreed: true })).toEqual([...given, true]);
+  expect(await there[name](...given)).toEqual([...given, false]);
+});
+
+test("the thread knows which charters were closed at its last read", async () => {
+  const configOf = (...epochs) => ({ sets: new Map(epochs.map((epoch) => [epoch, {}])) });
+  const charters = {
+    readConfig: () => configOf(1),
+    follow: () => configOf(1, 2, 3),
+    closedAt: (epoch) => (epoch < 3 ? 100 * epoch : null),
+  };
+  const there = mainCharters(linkTo(mainMethods({ charters })));
+  expect([await there.readConfig(), there.closedAt(2)]).toEqual([configOf(1), null]);
+  expect(await there.follow()).toEqual(configOf(1, 2, 3));
+  expect([1, 2, 3].map(there.closedAt)).toEqual([100, 200, null]);
+});
+
+test("anchors are read and sent by the main thread, if it has the ports for that", async () => {
+  const anchoring = { anchors: { anchored: () => "newest" }, sendAnchor: (anchor) => [anchor] };
+  const link = linkTo(mainMethods({ anchoring }));
+  expect([await link.call("anchored"), await link.call("sendAnchor", 7)]).toEqual(["newest", [7]]);
+  await expect(linkTo(mainMethods({})).call("sendAnchor", 7)).rejects.toThrow("anchor key");
 });

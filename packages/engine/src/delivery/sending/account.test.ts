@@ -1,8 +1,8 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
-import type { SenderLease } from "@quorate/ports";
+import { ChainError, type SenderLease } from "@quorate/ports";
 import { FencedError } from "@quorate/runtime";
 import { valueOf } from "@quorate/testkit";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { submitterMetrics } from "../../shared/monitoring/metrics.ts";
 import { ADDRESS, logged, submissionsOf, tx } from "../../testing/fixtures.ts";
 import { ETHER, SenderWorld } from "../../testing/sender-world.ts";
@@ -192,3 +192,23 @@ test("another account delivers what is stuck under the nonce of the first, once"
   await world.expectStates(8, "FINALIZED");
   expect(world.chain.duplicates()).toEqual([]);
 });
+
+test.each([
+  [false, 5n, 3n],
+  [true, 5n, 5n],
+  [true, "disputed", 3n],
+])(
+  "with a shared key: %s, 3 mined nonces and %s pending, the next is %s",
+  async (isKeyShared, pending, next) => {
+    const lease = await world.lead();
+    vi.spyOn(world.chain, "transactionCount").mockImplementation(async (_, at, options) => {
+      if (at === "latest") return 3n;
+      if (!options.agreed) return 9n;
+      if (pending !== "disputed") return pending;
+      throw new ChainError("RPC_DISAGREE", "the pools differ", { retryable: true });
+    });
+    await refreshAccount(lease, { ...dependencies(), isKeyShared }, world);
+    expect([await nextNonce(), foreignNonces()]).toEqual([next, Number(next)]);
+    expect(logged(world.logger, "error")).toHaveLength(isKeyShared ? 0 : 1);
+  },
+);

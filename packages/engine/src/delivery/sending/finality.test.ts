@@ -2,6 +2,7 @@ import { ChainError } from "@quorate/ports";
 import { beforeEach, describe, expect, test } from "vitest";
 import { ADDRESS, faultAt, FINALIZED, HOUR_MS, names, SEVEN, tx } from "../../testing/fixtures.ts";
 import { SenderWorld } from "../../testing/sender-world.ts";
+import { Finality } from "./finality.ts";
 
 let world: SenderWorld;
 
@@ -120,5 +121,52 @@ describe("what a chain owes", () => {
     }
     expect(texts).toContain("ask the provider, or add another endpoint");
     expect(texts).not.toContain("chain.finality");
+  });
+});
+
+describe("on a chain that the test writes", () => {
+  /** The account's count is 1 from block 11 on, 2 from block 12 on, and so on. */
+  function setUp() {
+    const state = { final: 10n, head: 10n, forkedFrom: 99n };
+    const blockAt = async (number) => ({ number, hash: `${number} ${number >= state.forkedFrom}` });
+    const chain = {
+      blockAt,
+      finalizedHead: (mode) => blockAt(mode === FINALIZED ? state.final : state.head),
+      transactionCount: async (_address, at) => at - 10n,
+    };
+    const finality = new Finality(FINALIZED, ADDRESS, chain);
+    const refresh = (changes) => (Object.assign(state, changes), finality.refresh({}));
+    return { finality, refresh };
+  }
+
+  test("a nonce is used for good once a block that showed it is final, and still on the chain", async () => {
+    const { finality, refresh } = setUp();
+    const used = [];
+    for (const changes of [
+      { head: 11n },
+      { head: 12n },
+      { head: 14n, final: 12n },
+      { head: 15n, final: 13n },
+      { head: 16n, final: 14n, forkedFrom: 14n },
+      { head: 17n, final: 16n },
+    ])
+      used.push(await finality.usedNonces(await refresh(changes), {}));
+    expect(used).toEqual([0n, 0n, 2n, 2n, 2n, 6n]);
+  });
+
+  test("the highest final block counts as lost after three checks in a row, until that is noted", async () => {
+    const { finality, refresh } = setUp();
+    const isBroken = async (changes) => (
+      await refresh(changes), (await finality.findBroken({})) !== null
+    );
+    const [forked, healed] = [
+      { final: 13n, forkedFrom: 12n },
+      { final: 11n, forkedFrom: 99n },
+    ];
+    for (const changes of [{}, { final: 12n }, forked, forked, healed, forked, forked])
+      expect(await isBroken(changes)).toBe(false);
+    expect([await isBroken(forked), await isBroken(forked)]).toEqual([true, true]);
+    finality.noteBroken();
+    expect(await isBroken(forked)).toBe(false);
   });
 });

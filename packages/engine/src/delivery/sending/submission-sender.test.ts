@@ -35,8 +35,61 @@ describe("sending", () => {
     expect(world.chain.sent).toHaveLength(2);
     await world.expectStates(1, "INCLUDED");
     await world.expectStates(1, "INCLUDED");
+    expect(world.newest.isIdle).toBe(false);
     await world.expectPaid(1, ["a", "b", "c"]);
     expect(world.chain.sent).toHaveLength(2);
+    const { metrics } = world;
+    expect([
+      metrics.value("submission_attempts_total", { kind: "ORIGINAL" }),
+      metrics.value("submission_sends_total", { outcome: "accepted" }),
+      metrics.value("blockchain_submissions_total", { outcome: "finalized" }),
+    ]).toEqual([2, 2, 3]);
+    for (const stage of ["broadcast", "included", "finalized"])
+      expect(metrics.observations("submission_latency_seconds", { stage })).toHaveLength(3);
+    await world.heads(1);
+    expect(world.newest.isIdle).toBe(true);
+  });
+
+  test("the money that unmined transactions may cost is not spent twice", async () => {
+    await world.queue("a");
+    const [{ gasLimit, attempts }] = await world.slots();
+    const costWei = gasLimit * attempts[0].maxFeePerGasWei;
+    const balance = vi.spyOn(world.chain, "balanceWei").mockResolvedValue(2n * costWei - 1n);
+    await world.queue("b");
+    await world.expectStates(0, { b: "CERTIFIED" });
+    balance.mockResolvedValue(2n * costWei);
+    world.resume();
+    await world.clock.advance(5_000);
+    await world.expectStates(0, { b: "ASSIGNED" });
+  });
+
+  test("a mined transaction leaves the window, although its receipt can't be read yet", async () => {
+    vi.spyOn(world.chain, "receipt").mockResolvedValue(null);
+    await world.queue(...names(8));
+    expect(await world.nonces()).toHaveLength(3);
+    world.chain.mine();
+    world.resume();
+    await world.clock.advance(1);
+    expect(await world.nonces()).toHaveLength(4);
+  });
+
+  test("a failed estimate is an outage, and does not make the batches smaller", async () => {
+    const outage = new ChainError("RPC_ERROR", "it is down", { retryable: true });
+    vi.spyOn(world.chain, "simulateDelivery").mockRejectedValue(outage);
+    await world.queue("a", "b");
+    await expectHeld("it is down");
+    expect(world.batchSize.max).toBe(2);
+  });
+
+  test("each unmined transaction is resent at its interval, and the oldest one's age shows", async () => {
+    await world.queue("a", "b", "c");
+    await world.clock.advance(2_000);
+    expect(world.chain.sent).toHaveLength(2);
+    await world.clock.advance(5_500);
+    const { sent } = world.chain;
+    expect(sent.slice(2)).toEqual(sent.slice(0, -2));
+    expect(sent.length).toBeGreaterThan(2);
+    expect(world.metrics.value("submitter_head_of_line_seconds")).toBeCloseTo(7.5, 1);
   });
 
   test("nothing is sent that was not read back committed: a commit that fails sends nothing", async () => {

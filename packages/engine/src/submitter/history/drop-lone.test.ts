@@ -1,7 +1,7 @@
 import { DEFAULT_RETENTION, emptySnapshot, LIMITS } from "@quorate/core";
 import { memoryLogger, memoryMetrics, MemoryRetentionStore } from "@quorate/testkit";
-import { beforeEach, expect, test } from "vitest";
-import { CLUSTER, testScope, tx } from "../../testing/fixtures.ts";
+import { beforeEach, expect, test, vi } from "vitest";
+import { CLUSTER, names, testScope, tx } from "../../testing/fixtures.ts";
 import { World } from "../../testing/node-world.ts";
 import { dropLone } from "./drop-lone.ts";
 import { GarbageCollector } from "./garbage-collector.ts";
@@ -48,4 +48,14 @@ test("the collector drops it as soon as its charter counts no more, and it opens
   scope.abort();
   await world.votes("lone", "7777", 100, next);
   expect((await world.snapshot("lone")).record).toMatchObject({ epoch: 2, value: 7n });
+});
+
+test("ids that etcd has lost are noted as gone, on every page, but one that changes meanwhile is not", async () => {
+  const lost = names(301, "a");
+  for (const id of lost) retention.open(tx(id), CLUSTER.set.epoch, world.clock.nowMs());
+  world.clock.jump(LIMITS.loneTransactionMs + 1);
+  vi.spyOn(world.store, "drop").mockResolvedValue(false);
+  const noteDropped = vi.spyOn(retention, "noteDropped");
+  expect(await dropLone(given(null), {})).toBe(0);
+  expect(noteDropped.mock.calls.flatMap(([txIds]) => txIds).toSorted()).toEqual(lost.toSorted());
 });

@@ -1,7 +1,8 @@
 import { DEFAULT_RETENTION, isArchived } from "@quorate/core";
 import type { TallyStorage } from "@quorate/ports";
+import { Problems } from "@quorate/runtime";
 import { memoryLogger, memoryMetrics, MemoryRetentionStore, testCluster } from "@quorate/testkit";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import {
   CLUSTER,
   DAY_MS,
@@ -42,7 +43,7 @@ class GarbageWorld extends Tally {
   storage: (() => TallyStorage) | null = null;
 
   /** @param turn its place among the collectors, from 0 to 1 */
-  collector({ margin = 0, turn = 0, metrics = memoryMetrics() } = {}): GarbageCollector {
+  collector({ margin = 0, turn = 0, metrics = memoryMetrics(), ...more } = {}): GarbageCollector {
     const { store, clock, logger, retention } = this;
     const step = <T>(name: string, call: Promise<T>) => call.finally(() => this.afterStep(name));
     const kept = { ...DEFAULT_RETENTION, compactionMarginRevisions: margin };
@@ -81,6 +82,7 @@ class GarbageWorld extends Tally {
         logger,
         metrics,
         random: { next: () => turn },
+        ...more,
       },
     );
   }
@@ -419,4 +421,76 @@ test("one of two collectors works, at the start and every hour, and says so in i
   expect(metrics.value("gc_last_success_timestamp_seconds")).toBeGreaterThan(0);
   scope.abort();
   await Promise.all(running);
+});
+
+test("the gauges follow etcd's storage between collections, and outlast its outage", async () => {
+  const metrics = memoryMetrics();
+  const ended = peek(world.collector({ metrics }).run(testScope()));
+  await world.pass(1_000);
+  world.storage = () => expect.fail("etcd is down");
+  await world.pass(60_000);
+  world.storage = () => ({ ...FULL, dbSizeBytes: 500, alarms: ["CORRUPT"] });
+  await world.pass(30_000);
+  const gauges = ["db_size_bytes", "db_size_in_use_bytes", "quota_bytes", "alarms"];
+  expect(gauges.map((name) => metrics.value(`etcd_${name}`))).toEqual([500, 400, 1_000, 1]);
+  expect([ended.value(), world.defragmentations]).toEqual([null, 0]);
+});
+
+const retirerOf = () => ({
+  retire: vi.fn(async (txIds) => txIds.length),
+  sweep: vi.fn(async () => 1),
+  beginPass: vi.fn(),
+});
+
+test.each([
+  ["works", 3, 3],
+  ["fails", 1, 0],
+])(
+  "results are purged while the retirer %s, and a failure ends its calls",
+  async (how, calls, retired) => {
+    const ids = await world.settle(3);
+    const [retirer, metrics] = [retirerOf(), memoryMetrics()];
+    if (how === "fails") retirer.retire.mockRejectedValue(new Error("the chain is down"));
+    await world.pass(8 * DAY_MS);
+    const report = await world.until(world.collector({ retirer, metrics }).runOnce());
+    expect(report).toMatchObject({ purgedVotes: 3, purgedRecords: 3, retiredResults: retired });
+    expect(retirer.retire.mock.calls.flatMap(([txIds]) => txIds)).toEqual(ids.slice(0, calls));
+    const purged = (kind) => metrics.value("gc_purged_total", { kind });
+    expect(["votes", "records", "results"].map(purged)).toEqual([3, 3, retired]);
+  },
+);
+
+test("the leader sweeps after each pause, but not without history, and reports a failed step", async () => {
+  const [retirer, metrics] = [retirerOf(), memoryMetrics()];
+  const problems = new Problems(world);
+  void world.collector({ retirer, metrics, problems }).run(testScope());
+  await world.pass(61_000);
+  expect(metrics.value("gc_purged_total", { kind: "results" })).toBe(3);
+  expect(retirer.beginPass).toHaveBeenCalledOnce();
+  retirer.sweep.mockRejectedValue(new Error("the chain is down"));
+  await world.pass(30_000);
+  expect(problems.ofTasks(["retiring results"])).toHaveLength(1);
+  world.position = null;
+  await world.pass(30_000);
+  expect([retirer.sweep.mock.calls.length, problems.all]).toEqual([4, []]);
+});
+
+test("PostgreSQL's rows go in bounded transactions, until one is not full", async () => {
+  for (const name of ["archiveSubmissions", "retireVotes"])
+    vi.spyOn(world.retention, name).mockResolvedValueOnce(1_000).mockResolvedValue(5);
+  expect(await world.collect()).toMatchObject({ archivedSubmissions: 1_005, retiredVotes: 1_005 });
+});
+
+test.each([
+  ["done", () => {}],
+  ["skipped", () => (world.position = null)],
+  ["failed", () => (world.storage = () => expect.fail("etcd is down"))],
+])("a run that is %s is counted so, and only a success is dated", async (outcome, arrange) => {
+  const metrics = memoryMetrics();
+  arrange();
+  const nowSeconds = world.clock.nowMs() / 1_000;
+  await Promise.allSettled([world.until(world.collector({ metrics }).runOnce())]);
+  expect(metrics.value("gc_runs_total", { outcome })).toBe(1);
+  const dated = metrics.value("gc_last_success_timestamp_seconds");
+  expect(dated).toBeCloseTo(outcome === "done" ? nowSeconds : 0, -1);
 });

@@ -1,4 +1,5 @@
 import { LIMITS, REPUTATION } from "@quorate/core";
+import { StoreError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
 import {
   auditRows,
@@ -461,4 +462,65 @@ test("votes that arrive together with an outcome do not wait", async () => {
   await start({ store, gatherMs: 400 });
   await world.pass(20);
   expect(audit.records().votes).toHaveLength(4);
+});
+
+/** A ledger's writer that has entries for each batch, and a database that notes what it gets. */
+function ledgerBeside(failures: Error[]) {
+  const staged = { append: { entries: "some" }, stored: vi.fn(), refused: vi.fn() };
+  const ledger = { onWatch: vi.fn(), onChanges: vi.fn(), prepare: vi.fn(async () => staged) };
+  const appended: unknown[] = [];
+  const append: typeof audit.append = async (expected, { ledger: entries, ...batch }, call) => {
+    if (entries !== undefined && failures.length > 0) throw failures.shift();
+    appended.push(entries);
+    return await audit.append(expected, batch, call);
+  };
+  return { staged, appended, parts: { ledger, audit: overriding(audit, { append }) } };
+}
+
+test.each([
+  ["an outage", new StoreError("UNAVAILABLE", "it is down", { retryable: true }), true],
+  ["a bug", new Error("a bug"), true],
+  ["a refusal", new StoreError("REFUSED", "it is wrong", { retryable: false }), false],
+])("after %s, history is stored, with the ledger's entries if it can be", async (_, error, has) => {
+  await projected("a");
+  const { revision } = world.shared;
+  const { staged, appended, parts } = ledgerBeside([error]);
+  const { projector } = await start(parts);
+  projector.wake();
+  await world.pass(1_000);
+  expect([parts.ledger.onWatch.mock.calls, parts.ledger.prepare.mock.calls]).toMatchObject([
+    [[revision]],
+    [[revision, {}, false]],
+  ]);
+  expect(appended).toEqual([has ? staged.append : undefined]);
+  const told = [staged.stored.mock.calls, staged.refused.mock.calls];
+  expect(told).toEqual(has ? [[[]], []] : [[], [[error]]]);
+  await makeHistory("b");
+  await world.pass(1_000);
+  await expectCaughtUp(14);
+  expect(parts.ledger.onChanges.mock.lastCall[0].revision).toBe(world.shared.revision);
+});
+
+test("the gauges show the position, and how far etcd is ahead of it", async () => {
+  await makeHistory("a");
+  const { metrics } = await start({ newestRevision: () => world.shared.revision + 5n });
+  await world.pass(1_000);
+  const gauges = ["projector_revision", "projector_lag_revisions"].map((name) =>
+    metrics.value(name),
+  );
+  expect(gauges).toEqual([Number(world.shared.revision), 5]);
+});
+
+test("after a rollback, the ledger is asked for its gap until one is stored", async () => {
+  await projected("a");
+  const rollback = { atMs: 1, loss: "", isInLedger: false };
+  const { staged, parts } = ledgerBeside([]);
+  const continuity = async () => ({ bookmark: null, rollback });
+  const { projector } = await start({ ...parts, audit: overriding(parts.audit, { continuity }) });
+  for (const coversRollback of [false, true, false]) {
+    Object.assign(staged, { coversRollback });
+    projector.wake();
+    await world.pass(1_000);
+  }
+  expect(parts.ledger.prepare.mock.calls.map((call) => call[2])).toEqual([true, true, false]);
 });

@@ -68,6 +68,9 @@ test("a mark beyond the chain's end is corrected, unless the endpoints are behin
   chain.mine(9);
   await retirer.sweep({});
   expect(shared.retiredThrough).toBe(9n);
+  chain.mine();
+  await retirer.sweep({});
+  expect(shared.retiredThrough).toBe(9n);
 });
 
 test("an idle open id is dropped if the contract holds it, though PostgreSQL has never heard of it", async () => {
@@ -93,4 +96,30 @@ test("a retention store that can't name purged results is refused at once", () =
   expect(() => new Retirer({}, { store: { listOpen() {} }, retention: {} })).toThrow(
     "`purgedResults`",
   );
+});
+
+test("a scan pauses at a page with nothing to remove, and begins again only when asked", async () => {
+  const { shared, chain, retirer, purged } = await setUp();
+  for (let i = 0; i < 500; i++) shared.tombstones.set(`abort-${i}`, { kind: "ABORT" });
+  await purged("first");
+  chain.mine(2);
+  expect(await retirer.sweep({})).toBe(0);
+  retirer.beginPass();
+  expect(await retirer.sweep({})).toBe(1);
+  await purged("second");
+  chain.mine(2);
+  expect([await retirer.sweep({}), await retirer.sweep({})]).toEqual([0, 0]);
+  retirer.beginPass();
+  expect([await retirer.sweep({}), await retirer.sweep({})]).toEqual([0, 1]);
+});
+
+test("the mark is the highest block of a removed result, and never falls", async () => {
+  const { shared, chain, retirer, purged } = await setUp();
+  for (const txId of ["a", "b", "c", "d"]) await purged(txId);
+  chain.mine(2);
+  expect(await retirer.purgedAmong(["b", "unknown"], {})).toEqual(new Set(["b"]));
+  expect([await retirer.retire(["b", "c"], {}), shared.retiredThrough]).toEqual([2, 3n]);
+  expect([await retirer.retire(["a"], {}), shared.retiredThrough]).toEqual([1, 3n]);
+  await retirer.sweep({});
+  expect(shared.retiredThrough).toBe(4n);
 });

@@ -11,7 +11,7 @@ import {
   vote,
   memoryLogger,
 } from "@quorate/testkit";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { TallyView } from "../../shared/tally/tally-view.ts";
 import {
   chartersOf,
@@ -99,6 +99,7 @@ async function start(
     lag = { ms: 0 },
     isOld = (_txId: string) => false,
     signer = nodeAt(CLUSTER, index).certifier,
+    ...more
   } = {},
 ) {
   const { clock } = tally;
@@ -126,7 +127,7 @@ async function start(
   };
   const cosigner = new Cosigner(
     { finality: FINALIZED, endpoints },
-    { ...CLUSTER, ...unobserved(), ...parts, config: () => config },
+    { ...CLUSTER, ...unobserved(), ...parts, ...more, config: () => config },
   );
   const onChanges = async (set: ChangeSet): Promise<void> => {
     cosigner.onChanges(set, view.apply(set));
@@ -163,7 +164,7 @@ test("a key that keeps failing is named, until it has signed", async () => {
   await tally.decide("a");
   expect(await tally.ask(results("a"))).toEqual([]);
   await tally.pass(15_000);
-  expect(problems.check([]).detail).toBe("signing a batch fails: it is locked");
+  expect(problems.check([]).detail).toContain("it is locked");
   isLocked = false;
   await tally.pass(60_000);
   expect(problems.check([]).ok).toBe(true);
@@ -292,7 +293,87 @@ describe("results", () => {
   });
 });
 
+describe("a batch", () => {
+  const idOf = (batch: Batch) => batchIdOf(batch, CLUSTER.set.clusterId);
+
+  test("is reported with the results that are new, or were signed under an older charter", async () => {
+    const onSigned = vi.fn();
+    await start(0, { onSigned });
+    for (const id of "ab") await tally.decide(id);
+    await tally.vote("c", SPLIT);
+    for (const batch of [results("a"), results("a b"), aborts("c")]) await tally.ask(batch);
+    await tally.ask(results("a", await tally.enact(nextOf(CLUSTER, { threshold: 3 }))));
+    expect(onSigned.mock.calls.flat()).toEqual([["a"], ["b"], ["a"]]);
+  });
+
+  test("that can't be signed is tried ever less often, at once for its own ids, and not once withdrawn", async () => {
+    const isOld = vi.fn(() => false);
+    await start(0, { isOld });
+    await tally.ask(results("a"), 35_100);
+    // After 0, 1, 3, 7, 15, 25 and 35 s.
+    expect(isOld).toHaveBeenCalledTimes(7);
+    for (const id of "ba") await tally.vote(id, "7");
+    await tally.pass(100);
+    expect(isOld).toHaveBeenCalledTimes(8);
+    await tally.store.withdraw([idOf(results("a"))]);
+    await tally.pass(60_000);
+    expect(isOld).toHaveBeenCalledTimes(8);
+  });
+
+  test("that the watch has skipped is signed, and a signed one is not signed again", async () => {
+    const onSigned = vi.fn();
+    const { cosigner } = await start(0, { onSigned });
+    for (const id of "ab") await tally.decide(id);
+    await tally.ask(results("a"));
+    tally.shared.batches.set(idOf(results("b")), { batch: results("b"), signatures: new Map() });
+    cosigner.onGap();
+    expect(await tally.signersOf(results("b"), 100)).toEqual([0]);
+    expect(onSigned).toHaveBeenCalledTimes(2);
+  });
+
+  test("of aborts is not certified by a repeated or a borrowed signature", async () => {
+    const running = [await start(0), await start(1), await start(2)];
+    await tally.vote("a", DISSENT);
+    await tally.ask(aborts("a"));
+    const [{ id, signatures }] = await tally.store.asked();
+    for (const signature of signatures.values())
+      for (const signer of CLUSTER.set.signers)
+        running[0].cosigner.onSignature(id, signer, signature);
+    await tally.pass(100);
+    expect(finals(running, "a")).not.toContain(true);
+    expect(running[0].cosigner.pendingAbortOf(tx("a"))).toMatchObject({ signed: false });
+  });
+});
+
 describe("one outcome a transaction, for ever", () => {
+  test("a value is not signed against the journal's, the contract's or the claim's", async () => {
+    const disk = memoryOutcomeJournal();
+    await disk.put([{ txId: tx("signed"), outcome: { kind: "result", value: 8n, epoch: 1 } }]);
+    await start(0, { disk, spentValue: (txId) => ({ spent: 8n, same: SEVEN })[txId] });
+    for (const id of ["signed", "spent", "same"]) await tally.decide(id);
+    await tally.vote("claimed", "7777");
+    await tally.write("claimed", { status: "SUBMITTED", decision: { kind: "SUBMIT", value: 8n } });
+    for (const id of ["signed", "spent", "claimed"])
+      expect(await tally.ask(results(id))).toEqual([]);
+    expect(await tally.ask(results("same"))).toEqual([0]);
+  });
+
+  test.for([
+    [1, 0n],
+    [2, 9n],
+  ])(
+    "with %i endpoints, only recorded results are forgotten, as of block %s",
+    async ([endpoints, block]) => {
+      const { cosigner, journal } = await start(0, { endpoints });
+      await tally.decide("a");
+      await tally.vote("b", SPLIT);
+      for (const batch of [results("a"), aborts("b")]) await tally.ask(batch);
+      cosigner.recorded([tx("a"), tx("b")], 9n);
+      cosigner.recorded([tx("unknown")], 99n);
+      expect([[...journal.kept.keys()], journal.recordedAt]).toEqual([["b"], block]);
+    },
+  );
+
   test("an abort is not signed after a result, nor a result after an abort, over restarts too", async () => {
     const first = await signedResult();
     await tally.vote("b", DISSENT);
@@ -373,6 +454,8 @@ describe("aborts", () => {
     };
     for (const id of ["a", "paid"]) expect(await finalsOf(id)).not.toContain(true);
     expect(running[0].finalAborts).toEqual([]);
+    const { signed, finalAfterMs } = running[0].cosigner.pendingAbortOf(tx("a"));
+    expect([signed, Math.round((finalAfterMs - tally.clock.nowMs()) / DAY_MS)]).toEqual([true, 1]);
     // It restarts, and can't tell while its endpoints are away. The batch is gone, and what it said stays.
     running[0]!.stop();
     await tally.store.withdraw([batchIdOf(aborts("a", next), next.set.clusterId)]);
@@ -409,6 +492,13 @@ describe("aborts", () => {
     await tally.forgeAbort("a");
     await tally.vote("a", "...7");
     expect(await tally.ask(aborts("a"))).toEqual([0]);
+  });
+
+  test("wait for a chain that has no final block", async () => {
+    const reads = overriding(chain, { finalizedHead: async () => null });
+    const { problems } = await start(0, { reads });
+    await tally.vote("a", SPLIT);
+    expect([await tally.ask(aborts("a")), problems.ofTasks(["signing a batch"])]).toEqual([[], []]);
   });
 
   test("are not signed of ids that nobody voted on, or one trustee alone", async () => {
