@@ -3,14 +3,17 @@ import { basename, join } from "node:path";
 
 import { ROOT } from "./paths.mjs";
 
-const SOURCE = join(ROOT, "packages", "chain-evm", "src", "consumer");
+const SOURCE = join(ROOT, "packages", "chain-evm", "src");
+const ENTRY = "consumer/kit.ts";
+/** The folder of the modules that the entry exports. Their declarations lie beside the entry's. */
+const MODULES = "bridge/consumer";
 
 /** Writes "quorate/consumer" into a folder: one ES module without imports, and its declarations. */
 export async function bundleConsumerKit(directory) {
   const { build } = await import("rolldown");
   const { isolatedDeclarationSync } = await import("rolldown/experimental");
   await build({
-    input: join(SOURCE, "kit.ts"),
+    input: join(SOURCE, ENTRY),
     cwd: ROOT,
     // It uses nothing of Node's, so a web page can import it too.
     platform: "browser",
@@ -25,13 +28,14 @@ export async function bundleConsumerKit(directory) {
       comments: { legal: true, annotation: false, jsdoc: false },
     },
   });
-  for (const file of fs.globSync("*.ts", { cwd: SOURCE, exclude: ["*.test.ts"] })) {
+  const modules = fs.globSync(`${MODULES}/*.ts`, { cwd: SOURCE, exclude: ["**/*.test.ts"] });
+  for (const file of [ENTRY, ...modules]) {
     const { code, errors } = isolatedDeclarationSync(
       file,
       fs.readFileSync(join(SOURCE, file), "utf8"),
     );
     if (errors.length > 0) throw new Error(`${file} lacks a type annotation: ${errors[0].message}`);
-    const declarations = code.replaceAll('.ts";', '.mjs";');
+    const declarations = code.replaceAll('.ts";', '.mjs";').replaceAll(`"../${MODULES}/`, '"./');
     fs.writeFileSync(join(directory, `${basename(file, ".ts")}.d.mts`), declarations);
   }
 }

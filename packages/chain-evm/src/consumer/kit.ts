@@ -1,5 +1,5 @@
-// The entry point of "quorate/consumer". The released package ships this folder's type declarations
-// and has no dependencies, so the exported types must not refer to another package's types.
+// The entry point of "quorate/consumer". The released package ships only the type declarations of
+// this file and of `bridge/consumer`, so the exported types must not refer to any others.
 
 export {
   attemptIdOf,
