@@ -9,9 +9,9 @@ import { admit } from "./join/admit.ts";
 
 export const COMMANDS = {
   cluster: group({
-    admit,
     create: createCluster,
     deploy: deployCluster,
+    admit,
     "deploy-contract": deployContract,
     init,
     "secure-etcd": secure,

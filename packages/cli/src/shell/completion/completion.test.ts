@@ -6,7 +6,7 @@ const script = await done("completion", "bash");
 
 test.each([
   ["doct", "doctor"],
-  ["cluster dep", "deploy-contract"],
+  ["cluster dep", "deploy deploy-contract"],
   ["cluster create --thr", "--threshold"],
   ["cluster create --policy q", "quarantine-and-continue"],
   ["node --lis", "--listen"],
