@@ -176,3 +176,12 @@ test.each([
     expect(world.guard.look).toHaveBeenCalledTimes(2);
   },
 );
+
+test.each(["look", "standingOf"])(
+  "a bug in the guard's %s is not taken for an outage",
+  async (read) => {
+    const { guard, round } = setUp(1);
+    guard[read].mockRejectedValue(new TypeError("a bug"));
+    await expect(round()).rejects.toThrow(TypeError);
+  },
+);

@@ -347,3 +347,19 @@ test("assets take turns, so that a token with many decimals does not starve anot
     book.noteCheck(one, { stage: "verified", approvers: [], lateAtMs: 0 });
   expect(book.toApprove(2)).toEqual([CLAIMS[0].logHash, CLAIMS[2].logHash]);
 });
+
+test("approvals that can't be read for two minutes are reported, until they can", async () => {
+  const { stage, guard } = setUp();
+  const works = () => stage.running.health.checks().find(({ name }) => name === "approvals").ok;
+  await stage.step();
+  // Zero required approvals is a malformed answer.
+  guard.approvalsRequired = 0;
+  await stage.step(2);
+  expect(works()).toBe(true);
+  await stage.clock.advance(100_000);
+  await stage.step();
+  expect(works()).toBe(false);
+  guard.approvalsRequired = 2;
+  await stage.step();
+  expect(works()).toBe(true);
+});
