@@ -126,7 +126,7 @@ async function setUp(order = "etcd") {
     world
       .stop()
       .then(() => outcomes.close())
-      .then(index.close),
+      .then(() => index.close()),
   );
   chain.plant("before the node began", 1n);
   await world.start();
