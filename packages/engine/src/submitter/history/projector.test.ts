@@ -209,6 +209,21 @@ test("a ban under a charter that is adopted only later comes into history then",
   expect(audit.records().bans).toMatchObject([{ epoch: 2 }]);
 });
 
+test("such a ban is never added to a revision that history has already", async () => {
+  const { projector } = await start();
+  await world.store.recordViolation(minorityOffence(nextOf(CLUSTER), 1));
+  await world.pass(1);
+  await world.advance();
+  await world.pass(10_001);
+  const copied = projector.position;
+  projector.wake();
+  await world.pass(1);
+  expect([projector.position, audit.records().bans]).toEqual([copied, []]);
+  world.shared.publish([{ kind: "violation", violation: silence(2) }]);
+  await world.pass(1);
+  expect(audit.records().bans).toMatchObject([{ epoch: 2 }]);
+});
+
 test("a violation that its evidence backs lowers a score, and one that somebody made up does not", async () => {
   const { errors } = await start();
   const forged = { ...doubleOffence(CLUSTER, 0, "other").violation, txId: tx("forged") };

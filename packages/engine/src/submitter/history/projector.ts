@@ -436,9 +436,11 @@ export class Projector {
       size += set.changes.length;
     }
     const revision = sets.at(-1)?.revision ?? 0n;
-    const rows = await this.#rowsOf([...sets, { revision, changes: this.#dueBans() }], options);
-    // Without new revisions, this process's bookmark may be older than the stored one.
     const isNew = revision !== this.#position;
+    // A revision's rows are stored once, so a ban that is proven late waits for a new revision.
+    const late = { revision, changes: isNew ? this.#dueBans() : [] };
+    const rows = await this.#rowsOf([...sets, late], options);
+    // Without new revisions, this process's bookmark may be older than the stored one.
     const bookmark = (isNew ? await this.#deps.store.bookmark?.() : null) ?? undefined;
     return { batch: { revision, rows, bookmark }, taken: sets.length };
   }
