@@ -584,6 +584,9 @@ export const submitterSchema = z
     leaseTtlSeconds: whole(2, 3_600)
       .default(10)
       .meta({ help: "time to live of the leader's lease" }),
+    historyThread: z.boolean().optional().meta({
+      help: "write history and the ledger in a second thread, so that the submitter carries more votes; it needs a second core, and postgres.connectionsMax of at least 5",
+    }),
     ...SUBMITTER_TUNING,
   })
   .refine(({ signer, keyFile }) => signer.kind !== "keyFile" || keyFile !== undefined, {

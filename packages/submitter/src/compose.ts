@@ -134,7 +134,7 @@ export function composeSubmitter(
 }
 
 /**
- * Builds a submitter whose history runs in a worker thread.
+ * Builds a submitter whose history runs in a worker thread, if `historyThread` is set.
  * @param program the file that the thread runs
  */
 export function composeThreadedSubmitter(
@@ -143,7 +143,8 @@ export function composeThreadedSubmitter(
   program: string,
 ): Promise<App> {
   const hasRoom = connectionsOf(settings) >= THREADED_CONNECTIONS_MIN;
-  return compose(settings, version, (ports) => ports, hasRoom ? program : null);
+  const isThreaded = settings.historyThread === true && hasRoom;
+  return compose(settings, version, (ports) => ports, isThreaded ? program : null);
 }
 
 /** @param program the file that the history thread runs, or null for no such thread */

@@ -69,6 +69,7 @@ export async function startDilated(
     // A slow decision must show as slow, and not as an abort.
     protocol: { deadlineMs: 600_000 },
     stepsDirectory: null,
+    submitterSettings: { historyThread: true },
     // The usual start waits by the real clock, so the processes are started below.
     absent: trusteesUpTo(size),
     submitters: 0,

@@ -112,6 +112,22 @@ describe("in etcd mode", () => {
     expect(await sentByPayer()).toBe(0);
   });
 
+  it.each([
+    ["6", undefined],
+    ["7", true],
+  ])("for %s trustees it sets historyThread to %s, and keeps a choice", async (size, isSet) => {
+    const [name, file] = [`size-${size}`, at(`size-${size}/submitter/submitter.json`)];
+    const etcd = `http://127.0.0.1:${await freePort()}`;
+    const postgres = `postgres://127.0.0.1:${await freePort()}/quorate`;
+    const flags = ["--trustees", size, "-t", "5", "--etcd", etcd, "--postgres", postgres];
+    await create(name, ...flags);
+    await quorate("cluster", "deploy", at(name), "--no-ledger");
+    expect((await readJson(file)).historyThread).toBe(isSet);
+    await updateConfig(file, "api", {}, { historyThread: false });
+    await quorate("cluster", "deploy", at(name));
+    expect((await readJson(file)).historyThread).toBe(false);
+  });
+
   it("--no-ledger holds for later runs, until --ledger", async () => {
     expect((await deploy("--no-ledger")).stdout).toMatch(/^ledger +skipped/m);
     expect((await deploy()).stdout).toMatch(/^ledger +skipped/m);

@@ -30,6 +30,8 @@ export interface SubmitterChoices {
 }
 
 const LEDGER_KEY_FILE = "ledger.key";
+/** A smaller cluster seldom fills the submitter's main thread, and would only pay for a second one. */
+const HISTORY_THREAD_TRUSTEES_MIN = 7;
 
 /** A flag parser for `HOST:PORT`. */
 export function listenAddressFrom(text: string): ListenAddress {
@@ -64,7 +66,7 @@ export function checkChoices(cluster: EtcdDeployment, choices: SubmitterChoices)
     );
 }
 
-/** Tells the nodes where the submitter is, and the submitter where to listen. */
+/** Tells the nodes where the submitter is, and the submitter where to listen and how many threads to run. */
 export async function placeSubmitter(
   cluster: EtcdDeployment,
   choices: SubmitterChoices,
@@ -76,6 +78,9 @@ export async function placeSubmitter(
   const [url] = urls;
   if (choices.listen !== undefined)
     await updateConfig(cluster.submitterFile, "api", { host, port });
+  const isLarge = cluster.nodeFiles.length >= HISTORY_THREAD_TRUSTEES_MIN;
+  if (isLarge && readConfig(cluster.submitterFile)["historyThread"] === undefined)
+    await updateConfig(cluster.submitterFile, "api", {}, { historyThread: true });
   const listens = `listens on ${host.includes(":") ? `[${host}]` : host}:${port}`;
   if (url === undefined) {
     out.warn(
