@@ -116,7 +116,16 @@ export async function buildRelease(tag: Tag, say: (text: string) => void): Promi
   };
 }
 
-/** The same for the pre-charter release, which runs from its source. */
+/**
+ * Builds this checkout as a release is built, for a comparison with one. The bundles of `CURRENT` have
+ * the compiled code of whatever ran them first, and that can change what a process costs.
+ */
+export async function buildCurrent(): Promise<Release> {
+  await run(process.execPath, ["scripts/bundle.mjs"], { cwd: ROOT });
+  return { ...CURRENT, programOf: (app) => [join(ROOT, "dist", PROGRAMS[app])] };
+}
+
+/** Builds the pre-charter release, which runs from its source. */
 export async function buildPrecharter(say: (text: string) => void): Promise<Release> {
   const root = await buildOnce(PRECHARTER, say, install);
   return {

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { DEFAULT_RULES, type ValueBits } from "@quorate/core";
 import { startLocalServers } from "@quorate/localcluster";
 import {
+  buildCurrent,
   buildRelease,
-  CURRENT,
   PREDECESSOR,
   type Release,
   releaseOf,
@@ -41,8 +41,8 @@ export async function plansOf(
   const releases: Release[] = [];
   if (options.release !== undefined)
     releases.push(await buildRelease(releaseOf(options.release), say));
-  else if (options.alone) releases.push(CURRENT);
-  else releases.push(await buildRelease(PREDECESSOR, say), CURRENT);
+  else if (options.alone) releases.push(await buildCurrent());
+  else releases.push(await buildRelease(PREDECESSOR, say), await buildCurrent());
   const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
   return orders.flatMap((order) => releases.map((release) => ({ order, release })));
 }

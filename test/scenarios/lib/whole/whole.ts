@@ -1,4 +1,4 @@
-import { buildRelease, CURRENT, PREDECESSOR } from "../../../release/lib/releases.ts";
+import { buildCurrent, buildRelease, PREDECESSOR } from "../../../release/lib/releases.ts";
 import { type Part, rounded, table } from "../bench/part.ts";
 import { quantile } from "../load/quantile.ts";
 import { measureBareSender } from "./bare-sender.ts";
@@ -30,13 +30,13 @@ export const whole: Part = {
     const { nodes = 5, warm = 20, seconds = 30, rounds = 3, alone = false } = options;
     const { delay = true, rate, profile } = options;
     const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
-    const current = { release: CURRENT, delayMs: 0 };
+    const current = { release: await buildCurrent(), delayMs: 0 };
     const columns = alone
       ? [current]
       : [
           { release: await buildRelease(PREDECESSOR, context.say), delayMs: 0 },
           current,
-          ...(delay ? [{ release: CURRENT, delayMs: DELAY_MS }] : []),
+          ...(delay ? [{ ...current, delayMs: DELAY_MS }] : []),
         ];
     const plans = orders.flatMap((order) =>
       columns.map((column) => ({ order, ...column, nodes, rate, warm, seconds, profile })),
