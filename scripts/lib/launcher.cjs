@@ -20,14 +20,14 @@ const MIB = 2 ** 20;
  */
 const HEAPS = {
   service: { youngBytes: 64 * MIB, oldBytes: 130 * MIB },
-  // Its history thread has a heap of its own.
-  submitter: { youngBytes: 32 * MIB, oldBytes: 100 * MIB },
+  // A submitter whose history thread has a heap of its own.
+  threaded: { youngBytes: 32 * MIB, oldBytes: 100 * MIB },
   command: { youngBytes: 32 * MIB, oldBytes: 48 * MIB },
   vote: { youngBytes: 8 * MIB, oldBytes: 24 * MIB },
 };
 const COMMAND_HEAP = process.argv.includes("vote") ? HEAPS.vote : HEAPS.command;
-const SERVICE_HEAP = __filename.endsWith("submitter.cjs") ? HEAPS.submitter : HEAPS.service;
-const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename) ? COMMAND_HEAP : SERVICE_HEAP;
+let heap = /\b(cli|quorate)\.cjs$/.test(__filename) ? COMMAND_HEAP : HEAPS.service;
+if (__filename.endsWith("submitter.cjs")) process.once("worker", () => (heap = HEAPS.threaded));
 /** How far the old generation may outgrow its live objects. The least keeps a large heap from collecting all the time. */
 const GROWTH_PERCENT = { least: 25, most: 100 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
@@ -141,11 +141,11 @@ function limitHeap(finishCache) {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
     if (list.getEntries().some(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) {
       const liveBytes = getHeapStatistics().used_heap_size - young.space_used_size;
-      const room = Math.round(100 * (HEAP.oldBytes / liveBytes - 1));
+      const room = Math.round(100 * (heap.oldBytes / liveBytes - 1));
       percent = Math.min(GROWTH_PERCENT.most, Math.max(GROWTH_PERCENT.least, room));
     }
     // An idle process gives the space back, and may then double it again.
-    const isYoungFull = young.space_size > 0.75 * HEAP.youngBytes;
+    const isYoungFull = young.space_size > 0.75 * heap.youngBytes;
     const isSmall = !isYoungFull && percent === GROWTH_PERCENT.most;
     const wanted = `--semi-space-growth-factor=${isYoungFull ? 1 : 2} --heap-growing-percent=${percent}`;
     if (wanted === flags || (flags === "" && isSmall)) return;
