@@ -25,6 +25,7 @@ import {
   SubmitterService,
   TrustedCharters,
 } from "@quorate/engine";
+import { historyStallGauge } from "@quorate/engine/internal";
 import { addStaticPage, createOpsServer, tokensOf } from "@quorate/http";
 import { addLedgerRoutes } from "@quorate/ledger-io";
 import { serveLedger } from "@quorate/ledger-io/internal";
@@ -250,6 +251,8 @@ async function compose(
             bookmark: () => store.bookmark(),
           },
         );
+  // The dashboards ask every submitter for this gauge.
+  if (thread === undefined) historyStallGauge(metrics).set(0);
   postgresMetrics(metrics, sumOfPools(pool, thread));
   const service = new SubmitterService(
     {

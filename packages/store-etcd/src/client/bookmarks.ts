@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import {
   fieldsOf,
   listOf,
@@ -43,7 +43,7 @@ const storedBookmark = fieldsOf({
   ),
 });
 
-const digestOf = (value: Buffer): string => createHash("sha256").update(value).digest("base64url");
+const digestOf = (value: Buffer): string => hash("sha256", value, "base64url");
 
 /**
  * Recognises etcd's history by samples of past revisions. No writer can change a past revision, so

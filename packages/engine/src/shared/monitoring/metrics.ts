@@ -226,7 +226,7 @@ export function submitterMetrics(factory: MetricsFactory) {
   };
 }
 
-/** The gauge that a submitter sets if its history runs in another thread. */
+/** A submitter's gauge. It stays 0 unless history runs in another thread. */
 export const historyStallGauge = (factory: MetricsFactory): Gauge<never> =>
   factory.gauge({
     name: "history_thread_stalled_seconds",
