@@ -44,9 +44,11 @@ export const whole: Part = {
     const runs = plans.map((): WholeFigures[] => []);
     const bareRates: number[] = [];
     const problems: string[] = [];
-    // All take turns, because the machine changes its speed within minutes.
+    // All take turns, because the machine changes its speed within minutes. Every second round
+    // runs in reverse, so that a steady drift favours no plan.
     for (let round = 1; round <= rounds; round++) {
-      for (const [i, plan] of plans.entries()) {
+      const turns = [...plans.entries()];
+      for (const [i, plan] of round % 2 === 0 ? turns.toReversed() : turns) {
         const name = `round ${round}, ${plan.order}, ${nameOf(plan)}`;
         const run = await runWhole(context, plan, `run-${round}-${i + 1}`);
         context.say(`${name}: ${rounded(run.figures[RATE])} ${RATE}`);
