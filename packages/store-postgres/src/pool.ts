@@ -135,13 +135,15 @@ export function createPool(options: PoolOptions): Pool {
     // Probe for a pooler only once per pool, because the probe needs a second connection.
     hasOwnSessions ??= refuseSharedSessions(client, pid, openAnother);
     await hasOwnSessions;
+    const hasNoPooler = await isDirect(client, pid);
     if (!overrideReadOnly) {
-      const check = (): Promise<void> => refuseIfFenced(client, mayReadCatalog);
+      const check = (): Promise<void> =>
+        refuseIfFenced(client, { mayReadCatalog, isPrepared: hasNoPooler });
       await check();
       state.fenceChecks.set(client, check);
     }
     await client.query(settingsStatement(schema, limits));
-    await size?.measure(client, await isDirect(client, pid));
+    await size?.measure(client, hasNoPooler);
     state.hasConnected = true;
   };
   // The pool awaits `onConnect`, although its type says that it returns nothing.

@@ -31,16 +31,26 @@ const ADOPT_FENCE = `
 
 const FENCED = "it is set read-only (default_transaction_read_only), so nothing is written to it";
 
+interface FenceOptions {
+  /** Without the catalog, only new sessions notice that a role or database is fenced. */
+  readonly mayReadCatalog: boolean;
+  /**
+   * Whether to prepare the check, which runs before every call and costs far more to plan than to
+   * run. A pooler's session may outlive this connection, and keep the statement's name.
+   */
+  readonly isPrepared: boolean;
+}
+
 /**
  * Rejects if an operator has made the server read-only (fenced it). The session is then read-only
  * too, so the caller may pipeline a write behind this check, and the server will refuse it.
- * @param mayReadCatalog false if the role may not read the catalog. Only new sessions then notice
- * that a role or database is fenced
  * @throws StoreError UNAVAILABLE, because the fence may be lifted or another server may take over
  */
-export async function refuseIfFenced(client: ClientBase, mayReadCatalog: boolean): Promise<void> {
+export async function refuseIfFenced(client: ClientBase, options: FenceOptions): Promise<void> {
+  const { mayReadCatalog, isPrepared } = options;
   const fenced = mayReadCatalog ? `${IS_READ_ONLY} OR (${ADOPT_FENCE})` : IS_READ_ONLY;
-  const { rows } = await client.query<{ fenced: boolean | null }>(`SELECT ${fenced} AS fenced`);
+  const query = { text: `SELECT ${fenced} AS fenced`, ...(isPrepared && { name: "fence" }) };
+  const { rows } = await client.query<{ fenced: boolean | null }>(query);
   if (rows[0]?.fenced !== true) return;
   const how = { retryable: true, server: "postgres", diagnosis: "postgres-read-only" } as const;
   throw new StoreError("UNAVAILABLE", FENCED, how);
