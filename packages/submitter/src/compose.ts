@@ -252,7 +252,7 @@ async function compose(
           },
         );
   // The dashboards ask every submitter for this gauge.
-  if (thread === undefined) historyStallGauge(metrics).set(0);
+  if (thread === undefined) historyStallGauge(metrics).set({}, 0);
   postgresMetrics(metrics, sumOfPools(pool, thread));
   const service = new SubmitterService(
     {
