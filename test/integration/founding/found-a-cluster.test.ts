@@ -233,9 +233,10 @@ test.each<Mode>(["etcd", "BFT"])(
     expect(parties.commandsOf("frida")).toEqual(["trustee create", "trustee join", "node"]);
 
     // The threshold is 4 now, so without Dora this result needs Frida's vote.
-    await parties.until("frida", "status", "5 of 5 trustees are online");
+    const voters = ["anna", "ben", "cleo", "frida"];
+    for (const name of voters) await parties.until(name, "status", "5 of 5 trustees are online");
     const secondVote = { ...vote, lines: vote.lines.map((line) => line.replace("tx-1", "tx-2")) };
-    await parties.play({ ...secondVote, shown: [] }, { names: ["anna", "ben", "cleo", "frida"] });
+    await parties.play({ ...secondVote, shown: [] }, { names: voters });
     await parties.until("frida", "export", "tx-2");
 
     for (const name of MACHINES)
