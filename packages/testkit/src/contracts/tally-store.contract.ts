@@ -903,7 +903,7 @@ function rollbackLaws(): void {
   const evidenceOf = async (bookmark: string) => (await world.client()).findRollback?.(bookmark);
 
   test("a bookmark holds over later writes and a compaction", async ({ skip }) => {
-    if (store.bookmark === undefined) skip();
+    if (world.hasBookmarks !== true) skip();
     expect(await store.bookmark?.()).toBeNull();
     await store.writeBeacon?.(0);
     await open(A);
