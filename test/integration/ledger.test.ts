@@ -1,10 +1,12 @@
+import { once } from "node:events";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { createNodeClient, LEDGER_API } from "@quorate/api";
 import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { unwrap } from "@quorate/core";
-import { askJson } from "@quorate/devkit";
+import { askJson, freePort } from "@quorate/devkit";
 import type { AuditReport } from "@quorate/ledger";
 import { startMisbehavingPeer } from "@quorate/localcluster";
 import { txIdOf, valueOf } from "@quorate/testkit";
@@ -172,6 +174,32 @@ test("writers that are killed or stopped under load leave one tree without a gap
   const { ids: count, remarks } = await passes();
   expect([count, remarks.filter((text) => text.includes("gap"))]).toEqual([25, []]);
 });
+
+test.each([true, false])(
+  "nodes cosign what they fetch from ledger.port; historyThread %s",
+  async (isThreaded) => {
+    const port = await freePort();
+    const url = `http://127.0.0.1:${port}`;
+    const env = { QUORATE_LEDGER_PORT: String(port), QUORATE_HISTORY_THREAD: String(isThreaded) };
+    await Promise.all([...submitters, ...honest].map((app) => app.stop()));
+    const squatter = createServer().listen(port, "127.0.0.1");
+    await once(squatter, "listening");
+    await submitter.start({ env }).catch(() => {});
+    await submitter.ended();
+    expect(await submitter.logTail()).toContain(`127.0.0.1:${port}: the address is in use`);
+    await once(squatter.close(), "close");
+
+    await submitter.start({ env });
+    await Promise.all(honest.map((node) => node.start({ env: { QUORATE_LEDGER_SOURCES: url } })));
+    await vote(`port-${isThreaded}`);
+    await certified(`port-${isThreaded}`);
+    expect(await quorate(["audit", url, "--policy", policy])).toMatch(/^PASS/);
+    for (const path of ["metrics", "v1/submissions", "ledger/head.json"])
+      expect((await fetch(`${url}/${path}`)).status).toBe(404);
+    await Promise.all([submitter, ...honest].map((app) => app.stop()));
+    await Promise.all([...submitters, ...honest].map((app) => app.start()));
+  },
+);
 
 test("a database restored from yesterday gets the ledger back from the trustees", async () => {
   await Promise.all(submitters.map((app) => app.stop()));

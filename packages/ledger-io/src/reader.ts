@@ -49,8 +49,19 @@ export interface LedgerReader {
 
 const EVENTS_MAX = 1_000;
 const RECEIPTS_MAX = 10_000;
+/**
+ * Maximum concurrent store reads for the ledger's files, which need no token. The submitter's other
+ * work shares the same database connections.
+ */
+const READS_MAX = 3;
 
 export function ledgerReader({ files, store, onDamage, recent }: LedgerRoutes): LedgerReader {
+  const lanes = Array.from({ length: READS_MAX }, (): Promise<unknown> => Promise.resolve());
+  const file: LedgerReader["file"] = (path) => {
+    const turn = (lanes.shift() ?? Promise.resolve()).then(() => files.read(path));
+    lanes.push(turn.catch(() => {}));
+    return turn;
+  };
   const sessionOf = async (name: string) => (await certifiedIn(files)).session(name);
   const damaged = (error: unknown): never => {
     if (!(error instanceof LedgerError)) throw error;
@@ -103,7 +114,7 @@ export function ledgerReader({ files, store, onDamage, recent }: LedgerRoutes): 
     proof: await (await certifiedIn(files)).proofFile(params.txId, query.to),
   });
   return {
-    file: (path) => files.read(path),
+    file,
     recentTile: async (path) => recent?.(path) ?? null,
     events: (request) => events(request).catch(damaged),
     stateAt: (request) => stateAt(request).catch(damaged),

@@ -2,7 +2,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type {} from "@fastify/websocket";
 import { LEDGER_API, Refusal, refuse } from "@quorate/api";
 import { serve } from "@quorate/http";
+import { createHttpServer, type HttpServer } from "@quorate/http/internal";
 import { MANIFEST, tileIn } from "@quorate/ledger";
+import type { Logger } from "@quorate/ports";
 import type { FastifyInstance } from "fastify";
 import { LRUCache } from "lru-cache";
 import { type LedgerReader, type LedgerRoutes, ledgerReader, type LivePosition } from "./reader.ts";
@@ -14,13 +16,9 @@ const DOCUMENTS = new Map([
   ["policy", TEXT],
   [MANIFEST, "application/ld+json"],
 ]);
+const OPEN = { access: "open", rateLimit: false } as const;
 const LISTENERS_MAX = 20;
 const POLL_MS = 250;
-/**
- * Maximum concurrent store reads for the ledger's files, which need no token. The submitter's other
- * work shares the same database connections.
- */
-const READS_MAX = 3;
 /**
  * Maximum concurrent requests per address, so that an unauthenticated caller can't crowd out the
  * trustees.
@@ -46,14 +44,24 @@ export function serveLedger(app: FastifyInstance, reader: LedgerReader): void {
   serve(app, routes.proof, (request) => reader.proof(request));
 }
 
+/** A server that has only the ledger's files, and so needs no tokens. */
+export function createLedgerFileServer(
+  options: { readonly host: string; readonly port: number; readonly logger: Logger },
+  reader: LedgerReader,
+): HttpServer {
+  const server = createHttpServer({ ...options, name: "ledger", tokens: () => [] });
+  server.addRoutes((app) => {
+    addFiles(app, reader);
+    // Without this route, a request for any other path would be asked for a token.
+    app.all("/*", { config: OPEN }, () => {
+      throw refuse("NOT_FOUND");
+    });
+  });
+  return server;
+}
+
 function addFiles(app: FastifyInstance, reader: LedgerReader): void {
-  const lanes = Array.from({ length: READS_MAX }, (): Promise<unknown> => Promise.resolve());
   const waiting = new Map<string, number>();
-  const read = (path: string): Promise<Uint8Array | null> => {
-    const turn = (lanes.shift() ?? Promise.resolve()).then(() => reader.file(path));
-    lanes.push(turn.catch(() => {}));
-    return turn;
-  };
   const count = (address: string, more: number): number => {
     const sum = (waiting.get(address) ?? 0) + more;
     if (sum === 0) waiting.delete(address);
@@ -72,11 +80,11 @@ function addFiles(app: FastifyInstance, reader: LedgerReader): void {
     maxSize: 16 * 1_048_576,
     sizeCalculation: (bytes) => bytes.length + 1,
     ttl: 5_000,
-    fetchMethod: async (path) => (await recent(path)) ?? (await read(path)) ?? undefined,
+    fetchMethod: async (path) => (await recent(path)) ?? (await reader.file(path)) ?? undefined,
     ignoreFetchAbort: true,
   });
-  const config = { access: "open", rateLimit: false } as const;
-  app.get<{ Params: { "*": string } }>("/ledger/*", { config }, async ({ params, ip }, reply) => {
+  const options = { config: OPEN };
+  app.get<{ Params: { "*": string } }>("/ledger/*", options, async ({ params, ip }, reply) => {
     const path = params["*"];
     const type = DOCUMENTS.get(path);
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
@@ -85,7 +93,7 @@ function addFiles(app: FastifyInstance, reader: LedgerReader): void {
     const isBusy = count(ip, 0) >= WAITING_MAX && !tiles.has(path) && !(await recent(path));
     if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
     count(ip, 1);
-    const bytes = await (type ? read(path) : tiles.fetch(path)).finally(() => count(ip, -1));
+    const bytes = await (type ? reader.file(path) : tiles.fetch(path)).finally(() => count(ip, -1));
     if (!bytes) throw refuse("LEDGER_LACKS", { what: "such file" });
     return reply
       .type(type ?? "application/octet-stream")

@@ -410,7 +410,7 @@ const node = z.strictObject({
   ledger: z
     .strictObject({
       sources: z.array(urlWithoutPassword).default([]).meta({
-        help: "HTTP APIs of all submitters, where the ledger is fetched; without one this trustee cosigns nothing",
+        help: "HTTP APIs of all submitters, or their ledger.port, where the ledger is fetched; without one this trustee cosigns nothing",
       }),
       directory: path.default("ledger").meta({ help: "this trustee's copy of the ledger" }),
       anchorKeyFile: path.optional().meta({
@@ -572,6 +572,9 @@ export const submitterSchema = z
         }),
         sources: z.array(urlWithoutPassword).default([]).meta({
           help: "HTTP APIs of nodes, from which a restored database fetches the ledger entries that it lacks",
+        }),
+        port: whole(1, 65_535).optional().meta({
+          help: "a second port at api.host, which serves only the ledger's files; with historyThread, that thread serves it",
         }),
         anchorKeyFile: path.optional().meta({
           help: "file with the private key of another account, which pays for anchors; without it there are none",

@@ -9,7 +9,9 @@ import {
   Retirer,
   type SubmitterDependencies,
 } from "@quorate/engine";
+import type { HttpServer } from "@quorate/http/internal";
 import { ledgerAt } from "@quorate/ledger-io";
+import { createLedgerFileServer, type LedgerReader } from "@quorate/ledger-io/internal";
 import type { Chain, Logger } from "@quorate/ports";
 import type { SubmitterSettings } from "@quorate/settings";
 import { createLedgerDatabase, createRetentionStore } from "@quorate/store-postgres";
@@ -82,4 +84,13 @@ export function composeLedger(
     logSigner: createVoteSigner(seed),
     ...anchoring,
   };
+}
+
+/** The server of `ledger.port`, or null if that is not set. */
+export function composeLedgerServer(
+  { api: { host }, ledger: { port } }: SubmitterSettings,
+  reader: LedgerReader,
+  logger: Logger,
+): HttpServer | null {
+  return port === undefined ? null : createLedgerFileServer({ host, port, logger }, reader);
 }

@@ -27,8 +27,7 @@ import {
 } from "@quorate/engine";
 import { historyStallGauge } from "@quorate/engine/internal";
 import { addStaticPage, createOpsServer, tokensOf } from "@quorate/http";
-import { addLedgerRoutes } from "@quorate/ledger-io";
-import { serveLedger } from "@quorate/ledger-io/internal";
+import { ledgerReader, serveLedger } from "@quorate/ledger-io/internal";
 import type {
   AbortOptions,
   AuditLog,
@@ -70,7 +69,13 @@ import {
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
-import { composeCollector, composeLedger, composeRetirer, retentionOf } from "./compose-history.ts";
+import {
+  composeCollector,
+  composeLedger,
+  composeLedgerServer,
+  composeRetirer,
+  retentionOf,
+} from "./compose-history.ts";
 import { composeStores, connectionsOf } from "./compose-stores.ts";
 import { pruningJobs } from "./prune-history.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
@@ -305,6 +310,15 @@ async function compose(
   });
   const tasks = new Tasks({ logger, onFatal: fatal.resolve });
   const startUp = new StartUp(shared);
+  const reader =
+    writing &&
+    ledgerReader({
+      ...writing,
+      store,
+      recent: (path) => service.ledger?.recentTile(path) ?? null,
+      onDamage: (error) => service.ledger?.noteDamage(error),
+    });
+  const ledgerServer = reader && composeLedgerServer(settings, reader, logger);
   const server = createOpsServer({
     ...api,
     logger,
@@ -336,13 +350,7 @@ async function compose(
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
     if (thread && ledger) serveLedger(app, thread.ledger);
-    if (writing)
-      addLedgerRoutes(app, {
-        ...writing,
-        store,
-        recent: (path) => service.ledger?.recentTile(path) ?? null,
-        onDamage: (error) => service.ledger?.noteDamage(error),
-      });
+    if (reader) serveLedger(app, reader);
     addStaticPage(app, dashboardAssets());
   });
   return {
@@ -362,6 +370,8 @@ async function compose(
       const onWait = (cause: Error): void => startUp.noteWait(cause);
       const migration = { ...postgres, schema, logger, beforeMigrating, onWait, ...options };
       await startUp.reach(() => migrate(migration), options);
+      await ledgerServer?.start(options);
+      await thread?.listen(options);
       await startUp.reach(() => service.start(options), options);
       // Poll once now, so that an unfunded account is reported before the first vote.
       await gauges.look(options);
@@ -378,7 +388,7 @@ async function compose(
         tasks.stop(new Error("the submitter is stopping")),
         service.stop(options),
       ]);
-      await server.stop(options);
+      await Promise.all([server.stop(options), ledgerServer?.stop(options)]);
       await Promise.all([pool.end(), thread?.close()]);
       await tracing.shutdown();
     },

@@ -91,7 +91,7 @@ export const scenarios = [
       },
       {
         rule: "no route sees a deep body or a repeated parameter",
-        module: "http/src/ops-server.ts",
+        module: "http/src/http-server.ts",
         text: "refuseOddShapes(app);",
         instead: "",
       },

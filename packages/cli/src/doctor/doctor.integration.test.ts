@@ -242,6 +242,14 @@ it("names a port that another program has", async () => {
   expect((await ofNode()).failed).toEqual(only(/^fail process/));
 });
 
+it("names a ledger.port that another program has", async () => {
+  await submitter.stop();
+  const { failed } = await ofSubmitter(`ledger.port=${new URL(servers.anvil.rpcUrl).port}`);
+  expect(failed).toContainEqual(
+    expect.stringMatching(/ports: ledger.port \S+ is taken by another/),
+  );
+});
+
 it("needs no running submitter, and names a projector that stands still", async () => {
   await submitter.stop();
   await node(1).start();

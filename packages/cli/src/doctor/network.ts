@@ -82,11 +82,18 @@ const LISTEN_PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 /** Checks that the process's ports are free, or are held by the running process itself. */
-export async function lookAtPorts(api: NodeSettings["api"], listen: readonly string[] = []) {
+export async function lookAtPorts(
+  api: NodeSettings["api"],
+  listen: readonly string[] = [],
+  ledgerPort?: number,
+) {
   const { ok, fail } = verdicts("ports");
   const wanted = [
     { setting: "api.port", host: api.host, port: api.port },
     ...targetsOf(listen).map((target) => ({ setting: "network.listen", ...target })),
+    ...(ledgerPort === undefined
+      ? []
+      : [{ setting: "ledger.port", host: api.host, port: ledgerPort }]),
   ];
   const problems = await Promise.all(wanted.map(({ host, port }) => listenProblem(port, host)));
   const bad = wanted.flatMap((entry, i) =>

@@ -84,7 +84,7 @@ export async function lookAtSubmitter(
       endpoints,
       clock,
     });
-    const { ports, runsHere } = await lookAtPorts(api);
+    const { ports, runsHere } = await lookAtPorts(api, [], settings.ledger.port);
     const missing = look.config.ok ? "PostgreSQL is not ready" : "the cluster is not known";
     return [
       ...(await Promise.all(checkSecrets(settings))),

@@ -58,13 +58,15 @@ export interface ThreadReport {
 
 /** What the main thread asks of the history thread. */
 export interface HistoryMethods extends LedgerReader {
+  /** Opens `ledger.port`, if it is set. */
+  listen(none: null, options: Options): Promise<void>;
   start(at: { readonly revision: bigint; readonly config: ClusterConfig }, o: Options): unknown;
   /** @param batch.bookmark describes the revisions of the main thread's watch, to detect a rollback */
   take(batch: { readonly events: readonly HistoryEvent[]; readonly bookmark: string | null }): void;
   report(none: null): ThreadReport;
   /** Ends history's tasks, and releases its leases. The ledger can still be read. */
   stop(none: null): Promise<void>;
-  /** Closes the connections to PostgreSQL. */
+  /** Closes `ledger.port`, and the connections to PostgreSQL. */
   close(none: null): Promise<void>;
 }
 

@@ -10,7 +10,12 @@ import { logNodeWarnings } from "@quorate/settings/internal";
 import { configureNode } from "@quorate/settings/internal/configure-node";
 import { createAuditLog, createLedgerDatabase } from "@quorate/store-postgres";
 import { systemClock } from "@quorate/telemetry";
-import { composeCollector, composeLedger, composeRetirer } from "../compose-history.ts";
+import {
+  composeCollector,
+  composeLedger,
+  composeLedgerServer,
+  composeRetirer,
+} from "../compose-history.ts";
 import { composeStores } from "../compose-stores.ts";
 import { Link } from "./link.ts";
 import type { AnchorPorts } from "./main-methods.ts";
@@ -29,7 +34,7 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
   configureNode();
   await hashesCompiled();
   const link: MainLink = new Link(setup.port);
-  const { history, store, pool, metrics, verify } = compose(setup, link, clock);
+  const { history, store, pool, logger, metrics, verify } = compose(setup, link, clock);
   let pollsMissed = 0;
   const take = (event: HistoryEvent): void => {
     if (event.kind === "changes") history.onChanges(unpackChanges(event.packed, verify));
@@ -37,13 +42,16 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     else if (event.kind === "config") history.onConfig(event.config);
     else assertNever(event);
   };
+  const reader = ledgerReader({
+    files: createLedgerDatabase(pool),
+    store,
+    recent: (path) => history.recentTile(path),
+    onDamage: (error) => history.noteDamage(error.message),
+  });
+  const ledgerServer = setup.ledger && composeLedgerServer(setup.settings, reader, logger);
   link.listen({
-    ...ledgerReader({
-      files: createLedgerDatabase(pool),
-      store,
-      recent: (path) => history.recentTile(path),
-      onDamage: (error) => history.noteDamage(error.message),
-    }),
+    ...reader,
+    listen: async (_none, options) => await ledgerServer?.start(options),
     start: async ({ revision, config }, options) => {
       await store.start(options);
       options.signal.throwIfAborted();
@@ -68,7 +76,10 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
       await history.stop();
       await store.stop();
     },
-    close: () => pool.end(),
+    close: async () => {
+      await ledgerServer?.stop();
+      await pool.end();
+    },
   });
   for (; pollsMissed < POLLS_MISSED.fatal; pollsMissed++) await clock.sleep(POLL_MS);
   throw new Error(`the main thread has stalled for ${(pollsMissed * POLL_MS) / 1_000} s`);
@@ -116,5 +127,5 @@ function compose(setup: ThreadSetup, link: MainLink, clock: Clock) {
       onFatal: (error) => void link.call("fatal", packThrown(error)),
     },
   );
-  return { history, store, pool, metrics, verify };
+  return { history, store, pool, logger, metrics, verify };
 }

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { freePort } from "@quorate/devkit";
 import { type LocalApp, type LocalServers, startLocalServers } from "@quorate/localcluster";
 import { thresholdOf } from "../bench/part.ts";
 import { type Cluster, preloading, trusteesUpTo } from "../cluster/cluster.ts";
@@ -67,6 +68,9 @@ export async function startDilated(
   if (order === "etcd") void renewLeases(servers, signal);
 
   const originMs = Date.now();
+  const port = await freePort();
+  const ledgerOf = (name: string) =>
+    name === "submitter" ? { port } : { sources: [`http://127.0.0.1:${port}`] };
   const cluster = await context.cluster({
     servers,
     trustees: size,
@@ -79,7 +83,10 @@ export async function startDilated(
     // The usual start waits by the real clock, so the processes are started below.
     absent: trusteesUpTo(size),
     submitters: 0,
-    placeOf: (name) => ({ env: environmentOf(name, options, originMs) }),
+    placeOf: (name) => ({
+      env: environmentOf(name, options, originMs),
+      settings: order === "etcd" ? [{ ledger: ledgerOf(name) }] : [],
+    }),
   });
   const nodes = cluster.nodes.slice(0, size - byzantine);
   const apps = [...nodes, ...cluster.submitters];

@@ -1,0 +1,206 @@
+import { addAbortListener } from "node:events";
+import type { Socket } from "node:net";
+import { Refusal, refuse } from "@quorate/api";
+import { LIMITS } from "@quorate/core";
+import type { AbortOptions, Logger } from "@quorate/ports";
+import { systemErrorCode, TelemetryError } from "@quorate/runtime";
+import { type FastifyInstance, fastify } from "fastify";
+import { guardRoutes, type TokenSource } from "./api-access.ts";
+import { addApiPlugins } from "./api-plugins.ts";
+import { limitConnections } from "./connections.ts";
+import { refusalOf } from "./http-errors.ts";
+import { HTTP_LIMITS } from "./limits.ts";
+import { listenWidely } from "./listeners.ts";
+import { refuseOddShapes } from "./request-shape.ts";
+import { sendRefusal } from "./serve-route.ts";
+
+export interface HttpServerOptions {
+  /** What the log calls the server. Default: api. */
+  readonly name?: string;
+  /** Address to listen on. */
+  readonly host: string;
+  /** The port to listen on. With 0 the system chooses one, which `address()` returns. */
+  readonly port: number;
+  readonly logger: Logger;
+  /**
+   * Why the process is still starting, or null once it has started. Until then, only routes that
+   * need no token are served. If omitted, the process counts as started.
+   */
+  readonly starting?: () => string | null;
+  /** The valid API tokens and their roles. */
+  readonly tokens: TokenSource;
+}
+
+export interface HttpServer {
+  /**
+   * The Fastify instance, for adding routes before `start`. They share the error format, the body
+   * limit and the token check.
+   */
+  readonly app: FastifyInstance;
+  /** Adds routes that also get rate limits and WebSocket support. Call it before `start`. */
+  readonly addRoutes: (add: (app: FastifyInstance) => void) => void;
+  /**
+   * Starts listening. Idempotent.
+   * @throws TelemetryError ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED after `stop`
+   */
+  start(options?: AbortOptions): Promise<void>;
+  /**
+   * Stops accepting requests, and lets those in flight finish. Idempotent. If the signal aborts
+   * first, all connections are closed and the call rejects with the signal's reason. The port is
+   * released either way.
+   */
+  stop(options?: AbortOptions): Promise<void>;
+  /** The address that the server is listening on, or undefined if it is not listening. */
+  address(): { readonly host: string; readonly port: number } | undefined;
+}
+
+/**
+ * A server without routes. Those that are added need a token by default. Every error is answered as
+ * `{error: {code, message}}`, never with a stack.
+ */
+export function createHttpServer(options: HttpServerOptions): HttpServer {
+  const app = fastify({
+    logger: false,
+    bodyLimit: LIMITS.httpBodyBytesMax,
+    requestTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
+    http: {
+      headersTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
+      connectionsCheckingInterval: HTTP_LIMITS.httpGraceMs,
+    },
+    keepAliveTimeout: HTTP_LIMITS.httpKeepAliveTimeoutMs,
+    connectionTimeout: 0,
+    forceCloseConnections: "idle",
+    // Fastify's own 503 has another error shape; the hook below answers instead.
+    return503OnClosing: false,
+    schemaController: {
+      compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas },
+    },
+    trustProxy: false,
+    onProtoPoisoning: "error",
+    onConstructorPoisoning: "error",
+    routerOptions: { maxParamLength: HTTP_LIMITS.httpParamCharsMax },
+    frameworkErrors: (error, _request, reply) => {
+      const { status, body } = refusalOf(error);
+      // Write to the raw response, because this hook serves every route and so has no typed reply.
+      reply.raw.writeHead(status, {
+        "content-type": "application/json; charset=utf-8",
+        connection: "close",
+      });
+      reply.raw.end(JSON.stringify(body));
+    },
+    clientErrorHandler: (_error, socket) => answerMalformedRequest(socket),
+  });
+  let stopping = false;
+  let started: ReturnType<typeof listen> | undefined;
+  let closed: Promise<void> | undefined;
+  shapeErrors(app, options);
+  guardRoutes(app, options.tokens);
+  const connections = limitConnections(app);
+  refuseWhen(app, options, () => stopping);
+  refuseOddShapes(app);
+  addApiPlugins(app);
+
+  const close = async (): Promise<void> => {
+    const closeListeners = await started?.catch(() => undefined);
+    const timer = setTimeout(() => connections.closeTokenless(), HTTP_LIMITS.httpGraceMs);
+    await Promise.all([closeListeners?.(), app.close()]).finally(() => clearTimeout(timer));
+  };
+  const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
+    stopping = true;
+    closed ??= close();
+    const aborted = Promise.withResolvers<never>();
+    const cut = (): void => {
+      connections.closeAll();
+      aborted.reject(signal?.reason);
+    };
+    const listener = signal && addAbortListener(signal, cut);
+    await Promise.race([aborted.promise, closed]).finally(() => listener?.[Symbol.dispose]());
+  };
+  return {
+    app,
+    addRoutes: (add) => void app.register(async (scope) => add(scope)),
+    // The signal is not passed to Fastify, which would stop the server if it aborted at any later
+    // time.
+    start: async ({ signal } = {}) => {
+      signal?.throwIfAborted();
+      if (stopping) throw new TelemetryError("STOPPED", "a stopped server can't be started again");
+      started ??= listen(app, options);
+      await started;
+    },
+    stop,
+    address: () => addressOf(app),
+  };
+}
+
+/** Takes the place of Fastify's schema compilers, so that they are neither loaded nor bundled. */
+function noSchemas(): never {
+  throw new Error("a route has no JSON schema: `serve` checks requests by their contract");
+}
+
+async function listen(
+  app: FastifyInstance,
+  { name = "api", host, port, logger }: HttpServerOptions,
+): ReturnType<typeof listenWidely> {
+  try {
+    const closeListeners = await listenWidely(app, { host, port });
+    logger.info(`${name} listening`, { ...addressOf(app) });
+    return closeListeners;
+  } catch (cause) {
+    const failed = `cannot listen on ${host.includes(":") ? `[${host}]` : host}:${port}`;
+    throw systemErrorCode(cause) === "EADDRINUSE"
+      ? new TelemetryError("ADDRESS_IN_USE", `${failed}: the address is in use`, cause)
+      : new TelemetryError("LISTEN_FAILED", failed, cause);
+  }
+}
+
+function addressOf({ server }: FastifyInstance): ReturnType<HttpServer["address"]> {
+  const address = server.address();
+  if (address === null || typeof address === "string") return undefined;
+  return { host: address.address, port: address.port };
+}
+
+function shapeErrors(app: FastifyInstance, options: HttpServerOptions): void {
+  app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
+  app.setErrorHandler((error, request, reply) => {
+    const { status, body } = refusalOf(error, request.routeOptions.bodyLimit);
+    if (status >= 500 && !(error instanceof Refusal)) {
+      // Log the route's pattern instead of the URL, to keep client input out of the log.
+      const route = request.routeOptions.url ?? "none";
+      options.logger.error("request failed", { method: request.method, route, status, error });
+    }
+    return reply.code(status).send(body);
+  });
+}
+
+/**
+ * Refuses requests during start-up and shutdown. Open routes, such as probes and the web page,
+ * already answer during start-up. During shutdown every response closes its connection, so that
+ * keep-alive brings no new work.
+ */
+function refuseWhen(
+  app: FastifyInstance,
+  { starting }: HttpServerOptions,
+  stopping: () => boolean,
+) {
+  app.addHook("onRequest", async (request, reply) => {
+    const why = request.routeOptions.config.access === "open" ? null : (starting?.() ?? null);
+    if (stopping()) await sendRefusal(reply, refuse("STOPPING"));
+    else if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
+  });
+  app.addHook("onSend", async (_request, reply) => {
+    if (stopping()) reply.header("connection", "close");
+  });
+}
+
+function answerMalformedRequest(socket: Socket): void {
+  if (socket.destroyed) return;
+  const refusal = refuse("INVALID_REQUEST", { why: "the request is not well-formed HTTP" });
+  const body = JSON.stringify(refusal.body);
+  const head = [
+    "HTTP/1.1 400 Bad Request",
+    "content-type: application/json; charset=utf-8",
+    `content-length: ${Buffer.byteLength(body)}`,
+    "connection: close",
+  ];
+  socket.end(`${head.join("\r\n")}\r\n\r\n${body}`, () => socket.destroy());
+}
