@@ -194,6 +194,8 @@ test.each([true, false])(
     await vote(`port-${isThreaded}`);
     await certified(`port-${isThreaded}`);
     expect(await quorate(["audit", url, "--policy", policy])).toMatch(/^PASS/);
+    const doctor = ["doctor", "--config", submitter.configFile, "--set", `ledger.port=${port}`];
+    expect(await quorate(doctor)).toContain(`:${port}: in use by this process`);
     for (const path of ["metrics", "v1/submissions", "ledger/head.json"])
       expect((await fetch(`${url}/${path}`)).status).toBe(404);
     await Promise.all([submitter, ...honest].map((app) => app.stop()));

@@ -51,6 +51,7 @@ const PROGRAMS: readonly Program[] = [
       { ...WITHOUT_KEY, keyFile: "submitter.key" },
       { ...WITHOUT_KEY, signer: KEYSTORE },
       { ...WITHOUT_KEY, signer: REMOTE },
+      { ...WITHOUT_KEY, keyFile: "submitter.key", ledger: { keyFile: "ledger.key" } },
       // Good as soon as signer.kind is given.
       { ...WITHOUT_KEY, signer: KEYSTORE_ALONE },
     ],

@@ -583,6 +583,10 @@ export const submitterSchema = z
           .default(3_600_000)
           .meta({ help: "the time between two anchors" }),
       })
+      .refine(({ port, keyFile }) => port === undefined || keyFile !== undefined, {
+        path: ["port"],
+        message: "needs ledger.keyFile, because without it there is no ledger to serve",
+      })
       .prefault({}),
     leaseTtlSeconds: whole(2, 3_600)
       .default(10)
@@ -601,6 +605,10 @@ export const submitterSchema = z
     path: ["keyFile"],
     message: "is used with signer.kind keyFile only: leave it out",
     when: whenSignerIsKnown,
+  })
+  .refine(({ api, ledger }) => api.port !== ledger.port, {
+    path: ["ledger", "port"],
+    message: "must differ from api.port",
   })
   .transform(({ keyFile = "", signer, ...settings }) => ({
     ...settings,

@@ -96,15 +96,19 @@ export async function lookAtPorts(
       : [{ setting: "ledger.port", host: api.host, port: ledgerPort }]),
   ];
   const problems = await Promise.all(wanted.map(({ host, port }) => listenProblem(port, host)));
-  const bad = wanted.flatMap((entry, i) =>
-    problems[i] ? [{ ...entry, problem: problems[i] }] : [],
-  );
   const runsHere = problems[0] === "EADDRINUSE" && (await isQuorateAt(api));
+  // The running process may have started before `ledger.port` was set.
+  const servesLedger =
+    runsHere && ledgerPort !== undefined && (await isLedgerAt(api.host, ledgerPort));
+  const bad = wanted.flatMap((entry, i) => {
+    const isOwn = entry.setting === "ledger.port" ? servesLedger : runsHere;
+    const problem = problems[i];
+    return problem && !(isOwn && problem === "EADDRINUSE") ? [{ ...entry, problem }] : [];
+  });
   const names = wanted.map(({ host, port }) => `${host}:${port}`).join(", ");
   const [first] = bad;
-  if (first === undefined) return { runsHere, ports: ok(`${names} free`) };
-  if (runsHere && bad.every(({ problem }) => problem === "EADDRINUSE"))
-    return { runsHere, ports: ok(`${names}: in use by this process, which is running`) };
+  const state = runsHere ? ": in use by this process, which is running" : " free";
+  if (first === undefined) return { runsHere, ports: ok(`${names}${state}`) };
   const said = bad.map(
     ({ setting, host, port, problem }) =>
       `${setting} ${host}:${port} ${LISTEN_PROBLEMS[problem] ?? `can't be listened on (${problem})`}`,
@@ -142,6 +146,12 @@ export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck
  * Whether a Quorate API listens on the port. No token is sent, because another program may hold the
  * port.
  */
+async function isLedgerAt(host: string, port: number): Promise<boolean> {
+  const url = `${localOrigin(host, port)}/ledger/none`;
+  const answer = await probe(async (signal) => await (await fetch(url, { signal })).text());
+  return answer.ok && answer.value.includes('"LEDGER_LACKS"');
+}
+
 async function isQuorateAt(api: NodeSettings["api"]): Promise<boolean> {
   const url = `${ownUrl(api)}/v1/status`;
   const answer = await probe((signal) => fetch(url, { method: "HEAD", signal }));

@@ -5,6 +5,7 @@ import { readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { WELL_KNOWN_FACTORY } from "@quorate/chain-evm";
+import { unwrap } from "@quorate/core";
 import {
   type AnvilServer,
   askRpc,
@@ -13,6 +14,7 @@ import {
   startEtcd,
   stopAll,
 } from "@quorate/devkit";
+import { loadClusterFile } from "@quorate/files/internal";
 import { withClusterStore } from "@quorate/provision";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { useEtcdMembers } from "../../testing/etcd-members.ts";
@@ -28,6 +30,7 @@ import {
   useScratch,
 } from "../../testing/fixtures.ts";
 import { openClusterDirectory, updateConfig } from "../create/cluster-directory.ts";
+import { publishClusterFile } from "../join/publish.ts";
 
 const at = useScratch();
 let anvil: AnvilServer;
@@ -174,6 +177,28 @@ describe("in etcd mode", () => {
     await members.hasLeader(HOSTS[2]);
     expect(await members.metricsOf(HOSTS[2])).toContain("etcd_server_quota_backend_bytes 3e+06");
     expect(submitterConfig().etcd.quotaBytes).toBe(3_000_000);
+  });
+
+  it("--ledger-url moves only the ledger's downloads, for as long as ledger.port is set", async () => {
+    const published = async (...flags: string[]) => {
+      const { code, stderr } = await deploy(...flags);
+      expect(code, stderr).toBe(0);
+      const { submitterUrl, ledgerSources } = unwrap(
+        loadClusterFile(at("prod/cluster.json")),
+      ).servers;
+      return [submitterUrl, ...ledgerSources];
+    };
+    const [api, files] = ["http://one.example:7600", "http://one.example:7601"];
+    expect(await deploy("--ledger-url", files)).toEqual(
+      failure(2, "needs the setting ledger.port"),
+    );
+    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
+    expect(await published("--ledger-url", files)).toEqual([api, files]);
+    expect(await published()).toEqual([api, files]);
+    expect(await published("--submitter-url", api)).toEqual([api, files]);
+    expect(await publishClusterFile(at("prod"))).toMatchObject({ isChanged: false });
+    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: undefined });
+    expect(await published()).toEqual([api, api]);
   });
 
   it("a repeat changes nothing, and needs neither the CAs nor the root password", async () => {

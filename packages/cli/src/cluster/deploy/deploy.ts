@@ -23,6 +23,7 @@ import {
   checkChoices,
   checkPostgres,
   ensureLedger,
+  ledgerSourcesOf,
   listenAddressFrom,
   placeSubmitter,
   publicUrlsFrom,
@@ -44,6 +45,11 @@ const INPUTS = {
     "--submitter-listen <host:port>",
     "etcd mode: where the submitter listens (default: as configured, on 127.0.0.1)",
     listenAddressFrom,
+  ),
+  ledgerUrls: flag(
+    "--ledger-url <urls>",
+    "etcd mode, for dozens of nodes: where they reach each submitter's ledger.port, separated by commas",
+    publicUrlsFrom,
   ),
   nodeUrls: flag(
     "--node-urls <urls>",
@@ -96,10 +102,11 @@ async function run(inputs: Inputs, out: Output): Promise<number> {
   }
   const { settings } = await openClusterDirectory(directory, "chain");
   const hasSubmitter = !("nodeId" in settings);
-  const [submitterUrl, ...standbyUrls] = hasSubmitter
-    ? submitterUrlsOf(await openEtcdDeployment(directory), inputs)
-    : [];
-  const published = await publishClusterFile(directory, { submitterUrl, standbyUrls });
+  const cluster = hasSubmitter ? await openEtcdDeployment(directory) : null;
+  const published = await publishClusterFile(directory, {
+    submitterUrl: cluster ? submitterUrlsOf(cluster, inputs)[0] : undefined,
+    ledgerSources: cluster ? ledgerSourcesOf(cluster, inputs) : undefined,
+  });
   const { path, fingerprint, isChanged } = published;
   const lastStep = outcomesOf("cluster file").done(isChanged ? path : `${path} is unchanged`);
   out.answer(
@@ -155,9 +162,9 @@ async function checkEtcdMode(inputs: Inputs): Promise<void> {
 }
 
 function refuseEtcdFlags(inputs: Inputs): void {
-  const { submitterUrls, listen, nodeUrls, etcdHosts, quotaBytes, ledger } = inputs;
-  const hasFlag = (submitterUrls ?? listen ?? nodeUrls ?? etcdHosts ?? quotaBytes) !== undefined;
-  if (hasFlag || ledger === false)
+  const { submitterUrls, listen, ledgerUrls, nodeUrls, etcdHosts, quotaBytes, ledger } = inputs;
+  const flags = [submitterUrls, listen, ledgerUrls, nodeUrls, etcdHosts, quotaBytes];
+  if (flags.some((value) => value !== undefined) || ledger === false)
     throw usageError(
       "this cluster is in BFT mode, which has no etcd or submitter, and always keeps a ledger: give no flag but --pay-with",
     );

@@ -25,6 +25,7 @@ export interface ListenAddress {
 export interface SubmitterChoices {
   readonly submitterUrls: readonly string[] | undefined;
   readonly listen: ListenAddress | undefined;
+  readonly ledgerUrls: readonly string[] | undefined;
   readonly nodeUrls: readonly string[] | undefined;
   readonly ledger: boolean | undefined;
 }
@@ -60,6 +61,10 @@ export function checkChoices(cluster: EtcdDeployment, choices: SubmitterChoices)
   const isOn = cluster.settings.ledger.keyFile !== undefined;
   if (choices.ledger === false && isOn && cluster.mayBeInUse)
     throw usageError("the ledger is on, and nodes may depend on it: leave --no-ledger out");
+  if (choices.ledgerUrls !== undefined && cluster.settings.ledger.port === undefined)
+    throw usageError(
+      `--ledger-url needs the setting ledger.port: add it to ${cluster.submitterFile}`,
+    );
   if (wantsLedger(cluster, choices) && submitterUrlsOf(cluster, choices).length === 0)
     throw usageError(
       "give --submitter-url, at which the trustees' nodes reach the submitter. Without it they can't cosign the ledger, so `export` and `audit` would not work",
@@ -110,11 +115,11 @@ export async function ensureLedger(
   const { done, skipped } = outcomesOf("ledger");
   const { submitterFile, nodeFiles, settings } = cluster;
   const isOn = wantsLedger(cluster, choices);
-  const fromSubmitters = isOn ? submitterUrlsOf(cluster, choices) : [];
+  const fromSubmitters = isOn ? ledgerSourcesOf(cluster, choices) : [];
   for (const file of nodeFiles) await updateConfig(file, "ledger", { sources: fromSubmitters });
   const sources = choices.nodeUrls ?? settings.ledger.sources;
   if (!isOn) {
-    await updateConfig(submitterFile, "ledger", { keyFile: undefined, sources });
+    await updateConfig(submitterFile, "ledger", { keyFile: undefined, port: undefined, sources });
     return skipped("off, so `audit` does not work. --ledger turns it on");
   }
   if (settings.ledger.keyFile === undefined) {
@@ -146,17 +151,33 @@ function wantsLedger(cluster: EtcdDeployment, { ledger }: SubmitterChoices): boo
   return ledger ?? (hasKey || readConfig(cluster.submitterFile)["ledger"] === undefined);
 }
 
-/** The URLs of all submitters: from the flag, or else as the first node has them. */
+/** The URLs of the submitters' APIs: from the flag, or else as the first node has them. */
 export function submitterUrlsOf(
   cluster: EtcdDeployment,
   choices: SubmitterChoices,
 ): readonly string[] {
   if (choices.submitterUrls !== undefined) return choices.submitterUrls;
+  const { apis, sources } = urlsInFirstNode(cluster);
+  // A standby's URL stands only among the sources.
+  const areSourcesApis = sources.length > 0 && (apis.length === 0 || sources[0] === apis[0]);
+  return areSourcesApis ? sources : apis;
+}
+
+/** Where the nodes fetch the ledger: from the submitters' APIs, unless `ledger.port` is set. */
+export function ledgerSourcesOf(
+  cluster: EtcdDeployment,
+  choices: SubmitterChoices,
+): readonly string[] {
+  const chosen = choices.ledgerUrls ?? urlsInFirstNode(cluster).sources;
+  const hasOwnUrls = cluster.settings.ledger.port !== undefined && chosen.length > 0;
+  return hasOwnUrls ? chosen : submitterUrlsOf(cluster, choices);
+}
+
+function urlsInFirstNode(cluster: EtcdDeployment): Record<"apis" | "sources", readonly string[]> {
   const { submitter, ledger } = readConfig(cluster.nodeFiles[0] ?? "");
-  const sources: unknown = Object(ledger).sources;
-  const urls: readonly unknown[] =
-    Array.isArray(sources) && sources.length > 0 ? sources : [Object(submitter).url];
-  return urls.filter((url) => typeof url === "string");
+  const urlsIn = (value: unknown): string[] =>
+    [value].flat().filter((url) => typeof url === "string");
+  return { apis: urlsIn(Object(submitter).url), sources: urlsIn(Object(ledger).sources) };
 }
 
 function isPlainHttp(url: string): boolean {

@@ -30,13 +30,13 @@ export const SUBMITTER_TOKEN_FILE = "submitter.token";
 
 /** The nodes' URLs are no option here: only the submitter needs them, in its `ledger.sources`. */
 export interface PublishOptions {
-  /**
-   * In etcd mode, where the nodes reach the submitter. They also fetch the ledger there, if the
-   * submitter's configuration has a ledger key. Default: the URL in the existing file.
-   */
+  /** In etcd mode, where the nodes reach the submitter. Default: the URL in the existing file. */
   readonly submitterUrl?: string | undefined;
-  /** The URLs of further submitters, which serve the ledger too. Default: those in the file. */
-  readonly standbyUrls?: readonly string[] | undefined;
+  /**
+   * Where they fetch the ledger, if the submitter's configuration has a ledger key. Default: the
+   * URLs in the existing file, or else the submitter's.
+   */
+  readonly ledgerSources?: readonly string[] | undefined;
 }
 
 export interface PublishedFile {
@@ -77,11 +77,7 @@ export async function publishClusterFile(
     const box = earlier?.members.find((member) => member.nodeId === nodeId)?.box;
     return { ...memberOf(card), box: sealCredentials(credentials, publicKey, box) };
   });
-  const servers = serversOf(
-    settings,
-    options.submitterUrl ?? earlier?.servers?.submitterUrl,
-    options.standbyUrls ?? earlier?.servers?.ledgerSources.slice(1),
-  );
+  const servers = serversOf(settings, options, earlier?.servers ?? null);
   return await writeClusterFile(path, { charter, chain, servers, members });
 }
 
@@ -170,16 +166,19 @@ export function chainOf(
 
 function serversOf(
   { etcd, ledger }: SubmitterSettings,
-  submitterUrl: string | null = null,
-  standbyUrls: readonly string[] = [],
+  options: PublishOptions,
+  earlier: ClusterServers | null,
 ): ClusterServers {
+  const submitterUrl = options.submitterUrl ?? earlier?.submitterUrl ?? null;
+  const own = submitterUrl === null ? [] : [submitterUrl];
+  const kept = earlier?.ledgerSources.flatMap((url) => (url === earlier.submitterUrl ? own : url));
+  const sources = options.ledgerSources ?? (kept?.length ? kept : own);
   return {
     // The origin omits a password in the URL.
     etcdHosts: etcd.hosts.map((host) => new URL(host).origin),
     etcdAuthorities: etcd.caFile === undefined ? [] : readCertificates(etcd.caFile),
     submitterUrl,
-    ledgerSources:
-      ledger.keyFile === undefined || submitterUrl === null ? [] : [submitterUrl, ...standbyUrls],
+    ledgerSources: ledger.keyFile === undefined ? [] : sources,
   };
 }
 
