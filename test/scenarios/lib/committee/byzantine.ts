@@ -1,4 +1,4 @@
-import { createNodeClient } from "@quorate/api";
+import { createNodeClient, NODE_API } from "@quorate/api";
 import { envelop } from "../../../lib/envelope.ts";
 import { frameBytes, stolenIdentity } from "../attack/identity.ts";
 import { RawPeer } from "../attack/raw-peer.ts";
@@ -49,7 +49,14 @@ export async function voteTwice(
 
 /** The trustees that every running node has banned, and those that any has. */
 export async function readBans({ nodes }: DilatedCluster) {
-  const lists = await Promise.all(nodes.map((node) => createNodeClient(node).bans()));
+  // The client's timeout is in real time, and too short for a slowed node under overload.
+  const lists = await Promise.all(
+    nodes.map(async ({ url, token }) => {
+      const { path, answer } = NODE_API.routes.bans;
+      const response = await fetch(url + path, { headers: { authorization: `Bearer ${token}` } });
+      return answer.parse(await response.json());
+    }),
+  );
   const names = lists.map(({ bans }) => new Set<string>(bans.map(({ nodeId }) => nodeId)));
   return {
     byAll: names.reduce((all, one) => all.intersection(one)),

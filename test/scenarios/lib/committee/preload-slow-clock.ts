@@ -1,6 +1,7 @@
 // Loaded into each thread of a node or submitter before the product. Its clocks and timers then run
 // BENCH_SLOWDOWN times slower, so the machine seems that many times faster.
 
+import http2 from "node:http2";
 import { syncBuiltinESMExports } from "node:module";
 import timers from "node:timers";
 import timerPromises from "node:timers/promises";
@@ -46,8 +47,24 @@ function slowTimers(): void {
     setInterval: slowed(timerPromises.setInterval, 0),
   });
   AbortSignal.timeout = slowed(AbortSignal.timeout.bind(AbortSignal), 0);
-  syncBuiltinESMExports();
+}
+
+/** etcd keeps real time, and would cancel a call as soon as the deadline in its header has passed. */
+function slowGrpcDeadlines(): void {
+  const { connect } = http2;
+  http2.connect = (...args: Parameters<typeof connect>) => {
+    const session = connect(...args);
+    const request = session.request.bind(session);
+    session.request = (headers: http2.OutgoingHttpHeaders = {}, options) => {
+      const [, ms] = /^(\d+)m$/.exec(String(headers["grpc-timeout"])) ?? [];
+      const timeout = ms && { "grpc-timeout": `${Math.ceil(realMsOf(Number(ms)) / 1_000)}S` };
+      return request({ ...headers, ...timeout }, options);
+    };
+    return session;
+  };
 }
 
 slowClocks();
 slowTimers();
+slowGrpcDeadlines();
+syncBuiltinESMExports();

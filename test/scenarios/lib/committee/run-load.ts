@@ -65,6 +65,8 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
     while (clients.offered.some(isOpen) && dilated.nowMs() < endMs + 1_000 * load.drain)
       await dilated.sleep(CHAIN_POLL_MS);
     const abortsMs = await aborts;
+    const unfinished = clients.offered.filter(isOpen).length;
+    clients.stop();
     const bans = await readBans(dilated);
     const inWindow = clients.offered.map(blockMsOf).filter((ms) => ms >= startMs && ms < endMs);
     const p99Of = (timeOf: (id: Offered) => number): number =>
@@ -81,7 +83,7 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
       blockP99Ms: p99Of(blockMsOf),
       refusals,
       historyLag,
-      unfinished: clients.offered.filter(isOpen).length,
+      unfinished,
       wrongValues: clients.offered.filter(isWrong).length,
       duplicates: records.duplicates,
       undetected: evil.filter((name) => !bans.byAll.has(name)).length,
