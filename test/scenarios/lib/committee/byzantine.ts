@@ -1,4 +1,6 @@
-import { createNodeClient, NODE_API } from "@quorate/api";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNodeClient } from "@quorate/api";
+import type { LocalApp } from "@quorate/localcluster";
 import { envelop } from "../../../lib/envelope.ts";
 import { frameBytes, stolenIdentity } from "../attack/identity.ts";
 import { RawPeer } from "../attack/raw-peer.ts";
@@ -48,18 +50,23 @@ export async function voteTwice(
 }
 
 /** The trustees that every running node has banned, and those that any has. */
-export async function readBans({ nodes }: DilatedCluster) {
-  // The client's timeout is in real time, and too short for a slowed node under overload.
-  const lists = await Promise.all(
-    nodes.map(async ({ url, token }) => {
-      const { path, answer } = NODE_API.routes.bans;
-      const response = await fetch(url + path, { headers: { authorization: `Bearer ${token}` } });
-      return answer.parse(await response.json());
-    }),
-  );
+export async function readBans({ nodes, slowdown }: DilatedCluster) {
+  const lists = await Promise.all(nodes.map((node) => bansAt(node, slowdown)));
   const names = lists.map(({ bans }) => new Set<string>(bans.map(({ nodeId }) => nodeId)));
   return {
     byAll: names.reduce((all, one) => all.intersection(one)),
     byAny: names.reduce((all, one) => all.union(one)),
   };
+}
+
+/** Repeats the request, because the client's timeout is in real time, and the node may be overloaded. */
+async function bansAt(node: LocalApp, slowdown: number) {
+  const untilMs = performance.now() + WAIT_MS_MAX * slowdown;
+  for (;;)
+    try {
+      return await createNodeClient(node).bans();
+    } catch (error) {
+      if (performance.now() > untilMs) throw error;
+      await sleep(POLL_MS * slowdown);
+    }
 }

@@ -1,8 +1,10 @@
 // Loaded into each thread of a node or submitter before the product. Its clocks and timers then run
 // BENCH_SLOWDOWN times slower, so the machine seems that many times faster.
 
+import http from "node:http";
 import http2 from "node:http2";
 import { syncBuiltinESMExports } from "node:module";
+import net from "node:net";
 import timers from "node:timers";
 import timerPromises from "node:timers/promises";
 
@@ -49,6 +51,20 @@ function slowTimers(): void {
   AbortSignal.timeout = slowed(AbortSignal.timeout.bind(AbortSignal), 0);
 }
 
+/** Node's sockets and HTTP servers use timers of their own. */
+function slowSocketTimeouts(): void {
+  const socket: { setTimeout: (ms: number) => unknown } = net.Socket.prototype;
+  socket.setTimeout = slowed(socket.setTimeout, 0);
+  const server: { listen: () => unknown } = http.Server.prototype;
+  server.listen = new Proxy(server.listen, {
+    apply: (listen, self: http.Server, args) => {
+      self.requestTimeout = realMsOf(self.requestTimeout);
+      self.headersTimeout = realMsOf(self.headersTimeout);
+      return Reflect.apply(listen, self, args);
+    },
+  });
+}
+
 /** etcd keeps real time, and would cancel a call as soon as the deadline in its header has passed. */
 function slowGrpcDeadlines(): void {
   const { connect } = http2;
@@ -66,5 +82,6 @@ function slowGrpcDeadlines(): void {
 
 slowClocks();
 slowTimers();
+slowSocketTimeouts();
 slowGrpcDeadlines();
 syncBuiltinESMExports();
