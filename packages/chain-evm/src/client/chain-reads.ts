@@ -194,20 +194,31 @@ export async function codeAt(call: RpcCall, contract: string, block: string): Pr
  * Verifies that the address holds a recorder contract.
  * @throws ChainError NO_CONTRACT
  */
-export async function checkContract(call: RpcCall, label: string, contract: string): Promise<void> {
-  if ((await codeAt(call, contract, "latest")) === "0x") {
+export async function checkContract(
+  call: RpcCall,
+  label: string,
+  contract: string,
+  block = "latest",
+): Promise<void> {
+  if ((await codeAt(call, contract, block)) === "0x") {
     await checkNotSyncing(call);
     throw noContract(label, contract);
   }
+  let isEmpty = false;
   try {
     // Call the view function for the current charter (the trustee set). Recorders from earlier
     // builds lack it, so this tells the versions apart.
-    const answer = await callContract(call, contract, IN_FORCE.data, "latest");
-    if (answer !== "0x") return void IN_FORCE.decode(answer);
+    const answer = await callContract(call, contract, IN_FORCE.data, block);
+    isEmpty = answer === "0x";
+    if (!isEmpty) return void IN_FORCE.decode(answer);
   } catch (error) {
     if (!(error instanceof RpcFailure) || error.kind === "unreachable") throw error;
     if (error.kind === "error" && !isRevert(error.rpcCode, error.words)) throw error;
   }
+  // Behind a load balancer, the call may have reached a node that lacks the deployment's block. So
+  // repeat both reads at one block.
+  if (isEmpty && block === "latest")
+    return await checkContract(call, label, contract, quantity((await newestBlock(call)).number));
   throw lasting(
     "NO_CONTRACT",
     `endpoint ${label} has code at ${contract}, but it is no QuorateRecorder of this version: inForce() names no charter`,

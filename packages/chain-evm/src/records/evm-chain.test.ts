@@ -33,6 +33,13 @@ describe("a start", () => {
     },
   );
 
+  test("waits if the call goes to a node behind the URL that lacks the deployment", async () => {
+    const eth_getCode = ({ params }) => (params[1] === "latest" ? undefined : "0x");
+    const behind = start({ eth_getCode, eth_call: "0x" });
+    await failure(behind, { code: "NO_CONTRACT", retryable: true }, `no code at ${CONTRACT}`);
+    await start({ eth_call: ({ params }) => (params[1] === "latest" ? "0x" : undefined) });
+  });
+
   test.each([
     ["on another chain", "WRONG_CHAIN", OTHER_CHAIN, "chain 1, but chain 1337 was expected", false],
     ["without the contract", "NO_CONTRACT", NO_CODE, `no code at ${CONTRACT}`, true],
