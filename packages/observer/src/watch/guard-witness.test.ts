@@ -33,7 +33,7 @@ async function witnessOf(...endpoints: ReturnType<typeof endpointOf>[]) {
 test("an endpoint that overstates its head can't keep two honest ones from agreeing", async () => {
   const behind = endpointOf("behind", 9, "open");
   const read = await witnessOf(
-    endpointOf("liar", 1_000, "paused"),
+    endpointOf("faulty", 1_000, "paused"),
     endpointOf("fast", 10, "open"),
     behind,
   );
@@ -44,7 +44,7 @@ test("an endpoint that overstates its head can't keep two honest ones from agree
 test("an endpoint that still lacks the block does not count", async () => {
   const behind = endpointOf("behind", 9, "paused");
   const read = await witnessOf(
-    endpointOf("liar", 1_000, "paused"),
+    endpointOf("faulty", 1_000, "paused"),
     endpointOf("fast", 10, "open"),
     behind,
   );
