@@ -142,16 +142,16 @@ export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck
   });
 }
 
-/**
- * Whether a Quorate API listens on the port. No token is sent, because another program may hold the
- * port.
- */
 async function isLedgerAt(host: string, port: number): Promise<boolean> {
   const url = `${localOrigin(host, port)}/ledger/none`;
   const answer = await probe(async (signal) => await (await fetch(url, { signal })).text());
   return answer.ok && answer.value.includes('"LEDGER_LACKS"');
 }
 
+/**
+ * Whether a Quorate API listens on the port. No token is sent, because another program may hold the
+ * port.
+ */
 async function isQuorateAt(api: NodeSettings["api"]): Promise<boolean> {
   const url = `${ownUrl(api)}/v1/status`;
   const answer = await probe((signal) => fetch(url, { method: "HEAD", signal }));

@@ -193,12 +193,23 @@ describe("in etcd mode", () => {
       failure(2, "needs the setting ledger.port"),
     );
     await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
+    // Without URLs of its own, the ledger follows the API.
+    const [standby, standbyFiles] = ["http://two.example:7600", "http://two.example:7601"];
+    expect(await published("--submitter-url", standby)).toEqual([standby, standby]);
+    expect(await published("--submitter-url", `${api},${standby}`)).toEqual([api, api, standby]);
     expect(await published("--ledger-url", files)).toEqual([api, files]);
     expect(await published()).toEqual([api, files]);
     expect(await published("--submitter-url", api)).toEqual([api, files]);
     expect(await publishClusterFile(at("prod"))).toMatchObject({ isChanged: false });
     await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: undefined });
     expect(await published()).toEqual([api, api]);
+
+    // The standby's API can't be derived from its ledger URL, and must not be dropped silently.
+    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
+    await published("--ledger-url", `${files},${standbyFiles}`);
+    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: undefined });
+    expect(await deploy()).toEqual(failure(2, "give --submitter-url with the API of each"));
+    expect(await published("--submitter-url", api)).toEqual([api, api]);
   });
 
   it("a repeat changes nothing, and needs neither the CAs nor the root password", async () => {

@@ -63,15 +63,25 @@ export function checkChoices(cluster: EtcdDeployment, choices: SubmitterChoices)
     throw usageError("the ledger is on, and nodes may depend on it: leave --no-ledger out");
   if (choices.ledgerUrls !== undefined && cluster.settings.ledger.port === undefined)
     throw usageError(
-      `--ledger-url needs the setting ledger.port: add it to ${cluster.submitterFile}`,
+      `--ledger-url needs the setting ledger.port: ${isOn ? "" : "deploy without that flag first, and then "}add it to ${cluster.submitterFile}`,
     );
-  if (wantsLedger(cluster, choices) && submitterUrlsOf(cluster, choices).length === 0)
+  if (!wantsLedger(cluster, choices)) return;
+  if (submitterUrlsOf(cluster, choices).length === 0)
     throw usageError(
       "give --submitter-url, at which the trustees' nodes reach the submitter. Without it they can't cosign the ledger, so `export` and `audit` would not work",
     );
+  const { sources } = urlsInFirstNode(cluster);
+  const isChosen = (choices.submitterUrls ?? choices.ledgerUrls) !== undefined;
+  if (!isChosen && ledgerSourcesOf(cluster, choices).length < sources.length)
+    throw usageError(
+      `the nodes fetch the ledger from ${sources.join(", ")}, but ledger.port is not set: give --submitter-url with the API of each submitter`,
+    );
 }
 
-/** Tells the nodes where the submitter is, and the submitter where to listen and how many threads to run. */
+/**
+ * Tells the nodes where the submitter and the ledger are, and the submitter where to listen and how
+ * many threads to run.
+ */
 export async function placeSubmitter(
   cluster: EtcdDeployment,
   choices: SubmitterChoices,
@@ -81,6 +91,9 @@ export async function placeSubmitter(
   const { host, port } = choices.listen ?? cluster.settings.api;
   const urls = submitterUrlsOf(cluster, choices);
   const [url] = urls;
+  // The sources move first, because those that differ from the API's URL count as chosen.
+  const sources = wantsLedger(cluster, choices) ? ledgerSourcesOf(cluster, choices) : [];
+  for (const file of cluster.nodeFiles) await updateConfig(file, "ledger", { sources });
   if (choices.listen !== undefined)
     await updateConfig(cluster.submitterFile, "api", { host, port });
   const isLarge = cluster.nodeFiles.length >= HISTORY_THREAD_TRUSTEES_MIN;
@@ -113,12 +126,9 @@ export async function ensureLedger(
   choices: SubmitterChoices,
 ): Promise<Step> {
   const { done, skipped } = outcomesOf("ledger");
-  const { submitterFile, nodeFiles, settings } = cluster;
-  const isOn = wantsLedger(cluster, choices);
-  const fromSubmitters = isOn ? ledgerSourcesOf(cluster, choices) : [];
-  for (const file of nodeFiles) await updateConfig(file, "ledger", { sources: fromSubmitters });
+  const { submitterFile, settings } = cluster;
   const sources = choices.nodeUrls ?? settings.ledger.sources;
-  if (!isOn) {
+  if (!wantsLedger(cluster, choices)) {
     await updateConfig(submitterFile, "ledger", { keyFile: undefined, port: undefined, sources });
     return skipped("off, so `audit` does not work. --ledger turns it on");
   }
@@ -163,14 +173,16 @@ export function submitterUrlsOf(
   return areSourcesApis ? sources : apis;
 }
 
-/** Where the nodes fetch the ledger: from the submitters' APIs, unless `ledger.port` is set. */
+/** Where the nodes fetch the ledger: from the submitters' APIs, unless `ledger.port` has its URLs. */
 export function ledgerSourcesOf(
   cluster: EtcdDeployment,
   choices: SubmitterChoices,
 ): readonly string[] {
-  const chosen = choices.ledgerUrls ?? urlsInFirstNode(cluster).sources;
-  const hasOwnUrls = cluster.settings.ledger.port !== undefined && chosen.length > 0;
-  return hasOwnUrls ? chosen : submitterUrlsOf(cluster, choices);
+  if (choices.ledgerUrls !== undefined) return choices.ledgerUrls;
+  const { apis, sources } = urlsInFirstNode(cluster);
+  const hasPort = cluster.settings.ledger.port !== undefined;
+  const hasOwnUrls = hasPort && sources.length > 0 && sources[0] !== apis[0];
+  return hasOwnUrls ? sources : submitterUrlsOf(cluster, choices);
 }
 
 function urlsInFirstNode(cluster: EtcdDeployment): Record<"apis" | "sources", readonly string[]> {
