@@ -1,4 +1,4 @@
-import { AgreedSource, Health } from "@quorate/deposits/internal";
+import { AgreedSource, Doubt, Health } from "@quorate/deposits/internal";
 import { SimClock } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { GuardWitness } from "./guard-witness.ts";
@@ -22,17 +22,18 @@ function endpointOf(label: string, head: number, says: string) {
 async function witnessOf(...endpoints: ReturnType<typeof endpointOf>[]) {
   const clock = new SimClock();
   const health = new Health({ clock, logger: { info() {}, warn() {} } });
-  const counters = { endpointFaults: { inc() {} } };
+  const counters = { endpointFaults: { inc: vi.fn() } };
   const source = new AgreedSource(endpoints, 2, { clock, health, counters });
   const { signal } = new AbortController();
   const block = await source.finalBlock(signal);
   const witness = new GuardWitness(source, { guard: ACCOUNT, guardian: ACCOUNT });
-  return () => witness.readAgreed(block, (_guard, endpoint) => endpoint.read(), signal);
+  const read = (at = block) => witness.readAgreed(at, (_, endpoint) => endpoint.read(), signal);
+  return { read, countFault: counters.endpointFaults.inc };
 }
 
 test("an endpoint that overstates its head can't keep two honest ones from agreeing", async () => {
   const behind = endpointOf("behind", 9, "open");
-  const read = await witnessOf(
+  const { read } = await witnessOf(
     endpointOf("faulty", 1_000, "paused"),
     endpointOf("fast", 10, "open"),
     behind,
@@ -43,7 +44,7 @@ test("an endpoint that overstates its head can't keep two honest ones from agree
 
 test("an endpoint that still lacks the block does not count", async () => {
   const behind = endpointOf("behind", 9, "paused");
-  const read = await witnessOf(
+  const { read } = await witnessOf(
     endpointOf("faulty", 1_000, "paused"),
     endpointOf("fast", 10, "open"),
     behind,
@@ -53,7 +54,7 @@ test("an endpoint that still lacks the block does not count", async () => {
 
 test("an endpoint that was behind is not asked while the others agree", async () => {
   const behind = endpointOf("behind", 9, "open");
-  const read = await witnessOf(
+  const { read } = await witnessOf(
     endpointOf("one", 10, "open"),
     endpointOf("two", 10, "open"),
     behind,
@@ -61,4 +62,14 @@ test("an endpoint that was behind is not asked while the others agree", async ()
   behind.head = 10;
   expect(await read()).toBe("open");
   expect(behind.read).not.toHaveBeenCalled();
+});
+
+test("no endpoint is blamed for lacking a block that the chain has not reached", async () => {
+  const { read, countFault } = await witnessOf(
+    endpointOf("faulty", 1_000, "paused"),
+    endpointOf("one", 10, "open"),
+    endpointOf("two", 10, "open"),
+  );
+  await expect(read(500)).rejects.toThrow(Doubt);
+  expect(countFault).not.toHaveBeenCalled();
 });
