@@ -140,7 +140,7 @@ export async function ensureLedger(
     await updateConfig(submitterFile, "ledger", { sources });
   return done(
     sources.length === 0
-      ? "on. To recover it after a restore of PostgreSQL, add --node-urls"
+      ? "on. To let the nodes refill it if PostgreSQL is ever restored, add --node-urls"
       : "on",
   );
 }
