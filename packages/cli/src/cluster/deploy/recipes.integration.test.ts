@@ -96,6 +96,24 @@ async function fill(key: string): Promise<void> {
   await expect.poll(() => succeeds(shell("etcdctl alarm list"))).toContain("NOSPACE");
 }
 
+/** Waits out an election, during which etcd fails requests with "leader changed". */
+const untilReadable = () =>
+  expect.poll(() => shell("etcdctl get probe"), SOON).toMatchObject({ code: 0 });
+
+/** Makes a member the leader, so that its stop causes an election. */
+async function makeLeader(host: string): Promise<void> {
+  const listed = await succeeds(shell("etcdctl member list"));
+  const id = idIn(listed, host);
+  const endpoints = HOSTS.map(members.urlOf).join();
+  await succeeds(shell(`ETCDCTL_ENDPOINTS=${endpoints} etcdctl move-leader ${id}`));
+}
+
+const idIn = (memberList: string, host: string): string =>
+  memberList
+    .split("\n")
+    .find((line) => line.includes(host))
+    ?.split(",")[0] ?? expect.fail(memberList);
+
 async function startAll(hosts: readonly string[]): Promise<void> {
   await Promise.all(hosts.map(members.start));
   await Promise.all(hosts.map(members.hasLeader));
@@ -181,6 +199,7 @@ it("the quota is raised while etcd is full", async () => {
     await members.start(host);
     const status = () => step("endpoint status", { MEMBER: members.urlOf(host) });
     await expect.poll(status, SOON).toMatchObject({ code: 0 });
+    await untilReadable();
     expect(await members.metricsOf(host)).toContain("etcd_server_quota_backend_bytes 1.6e+07");
   }
   expect(await succeeds(runbook("endpoint status"))).toContain(members.urlOf(HOSTS[2]));
@@ -228,13 +247,10 @@ it.each([
   const step = recipe("docs/operate/etcd.md", "Replace a member");
   const old = HOSTS[2];
   await succeeds(step("endpoint health"));
+  await makeLeader(old);
   await members.stop(old);
-  const listed = await succeeds(step("member list"));
-  const [id = ""] =
-    listed
-      .split("\n")
-      .find((line) => line.includes(old))
-      ?.split(",") ?? [];
+  await untilReadable();
+  const id = idIn(await succeeds(step("member list")), old);
   // etcd refuses to change its members until they have been connected for 5 s.
   await expect
     .poll(() => step("member remove", { ID_OF_ETCD_3: id }), SOON)
