@@ -77,6 +77,15 @@ export {
 } from "./servers/addresses.ts";
 export { proxyAdvice, proxyEnvOf } from "./servers/egress-proxy.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
+export {
+  allowsPlainText,
+  exposedHost,
+  isLoopback,
+  mayHoldCredential,
+  PLAIN_HOSTS,
+  plainHostsOf,
+  plainTextRefusal,
+} from "./servers/plain-text.ts";
 export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
 export type { ServerSecurity } from "./servers/security.ts";
 export { tlsProblemOf } from "./servers/tls-problem.ts";

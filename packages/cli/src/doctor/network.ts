@@ -2,7 +2,13 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { oneLine, problemList, unknownProblems } from "@quorate/api";
 import { listenProblem } from "@quorate/devkit";
-import { findUnservedAddress, httpOrigin, localOrigin, type Presence } from "@quorate/ports";
+import {
+  findUnservedAddress,
+  httpOrigin,
+  isLoopback,
+  localOrigin,
+  type Presence,
+} from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
 import { askStorage } from "./storage.ts";
@@ -18,8 +24,7 @@ function targetsOf(multiaddrs: readonly string[]) {
   });
 }
 
-export const isLoopback = (host: string): boolean =>
-  ["localhost", "::1", "[::1]"].includes(host) || host.startsWith("127.");
+export { isLoopback };
 
 /**
  * The URL at which this machine can reach another node's API. Null if there is none, as when the
