@@ -4,6 +4,7 @@ import { checkProposal, progressOf, restartLog } from "@quorate/core";
 import { quorumSizeOf, readHalt, restartAdvice, stateOfNode, writeHalt } from "@quorate/ordering";
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { COMMAND } from "../../shell/command-name.ts";
+import { requireConsent } from "../../shell/consent.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
@@ -13,6 +14,10 @@ import { LOSS, logOf, nameOf, ownPlan, statusOf } from "../trustee/log-checks.ts
 interface RestartOptions extends ProposeOptions {
   readonly without: readonly string[];
   readonly acceptLoss?: boolean | undefined;
+}
+
+interface ConsentOptions {
+  readonly yes?: boolean | undefined;
 }
 
 const POLL_MS = 200;
@@ -57,16 +62,21 @@ export async function statusAction(out: Output, cluster: ClusterAccess): Promise
   if (advice !== null) out.note(`\nThe log is stalled: ${advice}`);
 }
 
-export async function haltAction(out: Output, cluster: ClusterAccess): Promise<void> {
+export async function haltAction(
+  { yes }: ConsentOptions,
+  out: Output,
+  cluster: ClusterAccess,
+): Promise<void> {
   const { blocks } = logOf(cluster);
   const { committee, nodes } = statusOf(cluster);
   // If the node is already halted, keep the halt's epoch. With a newer epoch, the restart that the
   // halt was meant for might not end it.
   if (readHalt(blocks) === null) {
     const ready = committee.filter((peer) => stateOfNode(nodes.get(peer)) === "ready").length;
-    if (ready >= quorumSizeOf(committee.length)) {
-      out.warn(`${ready} trustees can sign blocks, so the log needs no restart`);
-      if (!(await out.confirm("Halt this node anyway?"))) throw new CliError("nothing is halted");
+    if (ready >= quorumSizeOf(committee.length) && yes !== true) {
+      const risk = `${ready} trustees can sign blocks, so the log needs no restart, and halting nodes may stop it`;
+      const question = "Halt this node anyway?";
+      await requireConsent({ risk, question, undone: "nothing is halted", flag: "--yes" }, out);
     }
     writeHalt(blocks, cluster.config.set.epoch);
   }
@@ -75,7 +85,11 @@ export async function haltAction(out: Output, cluster: ClusterAccess): Promise<v
   out.note(`\nLeave it running. Once all are halted, one trustee runs:\n  ${COMMAND} log restart`);
 }
 
-export async function resumeAction(out: Output, cluster: ClusterAccess): Promise<void> {
+export async function resumeAction(
+  { yes }: ConsentOptions,
+  out: Output,
+  cluster: ClusterAccess,
+): Promise<void> {
   const { blocks } = logOf(cluster);
   const { store, chain, config, nowSeconds } = cluster;
   const ownName = config.set.byPeerId.get(statusOf(cluster).self)?.nodeId;
@@ -100,8 +114,9 @@ export async function resumeAction(out: Output, cluster: ClusterAccess): Promise
       throw new CliError(
         `${risk}. Complete it, or wait until it has expired: see ${COMMAND} proposals`,
       );
-    out.warn(risk);
-    if (!(await out.confirm("Resume anyway?"))) throw new CliError("the node stays halted");
+    if (yes === true) continue;
+    const question = "Resume anyway?";
+    await requireConsent({ risk, question, undone: "the node stays halted", flag: "--yes" }, out);
   }
   writeHalt(blocks, null);
   await awaitNode(cluster);

@@ -13,17 +13,20 @@ const status = command({
 
 const halt = command({
   about: "make this node sign no more blocks, so that the log can be restarted",
-  inputs: { config: CONFIG },
+  inputs: { config: CONFIG, yes: toggle("-y, --yes", "halt even if the log needs no restart") },
   examples: ["quorate log halt"],
   notes: "Leave the node running. It signs again after the restart, or after `quorate log resume`.",
-  run: onCluster((_given, ...rest) => haltAction(...rest)),
+  run: onCluster((given, ...rest) => haltAction(given, ...rest)),
 });
 
 const resume = command({
   about: "undo `log halt`, when the trustees have abandoned the restart",
-  inputs: { config: CONFIG },
+  inputs: {
+    config: CONFIG,
+    yes: toggle("-y, --yes", "resume even if a proposed restart may still come into force"),
+  },
   examples: ["quorate log resume"],
-  run: onCluster((_given, ...rest) => resumeAction(...rest)),
+  run: onCluster((given, ...rest) => resumeAction(given, ...rest)),
 });
 
 const restart = command({
