@@ -13,7 +13,7 @@ export type {
   SuspectState,
 } from "./journals/review-file.ts";
 export { CompactedError } from "./servers/compacted-error.ts";
-export { distinctEndpoints } from "./servers/distinct-endpoints.ts";
+export { distinctEndpoints, lacksSecondProvider } from "./servers/distinct-endpoints.ts";
 export { postgresParameters } from "./servers/postgres-url.ts";
 export { currentSecurity } from "./servers/security.ts";
 export { DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
