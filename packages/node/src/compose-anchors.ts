@@ -1,7 +1,6 @@
 import { createAnchorSender, createAnchorsAtBlocks, readKeyFile } from "@quorate/chain-evm";
 import type { Anchoring } from "@quorate/ordering";
-import { type NodeSettings, readFirstCharter } from "@quorate/settings";
-import { nodeFeeCapWei } from "@quorate/settings/internal";
+import { type NodeSettings, weiOfGwei } from "@quorate/settings";
 import type { OrderParts } from "./composed-order.ts";
 
 /**
@@ -12,7 +11,7 @@ import type { OrderParts } from "./composed-order.ts";
 export function composeAnchoring(settings: NodeSettings, parts: OrderParts): Anchoring {
   const { anchorKeyFile, anchorMs = 3_600_000 } = settings.ledger;
   const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
-  const feeCapWei = nodeFeeCapWei(settings, readFirstCharter(settings));
+  const feeCapWei = weiOfGwei(settings.sender.feeCapGwei);
   return {
     chain: parts.chain,
     certifier: parts.trusteeSigner,

@@ -4,13 +4,7 @@ import type { Recover } from "@quorate/core";
 import { NodeCourier } from "@quorate/engine";
 import type { CourierPorts } from "@quorate/engine/internal";
 import type { Chain, ChainSigner, Clock, Courier, Logger, MetricsFactory } from "@quorate/ports";
-import {
-  type NodeSettings,
-  nodeSenderOf,
-  payerKeySourceOf,
-  readFirstCharter,
-} from "@quorate/settings";
-import { nodeFeeCapWei } from "@quorate/settings/internal";
+import { type NodeSettings, nodeSenderOf, payerKeySourceOf, weiOfGwei } from "@quorate/settings";
 import { openSenderStore } from "./sender-store/sqlite-sender-store.ts";
 
 export interface CourierParts {
@@ -38,7 +32,7 @@ export function composeCourier(
   const payer = payerKey && openKey(payerKey, parts);
   const options = {
     ...nodeSenderOf(settings),
-    feeCapWei: nodeFeeCapWei(settings, readFirstCharter(settings)),
+    feeCapWei: weiOfGwei(settings.sender.feeCapGwei),
     clusterId: settings.clusterId,
     finality: settings.chain.finality,
     delivers: settings.consensus.delivers,

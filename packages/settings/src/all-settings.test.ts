@@ -52,6 +52,7 @@ const PROGRAMS: readonly Program[] = [
       { ...WITHOUT_KEY, signer: KEYSTORE },
       { ...WITHOUT_KEY, signer: REMOTE },
       { ...WITHOUT_KEY, keyFile: "submitter.key", ledger: { keyFile: "ledger.key" } },
+      { ...WITHOUT_KEY, signer: KEYSTORE, api: { certFile: "api.pem", keyFile: "api.key" } },
       // Good as soon as signer.kind is given.
       { ...WITHOUT_KEY, signer: KEYSTORE_ALONE },
     ],
@@ -77,6 +78,8 @@ const TEXTS: readonly string[] = [
   "false",
   "7000",
   "/ip4/10.0.0.1/tcp/1/p2p/a",
+  "1",
+  "ledger",
 ];
 
 /** How a secret looks where it is put by right or by mistake. */

@@ -1,7 +1,6 @@
 // Exports for Quorate's own packages only. They may change in any release.
 export { BRIDGE_FORMAT, type Bridge, type BridgeProblem, parseBridge } from "./bridge/schema.ts";
 export { keepingEtcdSize, peekEtcdSize, readEtcdSize } from "./charter/etcd-size.ts";
-export { NO_FEE_CAP_WEI, nodeFeeCapWei } from "./fee-cap.ts";
 export { loadRoutes, type RouteSettings, type Routes } from "./observer/load-routes.ts";
 export { type RelaySettings, relaySchema } from "./relay/schema.ts";
 export { guardianKeySourceOf, type WatchSettings } from "./observer/schema.ts";

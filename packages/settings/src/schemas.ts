@@ -139,6 +139,9 @@ const chain = {
       message: "is missing: without an endpoint the contract's state can't be verified",
     })
     .meta({ flag: "rpc", help: "EVM endpoints, ideally three from different providers" }),
+  quorum: whole(1, 2).default(2).meta({
+    help: "the minimum number of providers in rpcUrls. Set 1 only to trust a sole one, such as your own node; a sole one on loopback is always trusted. Of several, two must agree in any case",
+  }),
   chainId: whole(1, Number.MAX_SAFE_INTEGER).meta({
     flag: "chain-id",
     help: "the chain's id; another chain is refused",
@@ -175,6 +178,35 @@ const rpcHeadersFile = path.optional().meta({
   help: "file with API keys of endpoints, one on each line: URL, a space, and a header such as x-api-key: KEY",
 });
 
+const api = z.strictObject({
+  host: z
+    .string()
+    .overwrite(withoutBrackets)
+    .default("127.0.0.1")
+    .meta({ flag: "api-host", help: "address that the HTTP API listens on" }),
+  port: whole(0, 65_535)
+    .default(0)
+    .meta({ flag: "api-port", help: "its port; 0 picks a free one" }),
+  tokensFile: path.default("tokens.json").meta({
+    help: "hashes of the tokens that may use the HTTP API (quorate token create adds one)",
+  }),
+  open: z
+    .array(z.enum(["ledger"]))
+    .default([])
+    .meta({
+      help: "what callers without a token may read. The only choice is ledger, which publishes every id, vote and value",
+    }),
+});
+
+const submitterApi = api
+  .extend({
+    certFile: path.optional().meta({
+      help: "certificate (PEM) with which the API and ledger.port serve HTTPS; without it they serve plain HTTP",
+    }),
+    keyFile: access.keyFile,
+  })
+  .superRefine(checkAccess);
+
 /** Settings that the node and the submitter share. */
 const common = {
   clusterId: parsed(parseClusterId).meta({ flag: "cluster-id", help: "the cluster's name" }),
@@ -187,21 +219,7 @@ const common = {
   }),
   rpcHeadersFile,
   etcd: etcd.superRefine(checkAccess),
-  api: z
-    .strictObject({
-      host: z
-        .string()
-        .overwrite(withoutBrackets)
-        .default("127.0.0.1")
-        .meta({ flag: "api-host", help: "address that the HTTP API listens on" }),
-      port: whole(0, 65_535)
-        .default(0)
-        .meta({ flag: "api-port", help: "its port; 0 picks a free one" }),
-      tokensFile: path.default("tokens.json").meta({
-        help: "hashes of the tokens that may use the HTTP API (quorate token create adds one)",
-      }),
-    })
-    .prefault({}),
+  api: api.prefault({}),
   log: z
     .strictObject({
       level: z
@@ -304,31 +322,11 @@ const sender = z.strictObject({
   }),
 });
 
-const writtenNodeSender = sender
-  .extend({
-    bumpAfterMs: whole(100, 86_400_000).optional().meta({
-      help: "BFT mode: an unmined transaction is replaced after this time; if unset, after half of consensus.turnMs, from 5 s to 60 s",
-    }),
-    feeCapGwei: sender.shape.feeCapGwei.unwrap().optional().meta({
-      default: FEE_CAP_GWEI_DEFAULT,
-      help: "BFT mode: the cap on a transaction's max fee, in gwei per gas; the default applies only if the cluster's first charter has rules version 2 or later",
-    }),
-  })
-  .transform(({ feeCapGwei, ...rest }) => ({
-    ...rest,
-    feeCapGwei: feeCapGwei ?? FEE_CAP_GWEI_DEFAULT,
-    ...(feeCapGwei === undefined && { hasDefaultFeeCap: true }),
-  }));
-
-/**
- * A program may pass loaded settings back in, including the derived `hasDefaultFeeCap`. That is not
- * a setting, so it is removed here, together with the default cap that it marks.
- */
-const nodeSender = z.preprocess((given) => {
-  if (!isRecord(given) || given["hasDefaultFeeCap"] !== true) return given;
-  const { hasDefaultFeeCap: _, feeCapGwei, ...rest } = given;
-  return feeCapGwei === FEE_CAP_GWEI_DEFAULT ? rest : { ...rest, feeCapGwei };
-}, writtenNodeSender);
+const nodeSender = sender.extend({
+  bumpAfterMs: whole(100, 86_400_000).optional().meta({
+    help: "BFT mode: an unmined transaction is replaced after this time; if unset, after half of consensus.turnMs, from 5 s to 60 s",
+  }),
+});
 
 const node = z.strictObject({
   ...common,
@@ -426,9 +424,12 @@ const node = z.strictObject({
       url: urlWithoutPassword.optional().meta({
         help: "the submitter's HTTP API; without it the page, status and doctor do not show its health",
       }),
-      tokenFile: path
-        .optional()
-        .meta({ help: "file with a token that may read the submitter's API" }),
+      tokenFile: path.optional().meta({
+        help: "file with a token that may read the submitter's API; it is also sent to ledger.sources",
+      }),
+      caFile: path.optional().meta({
+        help: "certificate (PEM) of the CA that signed the certificates of submitter.url and ledger.sources, if that CA is private",
+      }),
       explorerUrl: urlWithoutPassword
         .optional()
         .meta({ help: "base URL of a block explorer, to which /tx/{hash} is appended" }),
@@ -553,6 +554,7 @@ export const rpcHeadersSchema = z.object({ rpcHeadersFile });
 export const submitterSchema = z
   .strictObject({
     ...common,
+    api: submitterApi.prefault({}),
     signer: signer.prefault({ kind: "keyFile" }),
     keyFile: path.optional().meta({
       flag: "key-file",

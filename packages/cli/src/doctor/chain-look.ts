@@ -1,7 +1,7 @@
 import { assert, type EvmAddress, type ValueBits } from "@quorate/core";
 import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
 import type { FullChain } from "@quorate/ports/internal";
-import { IDLE_POLL_MS, NO_FEE_CAP_WEI } from "@quorate/settings/internal";
+import { IDLE_POLL_MS } from "@quorate/settings/internal";
 import {
   type DoctorCheck,
   PART_TIMEOUT_MS,
@@ -264,11 +264,6 @@ function checkFees(
     return warn(
       `${detail}; a full batch may cost ${etherOf(costWei)} ETH, and geth refuses more than 1`,
       "smaller batches are sent in that case; if you run the chain node, raise its --rpc.txfeecap",
-    );
-  if (feeCapWei === NO_FEE_CAP_WEI)
-    return warn(
-      `${detail}; this node has no fee cap, and pays whatever gas costs`,
-      "set sender.feeCapGwei: the default applies only in a cluster that began with rules version 2",
     );
   return ok(detail);
 }

@@ -19,7 +19,6 @@ import {
   readFirstCharter,
   weiOfGwei,
 } from "@quorate/settings";
-import { nodeFeeCapWei } from "@quorate/settings/internal";
 import { lookAtChain } from "./chain-look.ts";
 import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
@@ -153,7 +152,7 @@ async function checkDelivery(
     createEvmChain({ ...place, rpcUrls: [url] }, dependencies),
   );
   const { batchMax } = nodeSenderOf(settings);
-  const feeCapWei = nodeFeeCapWei(settings, config.signed[0]?.charter ?? config.set);
+  const feeCapWei = weiOfGwei(settings.sender.feeCapGwei);
   const sender = { batchMax, feeCapWei, valueBits: valueBitsOf(config.set) };
   const source = payerKeySourceOf(settings) ?? evmKeySourceOf(settings);
   try {

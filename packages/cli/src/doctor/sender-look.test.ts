@@ -1,5 +1,4 @@
 import { LIMITS, parseEvmAddress, recordKeyOf, unwrap } from "@quorate/core";
-import { NO_FEE_CAP_WEI } from "@quorate/settings/internal";
 import {
   certifiedBatch,
   createMemorySubmissionStore,
@@ -212,11 +211,6 @@ test("where gas costs nothing an account without money is well", async () => {
   holding(0n)(world);
   expect(await world.lines()).toContain("ok fees: gas costs nothing here → null");
   expect(await world.lines()).toContain("ok balance: 0 ETH; gas costs nothing here → null");
-});
-
-test("a sender without a fee cap is told to set one", async () => {
-  const lines = await (await newWorld()).lines({ feeCapWei: NO_FEE_CAP_WEI });
-  expect(lines).toContainEqual(line(/^warn fees: .*no fee cap.* → set sender.feeCapGwei/));
 });
 
 test("it names the operator's objects that stop a migration", async () => {

@@ -1,8 +1,7 @@
 import { createEvmChain, openSigner } from "@quorate/chain-evm";
 import { assert, type EvmAddress, valueBitsOf } from "@quorate/core";
 import { SILENT } from "@quorate/ports";
-import { nodeSenderOf, weiOfGwei } from "@quorate/settings";
-import { NO_FEE_CAP_WEI } from "@quorate/settings/internal";
+import { weiOfGwei } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { BATCHES_WARN, highestOf, lookAtChain } from "../../doctor/chain-look.ts";
 import type { Output } from "../../shell/terminal.ts";
@@ -61,8 +60,8 @@ async function readBalance({ charter, settings }: ClusterDirectory, address: Evm
     createEvmChain({ ...place, rpcUrls: urls }, { clock, logger: SILENT });
   const chain = open(rpcUrls);
   const endpoints = rpcUrls.map((url) => open([url]));
-  const { batchMax } = "nodeId" in settings ? nodeSenderOf(settings) : settings.sender;
-  const sender = { batchMax, valueBits: valueBitsOf(charter), feeCapWei: NO_FEE_CAP_WEI };
+  const { batchMax, feeCapGwei } = settings.sender;
+  const sender = { batchMax, valueBits: valueBitsOf(charter), feeCapWei: weiOfGwei(feeCapGwei) };
   try {
     const { checks, reports, batchWei } = await lookAtChain(
       { ...sender, finality, pollMs, chain, endpoints, clock },
