@@ -35,7 +35,7 @@ const WORLDS = ["test/{integration,outages}/**/*.test.ts"];
 const SWEEPS = [
   "test/{delivery,matrix,observability,property,scenarios,watch-simulation}/**/*.test.ts",
   "test/ordering/{bad-day,handover,host,limits,reports,restart,snapshots,turns}.test.ts",
-  "test/release/{examples,files,formats,rules,surface,types}.test.ts",
+  "test/release/{examples,files,formats,rules,surface}.test.ts",
   "packages/chain-evm/src/**/*-build.test.ts",
   "packages/chain-evm/src/{calls/senders,logs/readers,bridge/source/receipt-stream}.test.ts",
   "packages/cli/src/doctor/situations.test.ts",

@@ -5,13 +5,10 @@ import { globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { TSC } from "./lib/declarations.ts";
+import { ENTRIES } from "./lib/exports.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const ENTRIES = {
-  "quorate/client": [join(ROOT, "packages/api/src/index.ts")],
-  "quorate/consumer": [join(ROOT, "packages/chain-evm/src/consumer/kit.ts")],
-};
+const TSC = join(ROOT, "node_modules", ".bin", "tsc");
 const TSCONFIG = {
   compilerOptions: {
     strict: true,
@@ -23,7 +20,9 @@ const TSCONFIG = {
     module: "nodenext",
     types: ["node"],
     typeRoots: [join(ROOT, "node_modules/@types")],
-    paths: ENTRIES,
+    paths: Object.fromEntries(
+      Object.entries(ENTRIES).map(([entry, file]) => [entry, [join(ROOT, file)]]),
+    ),
     customConditions: ["@quorate/source"],
     allowImportingTsExtensions: true,
     skipLibCheck: true,

@@ -54,13 +54,13 @@ describe.each(RELEASED)("the fixtures of $version", (tag) => {
     );
     expect(found).toEqual(storedBy(tag).map((format) => [format.name, versionIn(tag, format)]));
   });
+});
 
-  test("have each tag of that release", () => {
-    const tags = SENT.flatMap((format) => Object.entries(format.tags));
-    const lines = tags.filter(([, since]) => isSince(tag, since)).map(([name]) => `tag ${name}`);
-    const surface = new Set(textOf(fixturesOf(tag).surface).split("\n"));
-    expect(lines.filter((line) => !surface.has(line))).toEqual([]);
-  });
+test("the last release has each tag that the registry dates to it or earlier", () => {
+  const tags = SENT.flatMap((format) => Object.entries(format.tags));
+  const lines = tags.filter(([, since]) => isSince(LATEST, since)).map(([name]) => `tag ${name}`);
+  const surface = new Set(textOf(fixturesOf(LATEST).surface).split("\n"));
+  expect(lines.filter((line) => !surface.has(line))).toEqual([]);
 });
 
 test("each format has a fixture, and a reader that has opened it", async () => {

@@ -390,7 +390,7 @@ export const STORED: readonly StoredFormat[] = [
 
 export interface SentFormat {
   readonly name: string;
-  /** Each with the release that brought it. That release's `surface.txt` is its fixture. */
+  /** Each with the release that brought it. The last release's `surface.txt` is its fixture. */
   readonly tags: Readonly<Record<string, string>>;
 }
 

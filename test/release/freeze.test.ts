@@ -30,7 +30,8 @@ function repository() {
   write("CHANGELOG.md", `## 1.9.0\n\nNot released yet.\n\n- More.\n\n${OLD_SECTION}`);
   write("README.md", `npm install "git+file://$PWD#${OLD}"\n`);
   write("page.md", "Since 1.9.0, run quorate:1.9.0-dev.\n");
-  write("test/release/next-exports.txt", "# Names\n@quorate/core early\n@quorate/core late\n");
+  for (const file of ["surface.txt", "product.json.gz", "data.tar.gz"])
+    write(`test/release/fixtures/1.8.0/${file}`, "of 1.8.0\n");
   git("init", "-q");
   const released = { version: "1.8.0", commit: OLD, features: [] };
   write("test/release/releases.json", json([released, { version: "1.9.0", commit: null }]));
@@ -38,7 +39,7 @@ function repository() {
   setVersion(root, "1.9.0");
   commit();
   const writeFixtures = async () =>
-    write("test/release/fixtures/1.9.0/surface.txt", "export @quorate/core early\n");
+    write("test/release/fixtures/1.9.0/surface.txt", "command quorate vote\n");
   return { root, read, write, git, commit, writeFixtures };
 }
 
@@ -55,7 +56,8 @@ test("a release is named by its commit, and keeps its version until work goes on
   expect(listed()).toMatchObject(released);
   expect(read("CHANGELOG.md")).toBe(sections);
   expect(read("README.md")).toBe(`npm install "git+file://$PWD#${head}"\n`);
-  expect(read("test/release/next-exports.txt")).toBe("# Names\n@quorate/core late\n");
+  const fixtures = globSync("*/*", { cwd: join(root, "test/release/fixtures") });
+  expect(fixtures.toSorted()).toEqual(["1.8.0/data.tar.gz", "1.9.0/surface.txt"]);
   expect(changedSince(product, root)).toEqual([]);
   commit();
   expect(() => planRelease(root, { version: "1.9.0" })).toThrow(`it is commit ${head}`);

@@ -9,7 +9,7 @@ import {
 } from "@quorate/precharter/evidence";
 import { JSON_SAVINGS, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { PRECHARTER_EVIDENCE_FILE } from "./lib/precharter-surface.ts";
+import { PRECHARTER_EVIDENCE_FILE } from "./lib/fixtures.ts";
 import { CURRENT } from "./lib/releases.ts";
 
 const { run } = await CURRENT.load("cli/src/program.ts");

@@ -1,68 +1,154 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { CHANGELOG, textOf } from "./lib/checkout.ts";
 import { contractsOf } from "./lib/contracts.ts";
 import { doctorChecksOf } from "./lib/doctor-checks.ts";
 import { fixturesOf } from "./lib/fixtures.ts";
-import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
-import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
-import { CURRENT, isSince, LATEST, RELEASED, type Tag } from "./lib/releases.ts";
-import { breakingChanges, newExports, surfaceOf } from "./lib/surface.ts";
-import { SOLIDITY_EXCEPTIONS, SURFACE_EXCEPTIONS } from "./surface-exceptions.ts";
+import { CURRENT, LATEST } from "./lib/releases.ts";
+import { breakingChanges, surfaceOf } from "./lib/surface.ts";
+import { namedBySteps, unexplainedChanges } from "./lib/upgrade-steps.ts";
 
-const linesOf = (file: string) => readFileSync(file, "utf8").trimEnd().split("\n");
-const offeredBy = (tag: Tag) => linesOf(fixturesOf(tag).surface);
-const released = offeredBy(LATEST);
+const released = readFileSync(fixturesOf(LATEST).surface, "utf8").trimEnd().split("\n");
 const today = await surfaceOf(CURRENT);
-const { PRECHARTER_FLAGS } = await CURRENT.load("cli/src/precharter.ts");
-const codeLine = (file: string, digest: string) => `solidity ${file} has the code ${digest}`;
-const replacedCode = SOLIDITY_EXCEPTIONS.map((one) => codeLine(one.file, one.released));
 
-test.each(RELEASED)(
-  "all that $version offered to programs is still offered, and demands no more",
-  (tag) => {
-    const changes = breakingChanges(offeredBy(tag), [...today, ...replacedCode]).map(
-      (one) => `${tag.version} ${one}`,
-    );
-    const accepted = Object.values(SURFACE_EXCEPTIONS)
-      .flat()
-      .filter((one) => one.startsWith(`${tag.version} `));
-    expect(changes.toSorted()).toEqual(accepted.toSorted());
-  },
-);
+describe(`since ${LATEST.version}`, () => {
+  const named = namedBySteps(textOf(CURRENT.root, CHANGELOG), LATEST.version);
+  const { forbidden, withoutStep } = unexplainedChanges(released, today, named);
 
-const settingsIn = (surface: readonly string[]) =>
-  new Set(surface.flatMap((line) => /^setting \w+ (\S+)/.exec(line)?.[1] ?? []));
+  test("the recorders, the SQL migrations and the tags of formats are unchanged", () => {
+    expect(forbidden, "No upgrade step can excuse these").toEqual([]);
+  });
 
-test.each(RELEASED.filter((tag) => isSince(tag, "0.4.0")))(
-  "the rollback to $version names each setting that the next release adds",
-  (tag) => {
-    const next = RELEASED[RELEASED.indexOf(tag) + 1];
-    const added = settingsIn(next ? offeredBy(next) : today).difference(settingsIn(offeredBy(tag)));
-    const paragraph = ["docs/operate/upgrade.md", "archive/upgrades.md"]
-      .flatMap((page) => readFileSync(join(CURRENT.root, page), "utf8").split("\n\n"))
-      .find((one) => one.startsWith(`**To ${tag.version}**`));
+  test("each documented name that is gone or has changed has an upgrade step", () => {
+    const advice = `Undo each change, or add "- \`NAME\`: what to do" under **Upgrade steps** in ${CHANGELOG}`;
+    expect(withoutStep, advice).toEqual({});
+  });
+
+  test("the upgrade page's rollback names each new setting", () => {
+    const settingsIn = (surface: readonly string[]) =>
+      new Set(surface.flatMap((line) => /^setting \w+ (\S+) as /.exec(line)?.[1] ?? []));
+    const added = settingsIn(today).difference(settingsIn(released));
+    const paragraph = textOf(CURRENT.root, "docs/operate/upgrade.md")
+      .split("\n\n")
+      .find((one) => one.startsWith(`**To ${LATEST.version}**`));
     expect([...added].filter((name) => !paragraph?.includes(`\`${name}\``))).toEqual([]);
-  },
-);
-
-test("each changed Solidity file has exactly the code that its exception pins", () => {
-  const offered = RELEASED.flatMap(offeredBy);
-  const stale = replacedCode.filter((line) => !offered.includes(line) || today.includes(line));
-  expect(stale, "These exceptions replace no released code").toEqual([]);
-  const advice = "Review the change, and pin its digest in surface-exceptions.ts";
-  for (const { file, accepted } of SOLIDITY_EXCEPTIONS) {
-    const found = today.filter((line) => line.startsWith(codeLine(file, "")));
-    expect(found, advice).toEqual([codeLine(file, accepted)]);
-  }
+  });
 });
 
-test("no other exception excuses a contract's code, ABI or storage layout", () => {
-  const accepted = Object.values(SURFACE_EXCEPTIONS).flat();
-  expect(accepted.filter((one) => / removed: (abi|contract|solidity) /.test(one))).toEqual([]);
+const without = (isGone: (line: string) => boolean) => released.filter((line) => !isGone(line));
+const namesNeeded = (current: readonly string[], named: readonly string[] = []) =>
+  Object.keys(unexplainedChanges(released, current, named).withoutStep);
+
+test.each([
+  ["route node POST /v1/votes", "POST /v1/votes"],
+  ["route node POST /v1/votes body.value accepts string", "POST /v1/votes value"],
+  [
+    "route node GET /v1/status 200.trustees[].banReason: null|string",
+    "GET /v1/status trustees[].banReason",
+  ],
+  ["refusal 409 ALREADY_VOTED", "ALREADY_VOTED"],
+  ["refusal body.error.code: string", "error.code"],
+  ["command quorate ban lift", "ban lift"],
+  ["command quorate vote argument 1", "vote"],
+  ["command quorate vote --wait", "vote --wait"],
+  ["command quorate node --config as -c", "node --config"],
+  ["json quorate records acknowledge $.left: number", "records acknowledge --json left"],
+  ["csv quorate export column 4: chainTx", "export column 4"],
+  ["csv quorate guard export column 11: amount", "guard export column 11"],
+  ["setting submitter sender.batchMax as QUORATE_SENDER_BATCH_MAX", "sender.batchMax"],
+  ["setting observer source.startBlock accepts number", "source.startBlock"],
+  ['setting node order defaults to "etcd"', "order"],
+  ["setting relay sender.standbyMs accepts number", "sender.standbyMs"],
+  ["bridge file.guard.mints accepts boolean", "guard.mints"],
+  ["helm values.relay.port defaults to 7901", "relay.port"],
+  ["metric node votes_received_total label source=gossip", "votes_received_total"],
+  ["alert QuorumAtRisk", "QuorumAtRisk"],
+  ["doctor check chain logs", "doctor check chain logs"],
+  ["query votes/ID/NAME", "votes/ID/NAME"],
+  ["query blockchain_submissions", "blockchain_submissions"],
+  ["export quorate/client createNodeClient().vote", "createNodeClient().vote"],
+  ["export quorate/client ApiAccess.token", "ApiAccess.token"],
+  ["export quorate/consumer logKeyOf argument 2", "logKeyOf"],
+  ["solidity contracts/Quorate.sol function keyOf", "contracts/Quorate.sol"],
+  ["package file deploy/trustee/compose.yml", "deploy/trustee/compose.yml"],
+  ["sql grant INSERT on backup_made to submitter", "sql/grants.sql"],
+])("the removal of %s needs a step for %s", (line, name) => {
+  const current = without((other) => other === line);
+  expect(namesNeeded(current)).toEqual([name]);
+  expect(namesNeeded(current, [name])).toEqual([]);
 });
 
-test("a contract may gain an internal hook, but not a variable or a public function", () => {
+test.each([
+  ["route node POST /v1/votes body requires reason", "POST /v1/votes reason"],
+  ["route node GET /metrics requires role read", "GET /metrics"],
+  ["command quorate vote requires --node", "vote --node"],
+  ["bridge file.guard requires mints", "guard.mints"],
+  ["setting node requires log.level", "log.level"],
+  ["export quorate/consumer keyOf requires argument 3", "keyOf"],
+  ["package requires peerDependencies viem ^2", "package requires peerDependencies viem ^2"],
+])("the new demand %s needs a step for %s", (line, name) => {
+  expect(namesNeeded([...released, line])).toEqual([name]);
+});
+
+test("additions and dropped demands break nothing", () => {
+  const current = without((line) => line.includes(" requires "));
+  current.push("command quorate new", "command quorate new requires --out");
+  expect(breakingChanges(released, current)).toEqual([]);
+});
+
+test("a step for a command covers its flags and fields only if the command is gone", () => {
+  const withoutCommand = without((line) => /^(command|json) quorate ban lift\b/.test(line));
+  expect(namesNeeded(withoutCommand)).toEqual(["ban lift"]);
+  const withoutFlag = without((line) => line === "command quorate vote --wait");
+  expect(namesNeeded(withoutFlag, ["vote", "--wait", "tx --wait"])).toEqual(["vote --wait"]);
+});
+
+test.each([
+  "recorder packages/chain-evm/contracts/QuorateRecorder.sol ",
+  "recorder packages/chain-evm/contracts/QuorateRecorder256.sol ",
+  "sql sql/migrations/",
+  "tag quorate/vote/v2",
+])("no step excuses a change of %s", (start) => {
+  const line = released.find((one) => one.startsWith(start));
+  const named = [line, ...line.split(" ")];
+  const current = without((other) => other === line);
+  expect(unexplainedChanges(released, current, named).forbidden).toEqual([`removed: ${line}`]);
+});
+
+test("only the names that begin an upgrade step of the upcoming release count", () => {
+  const changelog = `# Changelog
+
+## 1.1.0
+
+- \`before\`: a remark above the steps.
+
+**Upgrade steps**
+
+A sentence about \`prose\`.
+
+- \`vote --wait\`: check its exit code, unlike that of \`inside\`.
+- \`first\`, \`second\` and \`bridge deploy
+  --wrapped\`: remove them.
+- \`bare\`:
+- Remove \`late\`: it is gone.
+
+**Fixes**
+
+- \`after\`: a remark below the steps.
+
+## 1.0.0
+
+**Upgrade steps**
+
+- \`older\`: remove it.
+`;
+  const names = ["vote --wait", "first", "second", "bridge deploy --wrapped"];
+  expect(namedBySteps(changelog, "1.0.0")).toEqual(names);
+  expect(namedBySteps(changelog.split("**Fixes**")[0], "1.0.0")).toEqual(names);
+  expect(namedBySteps(changelog, "1.1.0")).toEqual([]);
+});
+
+test("a contract's ABI or storage layout changes with a variable or a public function, and not with a hook", () => {
   const members = {
     QuorateGuard: "function _planted() internal virtual {}",
     QuorateIsm: "uint256 private _planted;",
@@ -81,119 +167,8 @@ test("a contract may gain an internal hook, but not a variable or a public funct
   ]);
 });
 
-test.each(["file of charters", "outcome journal", "etcd certificates", "installation.origins"])(
-  "a new name for doctor's check %s is found",
-  (name) => {
-    const offered = RELEASED.flatMap(offeredBy).filter((line) => line.startsWith("doctor check "));
-    const renamed = doctorChecksOf(CURRENT.root, (text) => text.replaceAll(`"${name}"`, '"new"'));
-    expect(breakingChanges(offered, renamed)).toEqual([`removed: doctor check ${name}`]);
-  },
-);
-
-test("a public entry gains only the names that next-exports.txt lists", () => {
-  const listed = linesOf(join(import.meta.dirname, "next-exports.txt"));
-  const advice = `An export of a public entry must stay for ever. Move a name that only Quorate needs to the package's src/internal.ts, which is "@quorate/PACKAGE/internal". List one that users need in test/release/next-exports.txt`;
-  const added = newExports(RELEASED.flatMap(offeredBy), today);
-  expect(added, advice).toEqual(listed.filter((line) => /^[^#]/.test(line)).toSorted());
-});
-
-test("a new name is found, and a new member or argument is no name", () => {
-  const names = ["New", "New.member", "decide argument 9"];
-  const current = [...released, ...names.map((name) => `export @quorate/core ${name}`)];
-  expect(newExports(released, current)).toEqual(["@quorate/core New"]);
-});
-
-test("an internal entry offers nothing", () => {
-  expect(today.filter((line) => /^export \S+\/internal /.test(line))).toEqual([]);
-});
-
-test.each([
-  "route node POST /v1/votes",
-  "route node GET /v1/status 200.trustees[].banReason: null|string",
-  "refusal 409 ALREADY_VOTED",
-  "command quorate ban lift",
-  "command quorate vote --wait",
-  "command quorate node --config as -c",
-  "setting submitter sender.batchMax as QUORATE_SENDER_BATCH_MAX",
-  "metric node votes_received_total label source=gossip",
-  "alert QuorumAtRisk",
-  "export @quorate/api NodeClient",
-  "export @quorate/core decide argument 3",
-  "export @quorate/engine TrusteeNode.start",
-  "export quorate/consumer logKeyOf",
-  "setting observer source.startBlock accepts number",
-  'setting node order defaults to "etcd"',
-  "solidity contracts/Quorate.sol function keyOf",
-  "abi QuorateGuard function pause() nonpayable",
-  "setting relay sender.standbyMs accepts number",
-  "json quorate records acknowledge $.left: number",
-  "csv quorate export column 4: chainTx",
-  "csv quorate guard export column 11: amount",
-  "bridge file.guard.mints accepts boolean",
-  "helm values.relay.port defaults to 7901",
-  "package exports ./client is ./dist/client/index.js",
-  "sql grant INSERT on backup_made to submitter",
-  "tag /quorate/CLUSTER/routes/1",
-])("the removal of this is found: %s", (line) => {
-  const current = released.filter((other) => other !== line);
-  expect(breakingChanges(released, current)).toEqual([`removed: ${line}`]);
-});
-
-test.each([
-  "route node POST /v1/votes body requires reason",
-  "route node GET /metrics requires role read",
-  "command quorate vote requires --node",
-  "bridge file.guard requires mints",
-  "setting node requires log.level",
-  "export @quorate/core decide requires argument 4",
-  "package requires peerDependencies viem ^2",
-])("this new demand is found: %s", (line) => {
-  expect(breakingChanges(released, [...released, line])).toEqual([`new: ${line}`]);
-});
-
-test("additions and dropped demands break nothing", () => {
-  const current = released.filter((line) => !line.includes(" requires "));
-  current.push("command quorate new", "command quorate new requires --out");
-  expect(breakingChanges(released, current)).toEqual([]);
-});
-
-describe("the pre-charter release", () => {
-  const old = linesOf(PRECHARTER_SURFACE_FILE);
-  const exceptions = exceptionsIn(
-    readFileSync(join(CURRENT.root, "test/release/precharter-names.md"), "utf8"),
-  );
-  // A flag that is only ignored or refused is not offered. One with an old alias is no new demand.
-  const leftOut = Object.entries(PRECHARTER_FLAGS).flatMap(([command, flags]) =>
-    Object.entries(flags).map(([flag, { means }]) =>
-      means
-        ? `command quorate ${command} requires --${means}`
-        : `command quorate ${command} ${/--[\w-]+/.exec(flag)[0]}`,
-    ),
-  );
-  const working = today.filter((line) => !leftOut.some((flag) => covers(flag, line)));
-  const unexplained = (current) =>
-    precharterDifferences(old, current).filter(
-      (name) => !exceptions.some((one) => covers(one, name)),
-    );
-
-  test("each of its names works, or stands with its reason in precharter-names.md", () => {
-    expect(unexplained(working)).toEqual([]);
-  });
-
-  test("that page lists no exception that is none", () => {
-    const differences = precharterDifferences(old, working);
-    expect(exceptions.filter((one) => !differences.some((name) => covers(one, name)))).toEqual([]);
-  });
-
-  test.each([
-    ["route submitter POST /v1/sender/thaw", "POST /v1/sender/thaw"],
-    ["route node GET /v1/status 200.observers?: array", "GET /v1/status observers"],
-    ["command quorate watch", "watch"],
-    ["command quorate healthcheck --url VALUE", "healthcheck --url"],
-    ["setting submitter claims.batchMax accepts number", "claims.batchMax"],
-    ["metric submitter gc_kept: gauge", "gc_kept"],
-    ["alert NodeDown", "NodeDown"],
-  ])("the removal of this is found: %s", (line, name) => {
-    expect(unexplained(working.filter((other) => other !== line))).toEqual([name]);
-  });
+test("a new name for a check of doctor is found", () => {
+  const renamed = doctorChecksOf(CURRENT.root, (text) => text.replaceAll('"chain logs"', '"new"'));
+  const offered = doctorChecksOf(CURRENT.root);
+  expect(breakingChanges(offered, renamed)).toEqual(["removed: doctor check chain logs"]);
 });

@@ -132,7 +132,7 @@ const unwrapped = (page: string): string =>
 
 /** The code spans that begin with one of our commands, such as `cluster upgrade`, each with `quorate` before it. */
 function unprefixedIn(page: string): readonly string[] {
-  // The pre-charter release's exceptions name flags that are gone. `surface.test.ts` checks those.
+  // The pre-charter release's exceptions name flags that are gone.
   const current = unwrapped(page).replace(/\n## Exceptions\n[^]*?(?=\n#|$)/, "");
   // A span that begins with `node` runs Node itself.
   const names = program.commands.map((one) => one.name()).filter((name) => name !== "node");

@@ -5,17 +5,19 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { Release, Tag } from "./releases.ts";
 
+const FOLDER = join(import.meta.dirname, "..", "fixtures");
+
+/** Evidence files that the pre-charter release made, each with its own verdict. */
+export const PRECHARTER_EVIDENCE_FILE = join(FOLDER, "precharter", "evidence.json.gz");
+
 /** The files that a release has written. */
 export function fixturesOf({ version }: Tag) {
-  const folder = join(import.meta.dirname, "..", "fixtures", version);
+  const folder = join(FOLDER, version);
   return {
     folder,
-    /** The digests of its product files. */
+    /** The digests of its product files. Only the last release keeps this and `surface`. */
     product: join(folder, "product.json.gz"),
     surface: join(folder, "surface.txt"),
-    types: join(folder, "types.json.gz"),
-    /** The lines of its `test` folder that fail against its own packages too. */
-    untypedLines: join(folder, "untyped-lines.json.gz"),
     /** What it stored: a folder for each order. */
     data: join(folder, "data.tar.gz"),
     /** What it reads from that itself, by the reader's name. */

@@ -14,8 +14,9 @@ import {
 import type { Tag } from "./releases.ts";
 import { RELEASE_VERSION } from "./versions.ts";
 
-const NEXT_EXPORTS = "test/release/next-exports.txt";
 const README = "README.md";
+/** The fixtures that only the last release keeps. */
+const SUPERSEDED = ["surface.txt", "product.json.gz"];
 /** The commit in the README's install line. */
 export const INSTALLED_COMMIT = /(?<=^npm install .*#)[0-9a-f]{40}\b/m;
 
@@ -69,11 +70,9 @@ export async function freeze(root: string, tag: Tag, writeFixtures: () => Promis
     rmSync(join(root, FIXTURES, version), { recursive: true, force: true });
     throw new Error(`${cause.message}\nNothing was changed.`, { cause });
   }
+  const previous = JSON.parse(textOf(root, LIST)).findLast((one) => one.commit !== null).version;
+  for (const file of SUPERSEDED) rmSync(join(root, FIXTURES, previous, file), { force: true });
   edit(root, LIST, (text) => text.replace('"commit": null', `"commit": "${commit}"`));
   edit(root, CHANGELOG, (text) => text.replace(headingOf(version), `$&Commit ${commit}.\n\n`));
   edit(root, README, (text) => text.replace(INSTALLED_COMMIT, commit));
-  const offered = new Set(textOf(root, `${FIXTURES}/${version}/surface.txt`).split("\n"));
-  edit(root, NEXT_EXPORTS, (text) =>
-    text.replaceAll(/^(.+)\n/gm, (line, name) => (offered.has(`export ${name}`) ? "" : line)),
-  );
 }

@@ -4,14 +4,13 @@ import { join } from "node:path";
 import { say } from "../../lib/command-line.ts";
 import { runScenarios } from "../../scenarios/lib/run-scenarios.ts";
 import { storedBy } from "../formats.ts";
-import { buildPackages, declarationsOf } from "./declarations.ts";
 import { fixturesOf, readFixture, writeGzipped } from "./fixtures.ts";
-import { compileTestsOf } from "./old-tests.ts";
+import { documentedIn } from "./manual.ts";
 import { playApprovals, playEndedRoute, playPayments } from "./payments.ts";
 import { productOf } from "./product.ts";
 import { fileReadersOf } from "./readers.ts";
 import { recordBlocks } from "./record-blocks.ts";
-import { buildRelease, has, type Release, type Tag } from "./releases.ts";
+import { buildRelease, type Release, type Tag } from "./releases.ts";
 import { SERVER_READERS } from "./server-readers.ts";
 import { surfaceOf } from "./surface.ts";
 import { writeClusterData, writeDevState } from "./write-data.ts";
@@ -26,7 +25,6 @@ interface Run {
 const GENERATORS = {
   product: async (tag, old) => writeGzipped(fixturesOf(tag).product, productOf(old.root)),
   surface: writeSurface,
-  types: writeTypes,
   blocks: async (tag, old) => writeGzipped(fixturesOf(tag).blocks, await recordBlocks(old)),
   data: writeData,
   readings: writeReadings,
@@ -46,24 +44,16 @@ export async function generate(tag: Tag, parts: readonly string[], run: Run): Pr
 }
 
 async function writeSurface(tag: Tag, old: Release): Promise<void> {
-  writeFileSync(fixturesOf(tag).surface, `${(await surfaceOf(old)).join("\n")}\n`);
-}
-
-async function writeTypes(tag: Tag, old: Release): Promise<void> {
-  const { types, untypedLines } = fixturesOf(tag);
-  buildPackages(old.root);
-  writeGzipped(types, declarationsOf(old.root));
-  writeGzipped(untypedLines, [...(await compileTestsOf(tag, old)).keys()]);
+  const promised = documentedIn(old.root, await surfaceOf(old));
+  writeFileSync(fixturesOf(tag).surface, `${promised.join("\n")}\n`);
 }
 
 async function writeData(tag: Tag, old: Release, { directory, signal }: Run): Promise<void> {
   const data = join(directory, "data");
-  if (has(tag, "relay")) {
-    const checks = await playPayments(old, join(data, "payments"));
-    writeFileSync(join(data, "payments", "ready.json"), JSON.stringify(checks, null, 2));
-  }
-  if (has(tag, "route-end")) await playEndedRoute(old, join(data, "ended"));
-  if (has(tag, "approvals")) await playApprovals(old, join(data, "approvals"));
+  const checks = await playPayments(old, join(data, "payments"));
+  writeFileSync(join(data, "payments", "ready.json"), JSON.stringify(checks, null, 2));
+  await playEndedRoute(old, join(data, "ended"));
+  await playApprovals(old, join(data, "approvals"));
   for (const file of globSync(join(data, "*", "{*.log,anvil-*}"))) rmSync(file);
   const scenarios = (["etcd", "trustees"] as const).map((order) => ({
     group: "fixtures",
@@ -81,8 +71,8 @@ async function writeData(tag: Tag, old: Release, { directory, signal }: Run): Pr
   const failed = (await runScenarios(options)).filter(({ ok }) => !ok);
   if (failed.length > 0) throw new Error(`a cluster has failed: ${JSON.stringify(failed)}`);
   await writeDevState(old, join(data, "dev"));
-  if (has(tag, "migration")) await writeMadeFiles(old, join(data, "made"));
-  if (has(tag, "routes")) await writePassingFiles(old, (name) => join(data, name));
+  await writeMadeFiles(old, join(data, "made"));
+  await writePassingFiles(old, (name) => join(data, name));
   await writeFormats(old, storedBy(tag), data);
   execFileSync("tar", ["-czf", fixturesOf(tag).data, "--owner=0", "--group=0", "-C", data, "."]);
 }

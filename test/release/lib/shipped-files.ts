@@ -10,7 +10,7 @@ export const digestOf = (text: string): string => hash("sha256", text).slice(0, 
 /** A comment, or in the group a string, a name or a sign. */
 const SOLIDITY_WORD = /\/\/.*|\/\*[^]*?\*\/|("(?:\\.|[^"\\])*"|\w+|\S)/g;
 
-/** Consumers compile these files into their own contracts, so a change of their code needs an exception. */
+/** Consumers compile these files into their own contracts, so a change of their code needs an upgrade step. */
 export function* solidityOf(root: string): Iterable<string> {
   for (const file of globSync("contracts/**/*.sol", { cwd: root })) {
     const words = textOf(root, file).matchAll(SOLIDITY_WORD);
@@ -23,11 +23,11 @@ export function* solidityOf(root: string): Iterable<string> {
 
 /** A recorder's address depends on its bytecode, which includes a hash of the source with its comments. */
 export function* recordersOf(root: string): Iterable<string> {
-  for (const file of globSync("packages/chain-evm/contracts/*.sol", { cwd: root }))
-    yield `contract ${file} has the bytes ${digestOf(textOf(root, file))}`;
+  for (const file of globSync("packages/chain-evm/contracts/QuorateRecorder*.sol", { cwd: root }))
+    yield `recorder ${file} has the bytes ${digestOf(textOf(root, file))}`;
 }
 
-/** Deployed contracts keep their ABI, so Quorate's copy of it must stay too. It includes what is inherited. */
+/** The items of a contract's ABI, including what it inherits. */
 export function* abiOf(contract: string, abi): Iterable<string> {
   const listOf = (parameters = []): string => `(${parameters.map(describe).join(", ")})`;
   const describe = ({ type, components, indexed, name }): string =>

@@ -7,12 +7,13 @@ import { contractsOf } from "./contracts.ts";
 import { doctorChecksOf } from "./doctor-checks.ts";
 import { exportsOf } from "./exports.ts";
 import { jsonOutputOf } from "./json-output.ts";
+import { queryNamesOf } from "./manual.ts";
 import { privateConstantOf } from "./private-constant.ts";
-import { has, isSince, type Release } from "./releases.ts";
-import { abiOf, packageOf, recordersOf, solidityOf, sqlOf, tagsOf } from "./shipped-files.ts";
+import type { Release } from "./releases.ts";
+import { packageOf, recordersOf, solidityOf, sqlOf, tagsOf } from "./shipped-files.ts";
 
-// A release's surface is a list of lines. Most lines offer something to a program, and must stay.
-// A line "SUBJECT requires X" demands something of it, and must not be added to a released subject.
+// A release's surface is a list of lines. Most lines offer something to a program, which breaks if
+// they go. A line "SUBJECT requires X" demands something of it, and breaks it by being added.
 
 const REQUIRES = " requires ";
 
@@ -32,11 +33,12 @@ export async function surfaceOf(release: Release): Promise<string[]> {
   const { buildProgram } = await release.load("cli/src/program.ts");
   const program = await buildProgram({});
   const settings = await release.load("settings/src/index.ts");
+  const { relaySchema } = await release.load("settings/src/internal.ts");
   const lines = [
     ...apisOf(await release.load("api/src/index.ts")),
     ...commandsOf("command quorate", program),
     ...appFlagsOf(release),
-    ...settingsOf(settings),
+    ...settingsOf({ ...settings, relaySchema }),
     ...metricsOf(await release.load("observability/src/catalogue.ts")),
     ...alertsOf(await release.load("observability/src/alert-rules.ts"), release.root),
     ...exportsOf(release.root),
@@ -46,24 +48,13 @@ export async function surfaceOf(release: Release): Promise<string[]> {
     ...tagsOf(release.root),
     ...doctorChecksOf(release.root),
     ...flagDefaultsOf("command quorate", program),
+    ...helmValuesOf(release.root),
+    ...(await outputOf(release)),
+    ...(await bridgeFileOf(release)),
+    ...contractsOf(release.root),
+    ...recordersOf(release.root),
+    ...queryNamesOf(release.root),
   ];
-  if (has(release, "relay")) {
-    const { relaySchema } = await release.load("settings/src/internal.ts");
-    const { guardAbi } = await release.load("chain-evm/src/guard/guard.generated.ts");
-    lines.push(...settingsOf({ ...settings, relaySchema }), ...abiOf("QuorateGuard", guardAbi));
-  }
-  if (isSince(release, "0.3.0"))
-    lines.push(...helmValuesOf(release.root), ...(await outputOf(release)));
-  if (has(release, "bridge-file")) lines.push(...(await bridgeFileOf(release)));
-  if (isSince(release, "0.4.0")) {
-    const columns = await privateConstantOf(
-      release,
-      "cli/src/commands/payments/guard-export.ts",
-      "COLUMNS",
-    );
-    lines.push(...columnsOf("guard export", columns));
-    lines.push(...contractsOf(release.root), ...recordersOf(release.root));
-  }
   return [...new Set(lines)].toSorted();
 }
 
@@ -76,12 +67,19 @@ async function bridgeFileOf(release: Release): Promise<string[]> {
 const columnsOf = (command: string, names: readonly string[]): string[] =>
   names.map((name, i) => `csv quorate ${command} column ${i + 1}: ${name}`);
 
-async function outputOf({ load, root }: Release): Promise<string[]> {
+async function outputOf(release: Release): Promise<string[]> {
+  const { load, root } = release;
+  const payments = await privateConstantOf(
+    release,
+    "cli/src/commands/payments/guard-export.ts",
+    "COLUMNS",
+  );
   const { EXIT } = await load("cli/src/failure.ts");
   const { FORMATS } = await load("cli/src/export/formats.ts");
   return [
     ...Object.entries(EXIT).map(([name, code]) => `exit code ${name} is ${String(code)}`),
     ...columnsOf("export", FORMATS.csv.header.split(",")),
+    ...columnsOf("guard export", payments),
     ...jsonOutputOf(root),
   ];
 }
@@ -126,10 +124,10 @@ function* apisOf(api): Iterable<string> {
     yield `refusal ${status} ${code}`;
   for (const create of ["createNodeClient", "createSubmitterClient"])
     for (const method of Object.keys(api[create]({ url: "http://127.0.0.1" })))
-      yield `export @quorate/api ${create}().${method}`;
+      yield `export quorate/client ${create}().${method}`;
 }
 
-export function* routeOf(
+function* routeOf(
   route: string,
   { security, parameters, requestBody, responses },
 ): Iterable<string> {
@@ -170,7 +168,7 @@ function* fieldsOf(
 
 const formsOf = (schema) => (schema.anyOf ?? schema.oneOf)?.flatMap(formsOf) ?? [schema];
 
-export function* commandsOf(subject: string, command): Iterable<string> {
+function* commandsOf(subject: string, command): Iterable<string> {
   yield subject;
   for (const [i, { required, variadic }] of command.registeredArguments.entries()) {
     yield `${subject} argument ${i + 1}`;
@@ -191,7 +189,7 @@ export function* commandsOf(subject: string, command): Iterable<string> {
 }
 
 /** Node and submitter parse their own command lines. */
-export function* appFlagsOf(release: Release): Iterable<string> {
+function* appFlagsOf(release: Release): Iterable<string> {
   for (const app of ["node", "submitter"] as const) {
     const args = [...release.programOf(`@quorate/${app}`), "--help"];
     const help = execFileSync(process.execPath, args, { encoding: "utf8" });
@@ -205,7 +203,6 @@ export function* appFlagsOf(release: Release): Iterable<string> {
 function* settingsOf(settings): Iterable<string> {
   for (const app of ["node", "submitter", "observer", "relay"]) {
     const schema = settings[`${app}Schema`];
-    if (schema === undefined) continue;
     yield `setting ${app}`;
     for (const { path, kind, required, choices, default: value } of settings.settingsOf(schema)) {
       const setting = `setting ${app} ${path}`;
@@ -217,13 +214,7 @@ function* settingsOf(settings): Iterable<string> {
   }
 }
 
-/** The exports that no release has offered, as "ENTRY NAME". */
-export function newExports(released: readonly string[], current: readonly string[]): string[] {
-  const added = new Set(current).difference(new Set(released));
-  return [...added].flatMap((line) => /^export (\S+ [\w$]+)$/.exec(line)?.[1] ?? []);
-}
-
-export function* metricsOf({ catalogue }): Iterable<string> {
+function* metricsOf({ catalogue }): Iterable<string> {
   for (const { name, kind, labels, initial, apps } of catalogue())
     for (const app of apps) {
       const metric = `metric ${app} ${name}`;
@@ -233,7 +224,5 @@ export function* metricsOf({ catalogue }): Iterable<string> {
     }
 }
 
-export const alertsOf = ({ readAlerts, readPrecharterAlerts }, root: string): string[] =>
-  [...readAlerts(root), ...(readPrecharterAlerts?.(root) ?? [])].map(
-    ({ alert }) => `alert ${alert}`,
-  );
+const alertsOf = ({ readAlerts, readPrecharterAlerts }, root: string): string[] =>
+  [...readAlerts(root), ...readPrecharterAlerts(root)].map(({ alert }) => `alert ${alert}`);

@@ -1,13 +1,8 @@
-import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { Command } from "commander";
 import { runCommandLine, say } from "../lib/command-line.ts";
-import {
-  PRECHARTER_EVIDENCE_FILE,
-  PRECHARTER_SURFACE_FILE,
-  precharterSurfaceOf,
-} from "./lib/precharter-surface.ts";
+import { PRECHARTER_EVIDENCE_FILE } from "./lib/fixtures.ts";
 import { buildPrecharter, type Release } from "./lib/releases.ts";
 
 /** Each place in parsed JSON that holds a text, a number, a flag or null. */
@@ -76,14 +71,10 @@ async function evidenceOf(old: Release) {
   return { genuine, altered };
 }
 
-const program = new Command("generate-precharter-names")
-  .description(
-    "Builds the pre-charter release, and records its surface and its verdicts on evidence.",
-  )
+const program = new Command("generate-precharter-evidence")
+  .description("Builds the pre-charter release, and records its verdicts on evidence.")
   .action(async () => {
     const old = await buildPrecharter(say);
-    mkdirSync(dirname(PRECHARTER_SURFACE_FILE), { recursive: true });
-    writeFileSync(PRECHARTER_SURFACE_FILE, `${(await precharterSurfaceOf(old)).join("\n")}\n`);
     writeFileSync(PRECHARTER_EVIDENCE_FILE, gzipSync(JSON.stringify(await evidenceOf(old))));
   });
 
