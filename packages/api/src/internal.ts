@@ -5,6 +5,7 @@ export {
   reasonInWords,
   type RecentAborts,
 } from "./aborts/abort-words.ts";
+export { tokenRefusal } from "./client/plain-text.ts";
 export { DIAGNOSED_REMEDIES, remedyFor } from "./diagnoses.ts";
 export { diagnosed, withProblemsHeard } from "./problems.ts";
 export {

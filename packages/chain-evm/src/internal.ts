@@ -33,3 +33,4 @@ export {
   requireHeadersFile,
   useHeadersFile,
 } from "./rpc/headers/headers-file.ts";
+export { hasRpcHeaders } from "./rpc/headers/process-headers.ts";

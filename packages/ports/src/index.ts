@@ -79,6 +79,7 @@ export { proxyAdvice, proxyEnvOf } from "./servers/egress-proxy.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
 export {
   allowsPlainText,
+  describeExposure,
   exposedHost,
   isLoopback,
   mayHoldCredential,

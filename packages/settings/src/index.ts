@@ -3,6 +3,7 @@ export { envNameOf } from "./environment.ts";
 export { readFirstCharter } from "./charter/first-charter.ts";
 export { describeProblems, loadSettings } from "./load-settings.ts";
 export { type ObserverSettings, observerSchema } from "./observer/schema.ts";
+export { findExposures, type ProcessSettings, refuseExposures } from "./plain-text.ts";
 export { readExisting, replaceFile } from "./replace-file.ts";
 export { type App, runMain } from "./run-app.ts";
 export {

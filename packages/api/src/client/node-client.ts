@@ -91,7 +91,7 @@ interface EventOptions extends RetryOptions {
 
 /**
  * Creates a client for a node's HTTP API. Every call may reject with an ApiError.
- * @throws TypeError if the URL is invalid
+ * @throws TypeError if the URL is invalid, or if the token would cross a network in plain text
  * @example
  * ```ts
  * import { readFileSync } from "node:fs";

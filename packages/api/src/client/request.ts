@@ -2,11 +2,14 @@ import { z } from "zod";
 import { text } from "../fields.ts";
 import { type Receipt, receipt } from "../refusals.ts";
 import { type Answer, EVENT_STREAM, fits, type Route } from "../route.ts";
+import { tokenRefusal } from "./plain-text.ts";
 
 /** Where an API is, and the token for it. */
 export interface ApiAccess {
   readonly url: string;
   readonly token: string | undefined;
+  /** Sends the requests in place of the global `fetch`, for example to trust a private CA. */
+  readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
 export interface CallOptions {
@@ -60,9 +63,23 @@ type RawCall = CallOptions & {
   readonly prefer?: string | undefined;
 };
 
-/** One raw request: a POST of JSON when it has a body. It follows no redirect, so the token goes nowhere else. */
-export function fetchApi(
-  { url, token }: ApiAccess,
+/**
+ * One raw request: a POST of JSON when it has a body. It follows no redirect, so the token goes nowhere else.
+ * @throws TypeError with the code PLAIN_TEXT if the token would cross a network in plain text
+ */
+export async function fetchApi(access: ApiAccess, path: string, call?: RawCall): Promise<Response> {
+  refusePlainText(access);
+  return await send(access, path, call);
+}
+
+/** The error is not an ApiError, because no request was made, and a retry would not help. */
+function refusePlainText({ url, token }: ApiAccess): void {
+  const refusal = token === undefined ? null : tokenRefusal(url);
+  if (refusal !== null) throw Object.assign(new TypeError(refusal), { code: "PLAIN_TEXT" });
+}
+
+function send(
+  { url, token, fetch = globalThis.fetch }: ApiAccess,
   path: string,
   { body, signal, prefer }: RawCall = {},
 ): Promise<Response> {
@@ -110,9 +127,10 @@ const RETRY_AFTER_MS_MAX = 30_000;
 
 /**
  * Builds the request functions that both clients use.
- * @throws TypeError if the URL is invalid
+ * @throws TypeError if the URL is invalid, or if the token would cross a network in plain text
  */
 export function connect(given: Server) {
+  refusePlainText(given);
   const server = { ...given, url: new URL(given.url).href.replace(/\/+$/, "") };
   return {
     url: server.url,
@@ -184,7 +202,7 @@ async function exchange(server: Server, path: string, call: Call) {
   const { signal, body, prefer, waitMs = 0 } = call;
   const timeout = AbortSignal.timeout(Math.ceil(waitMs + server.timeoutMs));
   try {
-    const response = await fetchApi(server, path, {
+    const response = await send(server, path, {
       body,
       prefer,
       signal: signal === undefined ? timeout : anyOf([signal, timeout]),

@@ -21,7 +21,7 @@ interface Page {
 /**
  * Creates a client for the submitter's HTTP API. Every call may reject with an ApiError.
  * @param advice appended to the error message if the submitter is unreachable
- * @throws TypeError if the URL is invalid
+ * @throws TypeError if the URL is invalid, or if the token would cross a network in plain text
  * @example
  * ```ts
  * import { createSubmitterClient } from "quorate/client";

@@ -9,6 +9,7 @@ import {
   type NodeSettings,
   nodeSchema,
   postgresSchema,
+  type ProcessSettings,
   SettingFileError,
   type SubmitterSettings,
   securityOf,
@@ -26,6 +27,7 @@ import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts
 import { checkEtcdMembers, findMemberFaults } from "./etcd-look.ts";
 import { checkHeads } from "./rpc/heads.ts";
 import { lookAtNode } from "./node-look.ts";
+import { checkPlainText } from "./plain-text.ts";
 import { askRpcCalls } from "./rpc/rpc-calls.ts";
 import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
@@ -84,22 +86,21 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
   }
 }
 
-/** Runs a process's checks with its RPC headers, and adds the checks that all processes share. */
+/**
+ * Runs a process's checks with its RPC headers, and adds the checks that all processes share.
+ * @param allRoutes an observer's settings for each of its routes
+ */
 export async function withRpcChecks(
-  {
-    rpcHeadersFile,
-    api,
-  }: {
-    readonly rpcHeadersFile?: string | undefined;
-    readonly api: { readonly host: string; readonly port: number };
-  },
+  settings: ProcessSettings,
   rpcUrls: readonly string[],
   clock: Clock,
   lookAt: () => Promise<readonly DoctorCheck[]>,
+  allRoutes: readonly ProcessSettings[] = [settings],
 ): Promise<readonly DoctorCheck[]> {
+  const { rpcHeadersFile, api } = settings;
   const headers = checkRpcHeaders(rpcHeadersFile, rpcUrls, clock);
-  const [calls, own] = await Promise.all([askRpcCalls(api, clock.nowMs()), lookAt()]);
-  return [...headers, ...calls, ...own];
+  const looks = [checkPlainText(allRoutes), askRpcCalls(api, clock.nowMs()), lookAt()];
+  return [...headers, ...(await Promise.all(looks)).flat()];
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {

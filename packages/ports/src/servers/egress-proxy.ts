@@ -16,6 +16,19 @@ export function proxyEnvOf({ env, execArgv }: ProxySettings): ProxySettings["env
   return env["NODE_USE_ENV_PROXY"] === "1" || flags.includes(SWITCH) ? env : undefined;
 }
 
+/** Whether Node sends the requests for an `http://` URL to a proxy. */
+export function isProxied({ host, hostname }: URL, settings: ProxySettings): boolean {
+  const env = proxyEnvOf(settings) ?? {};
+  const exceptions = (env["no_proxy"] ?? env["NO_PROXY"] ?? "").toLowerCase();
+  if (!(env["http_proxy"] || env["HTTP_PROXY"]) || exceptions === "*") return false;
+  return !exceptions
+    .split(",")
+    .map((entry) => entry.trim().replace(/^\*\./, "."))
+    .some((entry) =>
+      entry.startsWith(".") ? hostname.endsWith(entry) : entry === hostname || entry === host,
+    );
+}
+
 /**
  * What to append to the error of a failed connection. Empty if no proxy is named for the URL's scheme. It
  * names the variable and never its value, which may hold a password.

@@ -2,6 +2,7 @@
 // installed alone, so its client repeats this rule. A test keeps the two equal.
 
 import { withoutBrackets } from "./addresses.ts";
+import { isProxied } from "./egress-proxy.ts";
 
 /** The variable that lists the hosts that may get credentials without TLS. */
 export const PLAIN_HOSTS = "QUORATE_PLAIN_HOSTS";
@@ -50,12 +51,24 @@ export function mayHoldCredential(url: string): boolean {
 }
 
 /**
- * Why a credential must not be sent to a URL, with both ways forward. Null if it may be sent. The
+ * Says that a credential would be exposed on its way to a host, with both ways forward.
+ * @param credential what would be sent, such as "the token"
+ */
+export function describeExposure(credential: string, host: string): string {
+  return `${credential} would cross the network to ${host} in plain text: use an https:// URL or, if you trust that network, add ${host} to ${PLAIN_HOSTS}`;
+}
+
+/**
+ * Why an HTTP request must not carry a credential to a URL, and what to do. Null if it may. The
  * text shows only the URL's host.
  * @param credential what would be sent, such as "the token"
  */
 export function plainTextRefusal(credential: string, url: string, env: Environment): string | null {
   const host = exposedHost(url, env);
-  if (host === null) return null;
-  return `${credential} would cross the network to ${host} in plain text: use an https:// URL or, if you trust that network, add ${host} to ${PLAIN_HOSTS}`;
+  if (host !== null) return describeExposure(credential, host);
+  const target = new URL(url);
+  const execArgv = globalThis.process?.execArgv ?? [];
+  return target.protocol === "http:" && isProxied(target, { env, execArgv })
+    ? `${credential} would pass through HTTP_PROXY in plain text: use an https:// URL, or add ${target.hostname} to NO_PROXY`
+    : null;
 }

@@ -3,6 +3,7 @@
 import inspector from "node:inspector";
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { isMainThread } from "node:worker_threads";
+import { bypassProxyForPlainHosts } from "./bypass-proxy.ts";
 import { followParent } from "./follow-parent.ts";
 
 export { attachedEnvironment } from "./follow-parent.ts";
@@ -26,6 +27,7 @@ const LATE_SIGNAL_MS = 1_000;
 export function configureNode(): void {
   if (!hasNodeFlag(/^--network.family.autoselection.attempt.timeout\b/))
     setDefaultAutoSelectFamilyAttemptTimeout(ATTEMPT_TIMEOUT_MS);
+  bypassProxyForPlainHosts();
   if (!isMainThread) return;
   disableDebugSignal();
   followParent();

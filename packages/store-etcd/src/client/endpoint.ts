@@ -196,7 +196,7 @@ export class Endpoint {
       });
     const client = connect();
     const { account, requestTimeoutMs: timeoutMs } = this.#options;
-    const login = account && new Login(client, { account, timeoutMs, connect });
+    const login = account && new Login(client, { url: this.url, account, timeoutMs, connect });
     return { security, client, login, openAnonymous: connect };
   }
 

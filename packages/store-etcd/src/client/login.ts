@@ -1,5 +1,6 @@
-import type { ServerSecurity } from "@quorate/ports";
+import { describeExposure, exposedHost, type ServerSecurity } from "@quorate/ports";
 import { type Etcd3, EtcdAuthenticationFailedError } from "etcd3";
+import { refused } from "./store-error.ts";
 
 type User = NonNullable<ServerSecurity["user"]>;
 
@@ -46,6 +47,8 @@ export class Account {
 }
 
 export interface LoginOptions {
+  /** The member's URL. */
+  readonly url: string;
   readonly account: Account;
   readonly timeoutMs: number;
   /** Creates another client for the same etcd member, which does not log in. */
@@ -96,7 +99,9 @@ export class Login implements Authenticator {
   }
 
   async #logIn(): Promise<Metadata> {
-    const { account, timeoutMs, connect } = this.#options;
+    const { url, account, timeoutMs, connect } = this.#options;
+    const host = exposedHost(url, process.env);
+    if (host !== null) throw refused(describeExposure("etcd's password", host));
     const connection = connect();
     this.#connection = connection;
     try {

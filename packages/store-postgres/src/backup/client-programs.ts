@@ -104,7 +104,7 @@ export async function withLibpqEnvironment<T>(
   task: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {
   assert(client instanceof GuardedClient, "a session's client comes from createPool");
-  const { config, protections } = connectionPlan(parameters);
+  const { config, protections } = connectionPlan(parameters, client.place);
   const usesRelay = protections.areGiven || protections.prefersTls;
   const isTmpdirTooLong = usesRelay && Buffer.byteLength(tmpdir()) > SOCKET_PARENT_BYTES_MAX;
   const parent = isTmpdirTooLong ? "/tmp" : tmpdir();

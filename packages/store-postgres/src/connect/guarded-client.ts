@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
+import { PLAIN_HOSTS, StoreError } from "@quorate/ports";
 import { Client, type ClientConfig, type Connection } from "pg";
-import { unsuitable } from "../store-error.ts";
+import { toStoreError, unsuitable } from "../store-error.ts";
 import { CREDENTIAL_REQUESTS, LoginGuard } from "./login-guard.ts";
 import { type ConnectionPlan, connectionPlan, type Host, type PostgresServer } from "./server.ts";
 
@@ -31,7 +32,7 @@ export class GuardedClient extends Client {
 
   /** @throws StoreError REFUSED */
   constructor(server: PostgresServer, config: ClientConfig & Partial<Host> = {}) {
-    const plan = connectionPlan(server);
+    const plan = connectionPlan(server, config);
     const { password, ssl } = plan.config;
     super({
       ...config,
@@ -62,7 +63,8 @@ export class GuardedClient extends Client {
   }
 
   /** Logs in. If a protection that the URL only prefers fails, it tries again without it. */
-  #connect(done: Done): void {
+  #connect(finish: Done): void {
+    const done: Done = (error) => finish(error && this.#withOptOut(error));
     const problem = this.#problemBeforeDialling();
     if (problem !== null) return process.nextTick(done, unsuitable("REFUSED", problem));
     const { isTlsOptional, protections } = this.#plan;
@@ -76,6 +78,16 @@ export class GuardedClient extends Client {
       // If the server insists on TLS, the first error says why that failed.
       this.#logIn((second) => done(second?.message.endsWith("no encryption") ? error : second));
     });
+  }
+
+  /** Adds the way to do without TLS to its failure, if TLS was only the default. */
+  #withOptOut(error: Error): Error {
+    const { remoteHost } = this.#plan;
+    if (remoteHost === null) return error;
+    const cause = toStoreError(error, "a remote server needs verified TLS");
+    if (cause.diagnosis !== "postgres-certificate") return error;
+    const text = `${cause.message}. Set up TLS or, if you trust the network with the password, add ${remoteHost} to ${PLAIN_HOSTS}, or sslmode=disable to postgres.url`;
+    return new StoreError("REFUSED", text, { retryable: false, server: "postgres", cause });
   }
 
   #problemBeforeDialling(): string | null {

@@ -1,5 +1,10 @@
 import type { ConnectionOptions } from "node:tls";
-import { type PostgresAddress, parsePostgresUrl, type ServerSecurity } from "@quorate/ports";
+import {
+  allowsPlainText,
+  type PostgresAddress,
+  parsePostgresUrl,
+  type ServerSecurity,
+} from "@quorate/ports";
 import { currentSecurity, postgresParameters } from "@quorate/ports/internal";
 import type { ClientConfig } from "pg";
 import { refused } from "../store-error.ts";
@@ -36,6 +41,8 @@ export interface ConnectionPlan {
   readonly protections: Protections;
   /** Whether a server that fails with TLS is tried without it. */
   readonly isTlsOptional: boolean;
+  /** The server's host if it must have verified TLS only because it is remote, or else null. */
+  readonly remoteHost: string | null;
 }
 
 type TlsLevel = NonNullable<PostgresAddress["tls"]> | "optional";
@@ -53,15 +60,20 @@ const TLS_OF_VARIABLE: ReadonlyMap<string | undefined, TlsLevel> = new Map([
 /**
  * pg's connection settings with the current credentials, and the hosts in the order in which they
  * are tried.
+ * @param place the server that the settings are for. Default: the first
  * @throws StoreError REFUSED, with a message that contains no secrets
  */
-export function connectionPlan(server: PostgresServer): ConnectionPlan {
+export function connectionPlan(server: PostgresServer, place?: Partial<Host>): ConnectionPlan {
   const security = currentSecurity(server.security ?? {});
   const parsed = parsePostgresUrl(server.url);
   if (!parsed.ok) throw refused(`the PostgreSQL URL ${parsed.error}`);
   const address = parsed.value;
   const protections = protectionsOf(server.url);
-  const level = tlsLevel(address, security, protections);
+  const hosts = hostsOf(address, protections.addresses, server.url);
+  const chosen = chosenTlsLevel(address, security, protections);
+  const remoteHost = chosen === null ? remoteHostOf(place ?? hosts[0]) : null;
+  const localLevel = protections.prefersTls ? "optional" : "off";
+  const level = chosen ?? (remoteHost === null ? localLevel : "full");
   const config: ClientConfig = {
     user: security.user?.name ?? address.user ?? undefined,
     // Without a password, pg falls back to PGPASSWORD and PGPASSFILE.
@@ -72,8 +84,15 @@ export function connectionPlan(server: PostgresServer): ConnectionPlan {
     ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
     ...(address.directTls ? { sslnegotiation: "direct" } : {}),
   };
-  const hosts = hostsOf(address, protections.addresses, server.url);
-  return { hosts, config, protections, isTlsOptional: level === "optional" };
+  return { hosts, config, protections, isTlsOptional: level === "optional", remoteHost };
+}
+
+/** A server's host, unless it is on this machine or in QUORATE_PLAIN_HOSTS. */
+function remoteHostOf({ host, address }: Partial<Host> = {}): string | null {
+  const { env } = process;
+  const dialled = address ?? (host || env["PGHOST"] || "localhost");
+  const isSocket = dialled.startsWith("/");
+  return isSocket || allowsPlainText(dialled, env) ? null : dialled;
 }
 
 /** Pairs each host with its entry of `hostaddr`, which also stands in for a missing host. */
@@ -92,11 +111,15 @@ function hostsOf(
   });
 }
 
-function tlsLevel(
+/**
+ * The level of TLS that the URL, the settings or PGSSLMODE choose, or null if they choose none.
+ * `sslmode=prefer` chooses none, because anyone on the path can make it fall back to plain text.
+ */
+function chosenTlsLevel(
   { tls, directTls }: PostgresAddress,
   { rootCertificate, certificateChain }: ServerSecurity,
-  { channelBinding, clientCertificate, prefersTls }: Protections,
-): TlsLevel {
+  { channelBinding, clientCertificate }: Protections,
+): TlsLevel | null {
   const hasCertificates = rootCertificate !== undefined || certificateChain !== undefined;
   if (tls === "off" && hasCertificates)
     throw refused(
@@ -106,8 +129,7 @@ function tlsLevel(
   if (hasCertificates || directTls) return "full";
   const ofVariable = TLS_OF_VARIABLE.get(process.env["PGSSLMODE"]);
   if (ofVariable !== undefined) return ofVariable;
-  if (channelBinding === "require" || clientCertificate === "require") return "encrypted";
-  return prefersTls ? "optional" : "off";
+  return channelBinding === "require" || clientCertificate === "require" ? "encrypted" : null;
 }
 
 function tlsOptions(

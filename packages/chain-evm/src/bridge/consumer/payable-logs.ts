@@ -1,4 +1,4 @@
-import { createClient, custom, http, type Client } from "viem";
+import { createClient, custom, type Client } from "viem";
 import { getBlock } from "viem/actions";
 import { isRevert } from "../../rpc/rpc-errors.ts";
 import { eventTopicOf } from "../source/event-topic.ts";
@@ -10,6 +10,7 @@ import {
   readConsumerFacts,
 } from "./consumer-state.ts";
 import type { ReadContract } from "../../rpc/read-contract.ts";
+import { httpTransport } from "./http-transport.ts";
 import {
   checkedHex,
   checkedInteger,
@@ -249,7 +250,8 @@ class Follower {
 
 function clientOf({ rpc }: Endpoint): Client {
   // The cast is needed because each library declares different types for its EIP-1193 provider.
-  const transport = typeof rpc === "string" ? http(rpc) : custom(rpc as never, { retryCount: 0 });
+  const transport =
+    typeof rpc === "string" ? httpTransport(rpc) : custom(rpc as never, { retryCount: 0 });
   return createClient({ transport });
 }
 

@@ -1,4 +1,5 @@
-import { decodeFunctionResult, encodeFunctionData, http, numberToHex, parseAbi } from "viem";
+import { decodeFunctionResult, encodeFunctionData, numberToHex, parseAbi } from "viem";
+import { httpTransport } from "./http-transport.ts";
 import {
   attemptIdOf,
   checkedHex,
@@ -118,7 +119,7 @@ async function readValues(
 ): Promise<(bigint | null)[]> {
   const to = checkedHex("recorder", cluster.recorder, 20);
   const data = encodeFunctionData({ abi, args: [keys] });
-  const provider = typeof cluster.rpc === "string" ? http(cluster.rpc)({}) : cluster.rpc;
+  const provider = typeof cluster.rpc === "string" ? httpTransport(cluster.rpc)({}) : cluster.rpc;
   const callAt = async (at: Block): Promise<Hex> => {
     const params = [{ to, data }, typeof at === "bigint" ? numberToHex(at) : at];
     // The cast is needed because each library declares different types for its EIP-1193 provider.

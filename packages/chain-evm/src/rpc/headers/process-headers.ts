@@ -14,3 +14,7 @@ export function setHeaderSource(source: HeaderSource | null): void {
 }
 
 export const headerSource = (): HeaderSource | null => current;
+
+/** Whether this process sends a header to an endpoint. */
+export const hasRpcHeaders = (url: string): boolean =>
+  Object.keys(current?.headersFor(url) ?? {}).length > 0;
