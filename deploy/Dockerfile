@@ -28,7 +28,7 @@ RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,ta
 FROM built AS anvil-fetched
 RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc \
     . deploy/npm-secrets.sh \
- && node scripts/fetch.mjs anvil \
+ && node --conditions=@quorate/source scripts/fetch.mjs anvil \
  && cp .cache/anvil-*/bin/anvil /usr/local/bin/
 
 # A chain for rehearsals, for compose's profile `anvil`.

@@ -1,6 +1,6 @@
 // Fetches the named programs into .cache/, unless this machine has them. Needs Node 24.
 //
-//   node scripts/fetch.mjs [etcd] [postgres] [anvil] [prometheus]
+//   node --conditions=@quorate/source scripts/fetch.mjs [etcd] [postgres] [anvil] [prometheus]
 
 import { existsSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";

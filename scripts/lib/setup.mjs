@@ -36,5 +36,6 @@ export async function setup(needs = []) {
 
 /** Fetches those of the programs that are missing. If that fails, it prints why and resolves to false. */
 export async function tryToFetch(node, programs) {
-  return (await runAttached(node, [join(ROOT, "scripts", "fetch.mjs"), ...programs])) === 0;
+  const script = join(ROOT, "scripts", "fetch.mjs");
+  return (await runAttached(node, ["--conditions=@quorate/source", script, ...programs])) === 0;
 }
