@@ -72,7 +72,8 @@ const peerNamesOf = (host: string): readonly string[] =>
 
 const readPem = (file: string): string => readSavedText("the file", file);
 
-function isUsable(path: string, authority: X509Certificate): boolean {
+/** Whether the certificate, key and CA file at `path` are intact, from this CA, and not yet due. */
+export function isUsable(path: string, authority: X509Certificate): boolean {
   if (![".pem", ".key", "-ca.pem"].every((end) => existsSync(`${path}${end}`))) return false;
   const pem = readPem(`${path}.pem`);
   // Tolerate an unreadable key, which may now belong to the user that its process runs as.

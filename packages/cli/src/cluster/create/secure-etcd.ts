@@ -95,8 +95,9 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
 
 /** @throws CliError if a trustee's name is reserved in etcd, or in the cluster's directory */
 export function refuseUnfitNames(names: readonly string[]): void {
+  const reserved = ["root", "submitter", "submitter-authority", AUTHORITIES, MEMBERS];
   for (const name of names)
-    if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
+    if (!parseNodeId(name).ok || reserved.includes(name))
       throw usageError(`${name} can't be a trustee's user name in etcd: choose another name`);
 }
 
