@@ -44,6 +44,14 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} certifies no new entries of the ledger"
           description: "Auditors see only the last certified checkpoint. Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LedgerDegraded"
+      - alert: TokenFileUnusable
+        expr: api_tokens_usable == 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} refuses every token"
+          description: "Its token file is unusable, so no client can vote or read there. Its /ready says why. Repair the file, or its mode: no restart is needed."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TokenFileUnusable"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
         expr: disk_free_bytes / disk_size_bytes < 0.1 and disk_free_bytes < 5 * 1024 * 1024 * 1024

@@ -26,6 +26,18 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="DiskNearlyFull", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
+  - name: 'a token file is unusable, and then repaired'
+    interval: 15s
+    input_series:
+      - { series: 'api_tokens_usable{instance="a"}', values: '1x4 0x4 1x10' }
+    promql_expr_test:
+      - expr: min by (alertname, severity) (ALERTS{alertname="TokenFileUnusable", alertstate="firing"})
+        eval_time: 90s
+        exp_samples:
+          - { labels: '{alertname="TokenFileUnusable", severity="critical"}', value: 1 }
+      - expr: min by (alertname, severity) (ALERTS{alertname="TokenFileUnusable", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
   - name: 'the ledger is degraded, and then on probation'
     interval: 15s
     input_series:

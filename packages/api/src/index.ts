@@ -35,6 +35,7 @@ export {
 } from "./problems.ts";
 export {
   type ErrorBody,
+  errorBody,
   type Receipt,
   type ReceiptView,
   REFUSALS,

@@ -65,6 +65,8 @@ export const REMEDIES = {
   SubmissionsQuarantined: "See why: quorate submissions list --state QUARANTINED",
   SubmissionsStuck: "Start or unfreeze the submitter, or check it: quorate doctor --config FILE",
   SubmitterLowBalance: "Fund the account. Decided results wait.",
+  TokenFileUnusable:
+    "Repair the file, or its mode. It is read again without a restart. To remove a token, use: quorate token revoke NAME",
   TransactionAborted:
     "See the votes: quorate tx ID. Retry under a new id only once the abort is final.",
   TransactionTimedOut: "See who has not voted: quorate tx ID",
@@ -128,6 +130,7 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["load", "NodeOverloaded"],
   ["ledger", "LedgerDegraded"],
   ["disk", "DiskNearlyFull"],
+  ["tokens", "TokenFileUnusable"],
   ["postgres", "PostgreSQLDown"],
   ["chain endpoint", "ChainEndpointDown"],
   ["account", "SubmitterLowBalance"],

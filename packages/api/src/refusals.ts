@@ -29,6 +29,10 @@ const ANY_ROUTE = {
       "this needs a token (authorization: Bearer …), also on loopback; `quorate token create` makes one",
   },
   TOKEN_UNKNOWN: { status: 401, message: "this token is not known here (any more)" },
+  TOKENS_UNUSABLE: {
+    status: 503,
+    message: "every token is refused until the server's token file is repaired: {why}",
+  },
   ROLE_MISSING: {
     status: 403,
     message: "this needs a token with the role {needed}; {name} has {role}",
@@ -212,6 +216,11 @@ const POSTGRES = {
 
 const LEDGER = {
   LEDGER_LACKS: { status: 404, message: "the ledger has no {what}" },
+  LEDGER_OFF: {
+    status: 404,
+    message: "the ledger is off here. To turn it on, see: quorate docs ledger#turn-it-on",
+  },
+  SIGNATURE_REFUSED: { status: 401, message: "the submitter's signature is refused: {why}" },
   LEDGER_DAMAGED: { status: 500, message: "this copy of the ledger is damaged at entry {entry}" },
 } as const;
 

@@ -1,11 +1,11 @@
 import { once } from "node:events";
-import { chmodSync, utimesSync, writeFileSync } from "node:fs";
+import { chmodSync, writeFileSync } from "node:fs";
 import { createMetrics } from "@quorate/telemetry";
 import { memoryLogger, scratchFile } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { HTTP_LIMITS } from "./limits.ts";
 import { head, testServer } from "./testing/test-server.ts";
-import { TOKEN_SUBPROTOCOL, tokensOf } from "./api-access.ts";
+import { TOKEN_SUBPROTOCOL } from "./api-access.ts";
 import { EVENTS_SUBPROTOCOL } from "./api-plugins.ts";
 import { type ApiRole, createApiToken, parseTokenList, readTokensFile } from "./api-tokens.ts";
 import { addEventRoute, createEventFeed } from "./event-feed.ts";
@@ -140,18 +140,6 @@ describe("a token file", () => {
     for (const [text, problem] of problems) {
       expect(parseTokenList(text)).toEqual({ ok: false, error: expect.stringContaining(problem) });
       expect(JSON.stringify(parseTokenList(text))).not.toContain(token);
-    }
-  });
-
-  it("is read again when it changes, and an unusable one changes nothing", async () => {
-    const path = scratchFile("tokens.json");
-    writeFileSync(path, JSON.stringify([read.entry]), { mode: 0o600 });
-    const source = tokensOf(path, logger);
-    for (const [seconds, text] of [JSON.stringify([vote.entry]), "["].entries()) {
-      writeFileSync(path, text);
-      utimesSync(path, seconds, seconds);
-      await new Promise((done) => setTimeout(done, HTTP_LIMITS.tokensLookIntervalMs + 50));
-      expect(source()).toEqual([vote.entry]);
     }
   });
 });

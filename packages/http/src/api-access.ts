@@ -1,10 +1,8 @@
-import { statSync } from "node:fs";
-import { type Refusal, refuse } from "@quorate/api";
-import type { Logger } from "@quorate/ports";
+import { Refusal, refuse } from "@quorate/api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { type ApiRole, type ApiToken, holderOf, readTokensFile } from "./api-tokens.ts";
-import { HTTP_LIMITS } from "./limits.ts";
+import { type ApiRole, type ApiToken, holderOf } from "./api-tokens.ts";
 import { sendRefusal } from "./serve-route.ts";
+import type { TokenSource } from "./token-file.ts";
 
 /** Who may use a route: "open" needs no token, and a role needs a token that grants it. */
 export type RouteAccess = "open" | ApiRole;
@@ -16,45 +14,20 @@ declare module "fastify" {
      * other methods.
      */
     access?: RouteAccess;
+    /**
+     * Judges a request that proves its sender in another way than by a token, and resolves to the
+     * caller's name. It returns null for any other request, which then needs a token.
+     */
+    admit?: (request: FastifyRequest) => Promise<string | Refusal> | null;
+    /** Whether the route answers while the process starts. Default: only if it is open. */
+    servesEarly?: boolean;
   }
   interface FastifyRequest {
-    /** The name of the request's token. Empty on a route that needs no token. */
+    /** The caller's name, which is usually its token's. Empty on a route that needs no token. */
     caller: string;
+    /** The hash of the token that admitted the request. */
+    tokenHash: string | null;
   }
-}
-
-/** Returns the currently valid tokens. */
-export type TokenSource = () => readonly ApiToken[];
-
-/**
- * Reads a token file, and reloads it when it changes, so that tokens can be added or revoked
- * without a restart. If a reload fails, the error is logged and the previous tokens stay valid.
- * @throws TelemetryError TOKENS_FILE if the first read fails
- */
-export function tokensOf(path: string, logger: Logger): TokenSource {
-  let version = versionOf(path);
-  let tokens = readTokensFile(path);
-  let lookedMs = performance.now();
-  return () => {
-    const nowMs = performance.now();
-    if (nowMs - lookedMs < HTTP_LIMITS.tokensLookIntervalMs) return tokens;
-    lookedMs = nowMs;
-    const present = versionOf(path);
-    if (present === version) return tokens;
-    version = present;
-    try {
-      tokens = readTokensFile(path);
-      logger.info("API tokens reloaded", { tokens: tokens.length });
-    } catch (error) {
-      logger.error("API tokens could not be reloaded; the previous ones stay in force", { error });
-    }
-    return tokens;
-  };
-}
-
-function versionOf(path: string): string {
-  const stat = statSync(path, { throwIfNoEntry: false });
-  return stat === undefined ? "none" : `${stat.mtimeMs}/${stat.size}/${stat.ino}/${stat.mode}`;
 }
 
 /**
@@ -64,20 +37,30 @@ function versionOf(path: string): string {
  */
 export function guardRoutes(app: FastifyInstance, tokens: TokenSource): void {
   app.decorateRequest("caller", "");
+  app.decorateRequest("tokenHash", null);
   app.addHook("onRequest", async (request, reply) => {
     const access = accessOf(request);
-    const verdict = access === "open" ? "" : judgeToken(request, access, tokens());
-    if (typeof verdict === "string") request.caller = verdict;
+    let refusal: Refusal | null = null;
+    if (access !== "open") {
+      const admission = isPlainRead(request) ? request.routeOptions.config.admit?.(request) : null;
+      const verdict = admission ? await admission : judgeToken(request, access, tokens());
+      if (verdict instanceof Refusal) refusal = verdict;
+      else if (typeof verdict === "string") request.caller = verdict;
+      else {
+        request.caller = verdict.name;
+        request.tokenHash = verdict.sha256;
+      }
+    }
     // Drop unauthenticated connections that pipeline requests, since one packet could queue a
     // thousand responses. A pipelined response has no socket yet.
     if (request.caller === "" && reply.raw.socket === null) {
       request.socket.destroy();
       reply.hijack();
-    } else if (typeof verdict !== "string") {
-      if (verdict.status === 401) reply.header("www-authenticate", 'Bearer realm="quorate"');
+    } else if (refusal !== null) {
+      if (refusal.status === 401) reply.header("www-authenticate", 'Bearer realm="quorate"');
       // Close the connection, because Node would have to read the body to keep it alive.
       reply.header("connection", "close");
-      await sendRefusal(reply, verdict);
+      await sendRefusal(reply, refusal);
     }
   });
   // Close the socket of an upgrade request that got a plain HTTP response. The HTTP server no
@@ -87,24 +70,31 @@ export function guardRoutes(app: FastifyInstance, tokens: TokenSource): void {
   });
 }
 
-function accessOf({ is404, method, headers, routeOptions }: FastifyRequest): RouteAccess {
+function accessOf(request: FastifyRequest): RouteAccess {
+  const { is404, method, routeOptions } = request;
   if (is404) return "read";
   const { access = method === "GET" || method === "HEAD" ? "read" : "operate" } =
     routeOptions.config;
+  return access === "open" && !isPlainRead(request) ? "read" : access;
+}
+
+/** Even on a public route, a request with a body or a WebSocket upgrade needs a token. */
+function isPlainRead({ headers }: FastifyRequest): boolean {
   const hasBody = "transfer-encoding" in headers || Number(headers["content-length"]) > 0;
-  // Even on a public route, a request with a body or a WebSocket upgrade needs a token.
-  return access === "open" && (hasBody || "upgrade" in headers) ? "read" : access;
+  return !hasBody && !("upgrade" in headers);
 }
 
 function judgeToken(
   request: FastifyRequest,
   access: ApiRole,
-  tokens: readonly ApiToken[],
-): string | Refusal {
+  tokens: ReturnType<TokenSource>,
+): ApiToken | Refusal {
   const token = bearerOf(request);
-  const holder = token === null ? null : holderOf(token, tokens);
-  if (holder === null) return refuse(token === null ? "TOKEN_MISSING" : "TOKEN_UNKNOWN");
-  if (access === "read" || holder.role === access) return holder.name;
+  if (token === null) return refuse("TOKEN_MISSING");
+  if (tokens instanceof Error) return refuse("TOKENS_UNUSABLE", { why: tokens.message });
+  const holder = holderOf(token, tokens);
+  if (holder === null) return refuse("TOKEN_UNKNOWN");
+  if (access === "read" || holder.role === access) return holder;
   return refuse("ROLE_MISSING", { needed: access, name: holder.name, role: holder.role });
 }
 

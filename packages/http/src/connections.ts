@@ -1,8 +1,12 @@
 import type { Socket } from "node:net";
+import { Server as TlsServer } from "node:tls";
 import type { FastifyInstance } from "fastify";
 import { HTTP_LIMITS } from "./limits.ts";
 
 const TOKENLESS = "";
+
+const endsOf = (socket: Socket): string =>
+  `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`;
 
 /**
  * Limits the open connections per token, with one shared pool for callers without a token. A new
@@ -26,13 +30,28 @@ export function limitConnections(app: FastifyInstance) {
     const [oldest = socket] = pool;
     if (pool.size > HTTP_LIMITS.httpConnectionsPerCallerMax) forget(oldest.destroy());
   };
-  app.server.on("connection", (socket) => {
+  const track = (socket: Socket): void => {
     // Node removes its own error listener on an upgrade request. Without this one, a connection
     // reset would then crash the process.
     socket.on("error", () => undefined);
     socket.once("close", () => forget(socket));
     assign(socket, TOKENLESS);
-  });
+  };
+  app.server.on("connection", track);
+  if (app.server instanceof TlsServer) {
+    // After the handshake, requests arrive on another socket object, which takes over the place.
+    const handshakes = new Map<string, Socket>();
+    app.server.on("connection", (socket: Socket) => {
+      const ends = endsOf(socket);
+      handshakes.set(ends, socket);
+      socket.once("close", () => handshakes.get(ends) === socket && handshakes.delete(ends));
+    });
+    app.server.prependListener("secureConnection", (secure: Socket) => {
+      const bare = handshakes.get(endsOf(secure));
+      if (bare !== undefined) forget(bare);
+      track(secure);
+    });
+  }
   app.addHook("onRequest", async ({ socket, caller }) => {
     if (poolOf.has(socket)) assign(socket, caller);
   });

@@ -2,17 +2,20 @@ import { addAbortListener } from "node:events";
 import type { Socket } from "node:net";
 import { Refusal, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import type { AbortOptions, Logger } from "@quorate/ports";
+import type { AbortOptions, Logger, ServerSecurity } from "@quorate/ports";
 import { systemErrorCode, TelemetryError } from "@quorate/runtime";
 import { type FastifyInstance, fastify } from "fastify";
-import { guardRoutes, type TokenSource } from "./api-access.ts";
+import { guardRoutes } from "./api-access.ts";
 import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
 import { refusalOf } from "./http-errors.ts";
+import { keyPairOf, maintainTls } from "./https.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { listenWidely } from "./listeners.ts";
 import { refuseOddShapes } from "./request-shape.ts";
+import { closeRevokedConnections } from "./revocation.ts";
 import { sendRefusal } from "./serve-route.ts";
+import type { TokenSource } from "./token-file.ts";
 
 export interface HttpServerOptions {
   /** What the log calls the server. Default: api. */
@@ -29,6 +32,8 @@ export interface HttpServerOptions {
   readonly starting?: () => string | null;
   /** The valid API tokens and their roles. */
   readonly tokens: TokenSource;
+  /** The certificate and key with which to serve HTTPS. Without them it serves plain HTTP. */
+  readonly tls?: ServerSecurity | undefined;
 }
 
 export interface HttpServer {
@@ -59,14 +64,18 @@ export interface HttpServer {
  * `{error: {code, message}}`, never with a stack.
  */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
+  const { tls, tokens, logger } = options;
+  const http = {
+    headersTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
+    connectionsCheckingInterval: HTTP_LIMITS.httpGraceMs,
+  };
+  const handshakeTimeout = HTTP_LIMITS.httpRequestTimeoutMs;
   const app = fastify({
     logger: false,
     bodyLimit: LIMITS.httpBodyBytesMax,
     requestTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
-    http: {
-      headersTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
-      connectionsCheckingInterval: HTTP_LIMITS.httpGraceMs,
-    },
+    http,
+    ...(tls && { https: { ...http, ...keyPairOf(tls), handshakeTimeout } }),
     keepAliveTimeout: HTTP_LIMITS.httpKeepAliveTimeoutMs,
     connectionTimeout: 0,
     forceCloseConnections: "idle",
@@ -94,7 +103,9 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   let started: ReturnType<typeof listen> | undefined;
   let closed: Promise<void> | undefined;
   shapeErrors(app, options);
-  guardRoutes(app, options.tokens);
+  if (tls) maintainTls(app, tls, logger);
+  guardRoutes(app, tokens);
+  closeRevokedConnections(app, tokens);
   const connections = limitConnections(app);
   refuseWhen(app, options, () => stopping);
   refuseOddShapes(app);
@@ -183,7 +194,8 @@ function refuseWhen(
   stopping: () => boolean,
 ) {
   app.addHook("onRequest", async (request, reply) => {
-    const why = request.routeOptions.config.access === "open" ? null : (starting?.() ?? null);
+    const { access, servesEarly = access === "open" } = request.routeOptions.config;
+    const why = servesEarly ? null : (starting?.() ?? null);
     if (stopping()) await sendRefusal(reply, refuse("STOPPING"));
     else if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
   });

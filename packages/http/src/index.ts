@@ -1,5 +1,11 @@
 export { createOnsets } from "./onsets.ts";
-export { tokensOf } from "./api-access.ts";
+export {
+  type TokenFileDependencies,
+  type TokenSource,
+  tokenMetrics,
+  tokensOf,
+} from "./token-file.ts";
+export type { RouteAccess } from "./api-access.ts";
 export { createApiToken, parseTokenList, roleOfToken } from "./api-tokens.ts";
 export { addEventRoute, createEventFeed, type EventFeed } from "./event-feed.ts";
 export { createOpsServer, type OpsServer } from "./ops-server.ts";

@@ -50,8 +50,8 @@ export interface LedgerReader {
 const EVENTS_MAX = 1_000;
 const RECEIPTS_MAX = 10_000;
 /**
- * Maximum concurrent store reads for the ledger's files, which need no token. The submitter's other
- * work shares the same database connections.
+ * Maximum concurrent store reads for the ledger's files. The submitter's other work shares
+ * the same database connections.
  */
 const READS_MAX = 3;
 

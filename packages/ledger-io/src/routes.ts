@@ -2,12 +2,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type {} from "@fastify/websocket";
 import { LEDGER_API, Refusal, refuse } from "@quorate/api";
 import { serve } from "@quorate/http";
-import { createHttpServer, type HttpServer } from "@quorate/http/internal";
+import { createHttpServer, type HttpServer, type HttpServerOptions } from "@quorate/http/internal";
 import { MANIFEST, tileIn } from "@quorate/ledger";
-import type { Logger } from "@quorate/ports";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { LRUCache } from "lru-cache";
 import { type LedgerReader, type LedgerRoutes, ledgerReader, type LivePosition } from "./reader.ts";
+import { type CheckWriter, isSignedRequest } from "./writer-signature.ts";
 
 const { routes } = LEDGER_API;
 const TEXT = "text/plain; charset=utf-8";
@@ -20,22 +20,50 @@ const OPEN = { access: "open", rateLimit: false } as const;
 const LISTENERS_MAX = 20;
 const POLL_MS = 250;
 /**
- * Maximum concurrent requests per address, so that an unauthenticated caller can't crowd out the
- * trustees.
+ * Maximum concurrent requests per token, or per address where none is needed, so that one caller
+ * can't crowd out the trustees.
  */
 const WAITING_MAX = 40;
+/** The caller's name for a request that the submitter has signed. No token's name has a space. */
+const WRITER = "the ledger's writer";
+
+/** Who may read the ledger's files, besides the holders of a token. */
+export interface LedgerPolicy {
+  /** The setting `api.open`. With "ledger", anyone may. */
+  readonly open: readonly "ledger"[];
+  /** Admits the submitter's signed requests. Only a node in etcd mode has it. */
+  readonly checkWriter?: CheckWriter | undefined;
+}
 
 /**
- * Serves the ledger's files without authentication, and the verification API to callers with a
- * token.
+ * Serves the ledger's files and the verification API. Both need a token, except the checkpoint,
+ * which holds only a size, a root and signatures.
  */
-export function addLedgerRoutes(app: FastifyInstance, sources: LedgerRoutes): void {
-  serveLedger(app, ledgerReader(sources));
+export function addLedgerRoutes(
+  app: FastifyInstance,
+  sources: LedgerRoutes,
+  policy: LedgerPolicy,
+): void {
+  serveLedger(app, ledgerReader(sources), policy);
+}
+
+/** Tells callers that the ledger is off, which they could not tell from a missing token. */
+export function serveNoLedger(app: FastifyInstance): void {
+  const refuseAll = (): never => {
+    throw refuse("LEDGER_OFF");
+  };
+  app.get("/ledger/*", { config: OPEN }, refuseAll);
+  for (const { method, path } of Object.values(routes))
+    app.route({ method, url: path, config: { access: "read" }, handler: refuseAll });
 }
 
 /** Like `addLedgerRoutes`, for a reader that may run in another thread. */
-export function serveLedger(app: FastifyInstance, reader: LedgerReader): void {
-  addFiles(app, reader);
+export function serveLedger(
+  app: FastifyInstance,
+  reader: LedgerReader,
+  policy: LedgerPolicy,
+): void {
+  addFiles(app, reader, policy);
   addLive(app, reader);
   serve(app, routes.events, (request) => reader.events(request));
   serve(app, routes.stateAt, (request) => reader.stateAt(request));
@@ -44,14 +72,15 @@ export function serveLedger(app: FastifyInstance, reader: LedgerReader): void {
   serve(app, routes.proof, (request) => reader.proof(request));
 }
 
-/** A server that has only the ledger's files, and so needs no tokens. */
+/** A server that has only the ledger's files. */
 export function createLedgerFileServer(
-  options: { readonly host: string; readonly port: number; readonly logger: Logger },
+  options: HttpServerOptions,
   reader: LedgerReader,
+  policy: LedgerPolicy,
 ): HttpServer {
-  const server = createHttpServer({ ...options, name: "ledger", tokens: () => [] });
+  const server = createHttpServer({ ...options, name: "ledger" });
   server.addRoutes((app) => {
-    addFiles(app, reader);
+    addFiles(app, reader, policy);
     // Without this route, a request for any other path would be asked for a token.
     app.all("/*", { config: OPEN }, () => {
       throw refuse("NOT_FOUND");
@@ -60,12 +89,31 @@ export function createLedgerFileServer(
   return server;
 }
 
-function addFiles(app: FastifyInstance, reader: LedgerReader): void {
+type FileRequest = FastifyRequest<{ Params: { "*": string } }>;
+
+function addFiles(app: FastifyInstance, reader: LedgerReader, policy: LedgerPolicy): void {
+  const isPublic = policy.open.includes("ledger");
+  const send = fileSender(reader, isPublic);
+  const admit = ({ params, headers: { authorization = "" } }: FastifyRequest) => {
+    if (policy.checkWriter === undefined || !isSignedRequest(authorization)) return null;
+    const path = String(Object(params)["*"]);
+    return policy.checkWriter(path, authorization).then((refusal) => refusal ?? WRITER);
+  };
+  const config = isPublic ? OPEN : ({ ...OPEN, access: "read", servesEarly: true, admit } as const);
+  app.get("/ledger/checkpoint", { config: OPEN }, (request, reply) =>
+    send("checkpoint", request, reply),
+  );
+  app.get("/ledger/*", { config }, (request: FileRequest, reply) =>
+    send(request.params["*"], request, reply),
+  );
+}
+
+function fileSender(reader: LedgerReader, isPublic: boolean) {
   const waiting = new Map<string, number>();
-  const count = (address: string, more: number): number => {
-    const sum = (waiting.get(address) ?? 0) + more;
-    if (sum === 0) waiting.delete(address);
-    else waiting.set(address, sum);
+  const count = (caller: string, more: number): number => {
+    const sum = (waiting.get(caller) ?? 0) + more;
+    if (sum === 0) waiting.delete(caller);
+    else waiting.set(caller, sum);
     return sum;
   };
   // Requests for one tile share the lookup, which may copy the tile from another thread.
@@ -83,24 +131,29 @@ function addFiles(app: FastifyInstance, reader: LedgerReader): void {
     fetchMethod: async (path) => (await recent(path)) ?? (await reader.file(path)) ?? undefined,
     ignoreFetchAbort: true,
   });
-  const options = { config: OPEN };
-  app.get<{ Params: { "*": string } }>("/ledger/*", options, async ({ params, ip }, reply) => {
-    const path = params["*"];
+  return async (path: string, request: FastifyRequest, reply: FastifyReply) => {
+    const caller = request.caller || request.ip;
     const type = DOCUMENTS.get(path);
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
-    // Tiles in memory are served even beyond the limit, because behind a proxy the trustees share
-    // an address with unauthenticated callers.
-    const isBusy = count(ip, 0) >= WAITING_MAX && !tiles.has(path) && !(await recent(path));
+    // Tiles in memory are served even beyond the limit, because the trustees may share a token, or
+    // behind a proxy an address.
+    const isBusy = count(caller, 0) >= WAITING_MAX && !tiles.has(path) && !(await recent(path));
     if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
-    count(ip, 1);
-    const bytes = await (type ? reader.file(path) : tiles.fetch(path)).finally(() => count(ip, -1));
+    count(caller, 1);
+    const bytes = await (type ? reader.file(path) : tiles.fetch(path)).finally(() =>
+      count(caller, -1),
+    );
     if (!bytes) throw refuse("LEDGER_LACKS", { what: "such file" });
-    return reply
-      .type(type ?? "application/octet-stream")
-      .header("cache-control", type ? "no-cache" : "max-age=60")
-      .header("x-content-type-options", "nosniff")
-      .send(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
-  });
+    const publicCaching = type ? "no-cache" : "max-age=60";
+    return (
+      reply
+        .type(type ?? "application/octet-stream")
+        // A proxy's cache would give a private file to callers without a token.
+        .header("cache-control", isPublic ? publicCaching : "no-store")
+        .header("x-content-type-options", "nosniff")
+        .send(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+    );
+  };
 }
 
 /**

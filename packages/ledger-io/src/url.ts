@@ -1,15 +1,19 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { errorBody, oneLine } from "@quorate/api";
+import { ok, parseJson } from "@quorate/core";
 import { httpGet } from "@quorate/http/internal";
+import type { ServerTrust } from "@quorate/http/trust";
 import { tileIn } from "@quorate/ledger";
-import { type LedgerFiles, proxyAdvice } from "@quorate/ports";
+import { type LedgerFiles, plainTextRefusal, proxyAdvice } from "@quorate/ports";
 import { ENTRY_BYTES_MAX } from "@quorate/tlog";
+import type { SignRequest } from "./writer-signature.ts";
 
 const TIMEOUT_MS = 20_000;
 /**
  * A short idle timeout: a frozen submitter still accepts connections, and the caller should try its
  * next source soon.
  */
-const ASKED = { timeout: 5_000, headers: { "accept-encoding": "identity" } };
+const IDLE_MS = 5_000;
 const BUSY = new Set<unknown>([429, 502, 503, 504]);
 const BUSY_MS = 1_000;
 /**
@@ -17,7 +21,17 @@ const BUSY_MS = 1_000;
  * a checkpoint to 96 kB.
  */
 const OTHER_BYTES_MAX = 131_072;
-const API_CHALLENGE = 'Bearer realm="quorate"';
+
+/** How a reader proves who it is, and verifies the server. */
+export interface LedgerAccess {
+  /** A token of that server, with any role. */
+  readonly token?: string | null | undefined;
+  /** Signs each request, in place of a token. */
+  readonly sign?: SignRequest | undefined;
+  readonly tls?: ServerTrust | undefined;
+  /** What to do if the server refuses the reader. It ends the error's message. */
+  readonly remedy?: string | undefined;
+}
 
 /** A node or submitter answers at the URL, but serves no ledger there. */
 class LedgerOffError extends Error {
@@ -30,15 +44,27 @@ class LedgerOffError extends Error {
   }
 }
 
+/** The server keeps its ledger private, and refuses this reader. */
+class LedgerPrivateError extends Error {
+  readonly code = "LEDGER_PRIVATE";
+}
+
 /**
- * Reads a ledger from a web server, without following redirects.
+ * Reads a ledger from a web server, without following redirects. A read rejects with the code
+ * LEDGER_OFF or LEDGER_PRIVATE if the server has no ledger, or refuses the reader.
  * @param url the URL of a node, a submitter, or any folder that holds the ledger's files
  */
-export function ledgerAt(url: string): LedgerFiles {
+export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
   const { origin, pathname } = new URL(url);
   const name = `${origin}${pathname.replace(/\/(checkpoint)?$/, "") || "/ledger"}`;
   const read = async (path: string, signal: AbortSignal, tries = 4): Promise<Uint8Array | null> => {
-    const response = await httpGet(`${name}/${path}`, { ...ASKED, signal });
+    const authorization = authorizationFor(name, path, access);
+    const response = await httpGet(`${name}/${path}`, {
+      ...access.tls,
+      headers: { "accept-encoding": "identity", ...(authorization && { authorization }) },
+      timeout: IDLE_MS,
+      signal,
+    });
     const { tile } = tileIn(path) ?? {};
     let room = tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX;
     const chunks: Buffer[] = [];
@@ -48,16 +74,23 @@ export function ledgerAt(url: string): LedgerFiles {
       chunks.push(chunk);
     }
     const { statusCode: status, headers } = response;
+    const refusal = status === 200 ? null : refusalIn(Buffer.concat(chunks));
+    // The checkpoint needs no token, so a server asks for one only if it lacks that route.
+    const lacksRoute = refusal?.code === "NOT_FOUND" || (status === 401 && path === "checkpoint");
+    if (refusal !== null && (refusal.code === "LEDGER_OFF" || lacksRoute))
+      throw new LedgerOffError(name);
+    if (status === 401) {
+      const why = authorization === null ? "it needs a token" : (refusal?.message ?? "HTTP 401");
+      const remedy = access.remedy === undefined ? "" : `. ${access.remedy}`;
+      throw new LedgerPrivateError(`${name} is private: ${why}${remedy}`);
+    }
     // Object stores answer 403 for a missing file.
     if (status === 404 || (status === 403 && tile !== undefined)) return null;
     if (BUSY.has(status)) {
       await sleep(BUSY_MS, undefined, { signal });
       if (tries > 1) return await read(path, signal, tries - 1);
     }
-    // The ledger's files need no token, so Quorate asks for one only if it lacks the route.
-    if (status === 401 && headers["www-authenticate"] === API_CHALLENGE)
-      throw new LedgerOffError(name);
-    if (status !== 200) throw new Error(`HTTP ${status}`);
+    if (status !== 200) throw new Error(`HTTP ${status}${refusal ? `: ${refusal.message}` : ""}`);
     if (headers["content-type"]?.includes("html"))
       throw new Error("the answer is a web page, not a ledger file");
     // Treat an empty or compressed response as a network error, or an audit would mistake a proxy's
@@ -74,7 +107,7 @@ export function ledgerAt(url: string): LedgerFiles {
         return await read(path, signal ? AbortSignal.any([signal, limit]) : limit);
       } catch (cause) {
         signal?.throwIfAborted();
-        if (cause instanceof LedgerOffError) throw cause;
+        if (cause instanceof LedgerOffError || cause instanceof LedgerPrivateError) throw cause;
         const why = limit.aborted ? "no answer in time" : cause instanceof Error && cause.message;
         throw new Error(`${name}/${path} can't be read: ${why}${proxyAdvice(name, process)}`, {
           cause,
@@ -82,4 +115,20 @@ export function ledgerAt(url: string): LedgerFiles {
       }
     },
   };
+}
+
+/** @throws if the credential would cross a network in plain text */
+function authorizationFor(url: string, path: string, { token, sign }: LedgerAccess): string | null {
+  const authorization = sign?.(path) ?? (token ? `Bearer ${token}` : null);
+  if (authorization === null) return null;
+  const danger = plainTextRefusal(sign ? "the signed request" : "the token", url, process.env);
+  if (danger !== null) throw new Error(danger);
+  return authorization;
+}
+
+/** The error in a response of Quorate's API. Null if some other server has answered. */
+function refusalIn(body: Buffer): { readonly code: string; readonly message: string } | null {
+  const json = parseJson(body.toString(), "the answer", ok);
+  const error = json.ok ? errorBody.safeParse(json.value).data?.error : undefined;
+  return error === undefined ? null : { code: error.code, message: oneLine(error.message) };
 }

@@ -1,7 +1,7 @@
 import { createAnchorReader } from "@quorate/chain-evm";
 import { ledgerIds } from "@quorate/engine/internal";
 import { spentIndexPathOf } from "@quorate/files/journals";
-import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
+import { createLedgerDirectory, ledgerAt, writerCheck } from "@quorate/ledger-io";
 import type { NodeSettings } from "@quorate/settings";
 import { keepingEtcdSize, rotatingSecurityOf } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
@@ -19,7 +19,9 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   const security = rotatingSecurityOf(etcd, logger);
   const size = keepingEtcdSize(settings);
   const store = createEtcdTallyStore({ ...etcd, ...size, security, clusterId }, shared);
-  const sources = settings.ledger.sources.map(ledgerAt);
+  const { token, tls } = parts.submitter;
+  const remedy = "Put a token of that submitter with the role read into submitter.tokenFile";
+  const sources = settings.ledger.sources.map((url) => ledgerAt(url, { token, tls, remedy }));
   const ledger =
     sources.length === 0
       ? undefined
@@ -40,6 +42,7 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
     requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),
     ledgerOf: ({ witness }) =>
       ledger && { files: ledger.files, store, onDamage: (error) => witness?.noteDamage(error) },
+    checkWriter: ledger && writerCheck(ledger.files, parts),
     folders: ledger ? { ledger: settings.ledger.directory } : {},
   };
 }

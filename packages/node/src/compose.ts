@@ -30,10 +30,10 @@ import {
   addStaticPage,
   createEventFeed,
   createOpsServer,
-  roleOfToken,
+  tokenMetrics,
   tokensOf,
 } from "@quorate/http";
-import { addLedgerRoutes } from "@quorate/ledger-io";
+import { addLedgerRoutes, serveNoLedger } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
 import { distinctEndpoints } from "@quorate/ports/internal";
@@ -45,9 +45,7 @@ import {
   createCharterFile,
   evmKeySourceOf,
   type NodeSettings,
-  readSecret,
   readSeed,
-  SettingFileError,
   StartUp,
   weiOfGwei,
 } from "@quorate/settings";
@@ -72,10 +70,11 @@ import { addOutcomeRoute } from "./http/outcome-route.ts";
 import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { recentEvents } from "./http/recent-events.ts";
 import { addRoutes } from "./http/routes.ts";
-import { addSubmitterRoutes, submitterIds, type SubmitterLink } from "./http/submitter-routes.ts";
+import { addSubmitterRoutes, submitterIds } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
 import { ObserverDesk } from "./observers/observer-desk.ts";
+import { linkOf } from "./submitter-link.ts";
 import { watchSigner } from "./watch-signer.ts";
 
 /**
@@ -144,6 +143,7 @@ export function composeNode(
     trusteeSigner,
     payer: evmKey.signer,
     accusations,
+    submitter,
     wrap,
   });
   const { ports } = order;
@@ -218,10 +218,12 @@ export function composeNode(
   const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());
   const link = { submitter, nowMs: () => clock.monotonicMs() };
   const heard = hearSubmitter(link);
+  const tokens = tokensOf(api.tokensFile, shared);
+  tokenMetrics(metrics, tokens);
   const server = createOpsServer({
     ...api,
     ...shared,
-    tokens: tokensOf(api.tokensFile, logger),
+    tokens,
     api: NODE_API,
     version,
     starting: () => startUp.problem,
@@ -270,7 +272,8 @@ export function composeNode(
     addOutcomeRoute(app, { ...owner, nodeId, feed: () => node.outcomeFeed });
     desk.addRoutes(app);
     addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
-    if (ledger) addLedgerRoutes(app, ledger);
+    if (ledger) addLedgerRoutes(app, ledger, { open: api.open, checkWriter: order.checkWriter });
+    else serveNoLedger(app);
     addStaticPage(app, dashboardAssets());
   });
   return {
@@ -309,25 +312,5 @@ export function composeNode(
       order.close?.();
       await tracing.shutdown();
     },
-  };
-}
-
-/**
- * The token is sent to the submitter, so only a read token is accepted. A wrong file name must not
- * leak a key or a voting token.
- */
-function readOnlyToken(file: string): string {
-  const token = readSecret(file, "token file");
-  if (roleOfToken(token) === "read") return token;
-  throw new SettingFileError(`submitter.tokenFile ${file} must hold a token with the role read`);
-}
-
-function linkOf({ submitter }: NodeSettings): SubmitterLink {
-  const { url, tokenFile, explorerUrl } = submitter;
-  const bare = (text: string | undefined): string | null => text?.replace(/\/+$/, "") ?? null;
-  return {
-    url: bare(url),
-    token: url === undefined || tokenFile === undefined ? null : readOnlyToken(tokenFile),
-    explorerUrl: bare(explorerUrl),
   };
 }

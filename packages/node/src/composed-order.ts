@@ -1,7 +1,7 @@
 import type { Certificate, TxId, Verify } from "@quorate/core";
 import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
 import type { IdSource, OwnLogPorts, ReviewPorts } from "@quorate/engine/internal";
-import type { addLedgerRoutes } from "@quorate/ledger-io";
+import type { addLedgerRoutes, CheckWriter } from "@quorate/ledger-io";
 import type {
   AccusationJournal,
   Chain,
@@ -20,6 +20,7 @@ import type {
   VoteSigner,
   LedgerStore,
 } from "@quorate/ports";
+import type { SubmitterLink } from "./http/submitter-routes.ts";
 
 type Options = { readonly signal: AbortSignal };
 
@@ -44,6 +45,7 @@ export interface OrderParts {
   readonly payer: ChainSigner;
   readonly gossip: Gossip & { readonly link: PeerLink };
   readonly accusations: AccusationJournal;
+  readonly submitter: SubmitterLink;
   /** The decorators passed to `composeNode`. The node's own `main.ts` passes none. */
   readonly wrap: ((ports: NodePorts<OwnStore>) => NodePorts) | undefined;
 }
@@ -78,6 +80,11 @@ export interface ComposedOrder {
   readonly ledgerOf: (
     node: TrusteeNode,
   ) => (Parameters<typeof addLedgerRoutes>[1] & { readonly files: LedgerStore }) | undefined;
+  /**
+   * Admits the submitter's requests for the ledger. Absent in BFT mode, where anyone can sign as the
+   * ledger's writer.
+   */
+  readonly checkWriter?: CheckWriter | undefined;
   /** The data folders that grow over time, keyed by their label in the storage metrics. */
   readonly folders: Readonly<Record<string, string>>;
   /** Closes files that the HTTP server reads until it has stopped. */

@@ -10,11 +10,12 @@ import {
   type SubmitterDependencies,
 } from "@quorate/engine";
 import type { HttpServer } from "@quorate/http/internal";
-import { ledgerAt } from "@quorate/ledger-io";
+import { ledgerAt, signAsWriter } from "@quorate/ledger-io";
 import { createLedgerFileServer, type LedgerReader } from "@quorate/ledger-io/internal";
-import type { Chain, Logger } from "@quorate/ports";
+import type { Chain, Clock, Logger } from "@quorate/ports";
 import type { SubmitterSettings } from "@quorate/settings";
 import { createLedgerDatabase, createRetentionStore } from "@quorate/store-postgres";
+import type { Access } from "./compose-access.ts";
 import type { Stores } from "./compose-stores.ts";
 import type { AnchorPorts } from "./thread/main-methods.ts";
 
@@ -72,25 +73,27 @@ export function composeLedger(
   { ledger }: SubmitterSettings,
   seed: Uint8Array,
   anchoring: AnchorPorts,
-  { store, pool }: OwnStores,
+  { store, pool, clock }: OwnStores & { readonly clock: Clock },
 ): NonNullable<SubmitterDependencies["ledger"]> {
+  const logSigner = createVoteSigner(seed);
+  const sign = signAsWriter(logSigner, clock);
   return {
     anchorMs: ledger.anchorMs,
     rollCall: randomUUID(),
     files: createLedgerDatabase(pool),
-    sources: ledger.sources.map(ledgerAt),
+    sources: ledger.sources.map((url) => ledgerAt(url, { sign })),
     exchange: store,
     past: store,
-    logSigner: createVoteSigner(seed),
+    logSigner,
     ...anchoring,
   };
 }
 
 /** The server of `ledger.port`, or null if that is not set. */
 export function composeLedgerServer(
-  { api: { host }, ledger: { port } }: SubmitterSettings,
+  { api, ledger: { port } }: SubmitterSettings,
   reader: LedgerReader,
-  logger: Logger,
+  access: Access,
 ): HttpServer | null {
-  return port === undefined ? null : createLedgerFileServer({ host, port, logger }, reader);
+  return port === undefined ? null : createLedgerFileServer({ ...access, port }, reader, api);
 }

@@ -26,7 +26,8 @@ import {
   TrustedCharters,
 } from "@quorate/engine";
 import { historyStallGauge } from "@quorate/engine/internal";
-import { addStaticPage, createOpsServer, tokensOf } from "@quorate/http";
+import { addStaticPage, createOpsServer, tokenMetrics } from "@quorate/http";
+import { serveNoLedger } from "@quorate/ledger-io";
 import { ledgerReader, serveLedger } from "@quorate/ledger-io/internal";
 import type {
   AbortOptions,
@@ -69,6 +70,7 @@ import {
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
+import { composeAccess } from "./compose-access.ts";
 import {
   composeCollector,
   composeLedger,
@@ -209,7 +211,7 @@ async function compose(
         };
   const writing =
     ledger && program === null
-      ? composeLedger(settings, ledger.seed, ledger.anchoring, { store, pool })
+      ? composeLedger(settings, ledger.seed, ledger.anchoring, { store, pool, clock })
       : undefined;
   const bare = { store, submissions, audit, chain, signer, ledger: writing };
   const { collectorStore, apiSubmissions, ...ports } = wrap({
@@ -318,10 +320,12 @@ async function compose(
       recent: (path) => service.ledger?.recentTile(path) ?? null,
       onDamage: (error) => service.ledger?.noteDamage(error),
     });
-  const ledgerServer = reader && composeLedgerServer(settings, reader, logger);
+  const access = composeAccess(settings, shared);
+  tokenMetrics(metrics, access.tokens);
+  const ledgerServer = reader && composeLedgerServer(settings, reader, access);
   const server = createOpsServer({
-    ...api,
-    logger,
+    ...access,
+    port: api.port,
     metrics: {
       contentType: registry.contentType,
       text: async () => {
@@ -329,7 +333,6 @@ async function compose(
         return await registry.text();
       },
     },
-    tokens: tokensOf(api.tokensFile, logger),
     api: SUBMITTER_API,
     version,
     starting: () => startUp.problem,
@@ -349,8 +352,9 @@ async function compose(
     };
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
-    if (thread && ledger) serveLedger(app, thread.ledger);
-    if (reader) serveLedger(app, reader);
+    const served = ledger && (reader ?? thread?.ledger);
+    if (served) serveLedger(app, served, api);
+    else serveNoLedger(app);
     addStaticPage(app, dashboardAssets());
   });
   return {

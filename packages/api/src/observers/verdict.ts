@@ -37,6 +37,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   StoreTampered: "Stored results contradict the contract",
   LogDiverged: "This node has diverged from the others",
   WatchBlind: "A theft could go unseen",
+  TokenFileUnusable: "A process refuses every token",
   TrusteeBanned: "A trustee is banned",
   PostgreSQLDown: "PostgreSQL does not work",
   ChainEndpointDown: "A chain endpoint does not work",

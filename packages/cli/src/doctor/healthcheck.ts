@@ -1,9 +1,12 @@
 import type { Check } from "@quorate/api";
-import { localOrigin, proxyAdvice } from "@quorate/ports";
+import { certificateRefusal, fetchTrusting, type ServerTrust } from "@quorate/http/trust";
+import { proxyAdvice } from "@quorate/ports";
 import { command, flag, toggle } from "../shell/command.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
-import { findConfigFile, peekConfig } from "../shell/find-tokens.ts";
+import { addressIn, findConfigFile, ownApiUrl, peekConfig } from "../shell/find-tokens.ts";
+import { trustFor } from "../shell/find-trust.ts";
 import { apiUrlFrom, type Env, NODE, SUBMITTER } from "../shell/options.ts";
+import { UNVERIFIED } from "./own-api.ts";
 
 const TIMEOUT_MS = 5_000;
 
@@ -28,8 +31,10 @@ not ready. A restart would not help it, so a container's check should not use --
     if (node && submitter) throw usageError("give --node or --submitter, not both");
     if (config !== undefined && (node || submitter))
       throw usageError("give --config or a URL, not both");
-    const base = (node ?? submitter ?? configuredUrl(process.env, config)).replace(/\/+$/, "");
-    const { ok, detail } = await askHealth(base, ready ? "/ready" : "/health");
+    const given = node ?? submitter;
+    const base = (given ?? configuredUrl(process.env, config)).replace(/\/+$/, "");
+    const trust = given === undefined ? UNVERIFIED : trustFor(given, process.env);
+    const { ok, detail } = await askHealth(base, ready ? "/ready" : "/health", trust);
     out.answer({ ok, url: base, detail }, ok ? `ok: ${detail}` : null);
     if (!ok && !out.json) out.note(`${out.style.bad("not ok:")} ${detail}`);
     return exitCodeIf(ok);
@@ -48,9 +53,14 @@ interface Health {
 }
 
 /** Queries a process's `/health` or `/ready`. Never rejects. */
-export async function askHealth(base: string, path: "/health" | "/ready"): Promise<Health> {
+export async function askHealth(
+  base: string,
+  path: "/health" | "/ready",
+  trust?: ServerTrust,
+): Promise<Health> {
+  const send = trust === undefined ? fetch : fetchTrusting(trust);
   try {
-    const response = await fetch(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await send(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const answer: Record<string, unknown> = Object(await response.json());
     const { status, ready, reasons } = answer;
     // Check the body too, because another program on this port may answer 200 to any request.
@@ -71,6 +81,9 @@ export async function askHealth(base: string, path: "/health" | "/ready"): Promi
     const why = Array.isArray(reasons) ? reasons.map(String).join("; ") : `HTTP ${response.status}`;
     return { ok: false, detail: why, checks };
   } catch (error) {
+    const refusal = certificateRefusal(error);
+    if (refusal !== null)
+      return { ok: false, detail: `the certificate of ${base} is refused (${refusal})` };
     const late = error instanceof Error && error.name === "TimeoutError";
     const detail = late ? `${base} does not answer in time` : `nothing answers at ${base}`;
     return { ok: false, detail: detail + proxyAdvice(base, process) };
@@ -91,11 +104,9 @@ function configuredUrl(env: Env, file: string | undefined): string {
   const config = peekConfig(findConfigFile(file, usual) ?? "");
   if (file !== undefined && config === null)
     throw usageError(`${file} is missing, or is not a configuration file`);
-  const api = config?.api;
-  const host = env["QUORATE_API_HOST"] ?? api?.host ?? "127.0.0.1";
-  const port = env["QUORATE_API_PORT"] ?? api?.port;
+  const address = addressIn(config ?? {}, env);
   // The default address may be another process's, whose health says nothing about this one.
-  if (file !== undefined && !Number(port))
+  if (file !== undefined && !address.port)
     throw usageError(`${file} has no fixed api.port: set one, or give the URL with --node`);
-  return port === undefined ? apiUrlFrom("node", undefined, env) : localOrigin(String(host), port);
+  return Number.isNaN(address.port) ? apiUrlFrom("node", undefined, env) : ownApiUrl(address);
 }

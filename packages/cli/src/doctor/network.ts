@@ -2,15 +2,11 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { oneLine, problemList, unknownProblems } from "@quorate/api";
 import { listenProblem } from "@quorate/devkit";
-import {
-  findUnservedAddress,
-  httpOrigin,
-  isLoopback,
-  localOrigin,
-  type Presence,
-} from "@quorate/ports";
+import { findUnservedAddress, httpOrigin, isLoopback, type Presence } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
+import type { ApiAddress } from "../shell/find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
+import { fetchOwn } from "./own-api.ts";
 import { askStorage } from "./storage.ts";
 
 const TIMEOUT_MS = 3_000;
@@ -88,7 +84,7 @@ const LISTEN_PROBLEMS: Readonly<Record<string, string>> = {
 
 /** Checks that the process's ports are free, or are held by the running process itself. */
 export async function lookAtPorts(
-  api: NodeSettings["api"],
+  api: ApiAddress,
   listen: readonly string[] = [],
   ledgerPort?: number,
 ) {
@@ -104,7 +100,7 @@ export async function lookAtPorts(
   const runsHere = problems[0] === "EADDRINUSE" && (await isQuorateAt(api));
   // The running process may have started before `ledger.port` was set.
   const servesLedger =
-    runsHere && ledgerPort !== undefined && (await isLedgerAt(api.host, ledgerPort));
+    runsHere && ledgerPort !== undefined && (await isLedgerAt({ ...api, port: ledgerPort }));
   const bad = wanted.flatMap((entry, i) => {
     const isOwn = entry.setting === "ledger.port" ? servesLedger : runsHere;
     const problem = problems[i];
@@ -126,17 +122,15 @@ export async function lookAtPorts(
   return { runsHere, ports: fail(said.join(", "), advice ?? `change ${first.setting}`) };
 }
 
-const ownUrl = ({ host, port }: NodeSettings["api"]): string => localOrigin(host, port);
-
 /** Asks the running process for its storage growth and its current problems. */
-export async function askProcess(api: NodeSettings["api"], nowMs: number): Promise<DoctorCheck[]> {
-  return (await Promise.all([askStorage(ownUrl(api), nowMs), askProblems(api)])).flat();
+export async function askProcess(api: ApiAddress, nowMs: number): Promise<DoctorCheck[]> {
+  return (await Promise.all([askStorage(api, nowMs), askProblems(api)])).flat();
 }
 
 /** The problems that the running process reports at `/ready`, one check each. */
-export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck[]> {
+export async function askProblems(api: ApiAddress): Promise<DoctorCheck[]> {
   const answer = await probe(async (signal) =>
-    problemList.parse(await (await fetch(`${ownUrl(api)}/ready`, { signal })).json()),
+    problemList.parse(await (await fetchOwn(api, "/ready", { signal })).json()),
   );
   const problems = answer.ok ? answer.value.problems : unknownProblems(new Error(answer.problem));
   if (problems.length === 0) return [check("problems", "ok", "the process reports no problems")];
@@ -147,18 +141,19 @@ export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck
   });
 }
 
-async function isLedgerAt(host: string, port: number): Promise<boolean> {
-  const url = `${localOrigin(host, port)}/ledger/none`;
-  const answer = await probe(async (signal) => await (await fetch(url, { signal })).text());
-  return answer.ok && answer.value.includes('"LEDGER_LACKS"');
+/** Whether Quorate serves a ledger on the port. It may have no checkpoint yet. */
+async function isLedgerAt(address: ApiAddress): Promise<boolean> {
+  const answer = await probe(
+    async (signal) => await (await fetchOwn(address, "/ledger/checkpoint", { signal })).text(),
+  );
+  return answer.ok && /^quorate\/|"LEDGER_LACKS"/.test(answer.value);
 }
 
 /**
  * Whether a Quorate API listens on the port. No token is sent, because another program may hold the
  * port.
  */
-async function isQuorateAt(api: NodeSettings["api"]): Promise<boolean> {
-  const url = `${ownUrl(api)}/v1/status`;
-  const answer = await probe((signal) => fetch(url, { method: "HEAD", signal }));
+async function isQuorateAt(api: ApiAddress): Promise<boolean> {
+  const answer = await probe((signal) => fetchOwn(api, "/v1/status", { method: "HEAD", signal }));
   return answer.ok && answer.value.headers.get("www-authenticate") === 'Bearer realm="quorate"';
 }

@@ -52,7 +52,7 @@ export async function lookAtNode(
     ...checkForeignKeys(settings),
     ...(await checkKeptFiles(settings, runsHere)),
     checkTokens(api.tokensFile),
-    ...(await checkSubmitterToken(settings.submitter)),
+    ...(await checkSubmitterToken(settings.submitter, settings.ledger.sources)),
     ports,
     ...checkAnnounced(network),
     ...(runsHere ? await askDialable(settings) : []),

@@ -1,4 +1,6 @@
+import type { ApiAddress } from "../shell/find-tokens.ts";
 import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
+import { fetchOwn } from "./own-api.ts";
 
 const DAY_SECONDS = 86_400;
 /** Warn if a store will be full within this many days, which leaves time to enlarge a disk. */
@@ -13,8 +15,8 @@ const CAPACITY_SETTINGS = new Map([
  * Reads storage growth from the running process's metrics. A single measurement by `doctor` could
  * not show a trend.
  */
-export async function askStorage(url: string, nowMs: number): Promise<DoctorCheck[]> {
-  const text = await probe(async (signal) => (await fetch(`${url}/metrics`, { signal })).text());
+export async function askStorage(api: ApiAddress, nowMs: number): Promise<DoctorCheck[]> {
+  const text = await probe(async (signal) => (await fetchOwn(api, "/metrics", { signal })).text());
   return text.ok ? checkStorage(text.value, nowMs) : [notChecked("space", text.problem)];
 }
 

@@ -32,24 +32,28 @@ export function ownTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
 }
 
 /**
- * The tokens in cluster directories, searched in this order: QUORATE_CLUSTER_DIR, the working
- * directory, and the directory of `dev up`.
+ * The configurations in cluster directories, searched in this order: QUORATE_CLUSTER_DIR, the
+ * working directory, and the directory of `dev up`.
  */
-export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
+export function clusterConfigs(kind: ApiKind, env: Env): readonly string[] {
   const runs = attempt(() => readdirSync(DEV_DIRECTORY_DEFAULT)) ?? [];
   const dev = runs.map((run) => join(DEV_DIRECTORY_DEFAULT, run, "cluster"));
   return [env["QUORATE_CLUSTER_DIR"] ?? [], ".", dev].flat().flatMap((directory) => {
     const names = attempt(() => readdirSync(directory)) ?? [];
     if (!names.includes("charter.json")) return [];
-    return (
-      names
-        .map((name) => join(directory, name, `${kind}.json`))
-        // A process that listens on all addresses is assumed to run in a container, so its port on
-        // this host is not the configured one.
-        .filter((file) => !ANY_ADDRESS.has(peekConfig(file)?.api?.host ?? ""))
-        .flatMap((file) => tokensOf(kind, file, {}))
-    );
+    return names.map((name) => join(directory, name, `${kind}.json`));
   });
+}
+
+/** The tokens beside `clusterConfigs`. */
+export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
+  return (
+    clusterConfigs(kind, env)
+      // A process that listens on all addresses is assumed to run in a container, so its port on
+      // this host is not the configured one.
+      .filter((file) => !ANY_ADDRESS.has(peekConfig(file)?.api?.host ?? ""))
+      .flatMap((file) => tokensOf(kind, file, {}))
+  );
 }
 
 /**
@@ -71,8 +75,35 @@ export function submitterOfNode(nodeUrl: string, env: Env): FoundToken | undefin
 interface Config {
   readonly nodeId?: string;
   readonly order?: string;
-  readonly api?: { readonly host?: string; readonly port?: number };
-  readonly submitter?: { readonly url?: string; readonly tokenFile?: string };
+  readonly api?: Partial<ApiAddress>;
+  readonly submitter?: {
+    readonly url?: string;
+    readonly tokenFile?: string;
+    readonly caFile?: string;
+  };
+  readonly ledger?: { readonly sources?: readonly string[] };
+}
+
+/** Where a process listens. With a certificate it serves HTTPS. */
+export interface ApiAddress {
+  readonly host: string;
+  readonly port: number;
+  readonly certFile?: string | undefined;
+}
+
+/** The URL of a process's API, as seen from its own machine. */
+export function ownApiUrl({ host, port, certFile }: ApiAddress): string {
+  const origin = localOrigin(host, port);
+  return certFile === undefined ? origin : origin.replace(/^http:/, "https:");
+}
+
+/** The address in a configuration, with the environment's overrides. Its port is NaN if unset. */
+export function addressIn(config: Config, env: Env): ApiAddress {
+  return {
+    host: String(env["QUORATE_API_HOST"] ?? config.api?.host ?? "127.0.0.1"),
+    port: Number(env["QUORATE_API_PORT"] ?? config.api?.port),
+    certFile: env["QUORATE_API_CERT_FILE"] ?? config.api?.certFile,
+  };
 }
 
 /** How a command finds its configuration: `--config`, then QUORATE_CONFIG, then the first usual file that exists here. */
@@ -135,9 +166,8 @@ export const kindIn = (config: Config, env: Env): ApiKind =>
 export function urlIn(kind: ApiKind, config: Config, env: Env): string | undefined {
   if (kind !== kindIn(config, env))
     return kind === "node" ? undefined : (env["QUORATE_SUBMITTER_URL"] ?? config.submitter?.url);
-  const listens = env["QUORATE_API_HOST"] ?? config.api?.host ?? "127.0.0.1";
-  const port = env["QUORATE_API_PORT"] ?? config.api?.port;
-  return Number(port) > 0 ? localOrigin(String(listens), String(port)) : undefined;
+  const address = addressIn(config, env);
+  return address.port > 0 ? ownApiUrl(address) : undefined;
 }
 
 /** Returns null if the read fails, because a missing or forbidden path holds no usable token. */

@@ -29,7 +29,8 @@ import {
 import type { IdSource } from "@quorate/engine/internal";
 import { type OpsServer, serve } from "@quorate/http";
 import { httpGet } from "@quorate/http/internal";
-import { proxyAdvice } from "@quorate/ports";
+import { certificateRefusal, type ServerTrust } from "@quorate/http/trust";
+import { plainTextRefusal, proxyAdvice } from "@quorate/ports";
 
 const { routes } = SUBMITTER_API;
 
@@ -53,6 +54,8 @@ export interface SubmitterLink {
   /** The URL of the submitter's HTTP API, or null if none is configured. */
   readonly url: string | null;
   readonly token: string | null;
+  /** Set if the submitter's certificate has a private CA. */
+  readonly tls?: ServerTrust | undefined;
   /** A block explorer's base URL, used as `{explorerUrl}/tx/{hash}`. */
   readonly explorerUrl: string | null;
 }
@@ -208,13 +211,16 @@ type Answered<Body> =
   | { readonly ok: false; readonly httpStatus: number | null; readonly problem: string };
 
 async function ask<Body>(
-  { url, token }: SubmitterLink,
+  link: SubmitterLink,
   path: string,
   schema: { safeParse(json: unknown): { readonly data?: Body | undefined } },
   expectedStatus = 200,
 ): Promise<Answered<Body>> {
+  const url = `${link.url}${path}`;
+  const danger = link.token === null ? null : plainTextRefusal("the token", url, process.env);
+  if (danger !== null) return { ok: false, httpStatus: null, problem: `submitter.url: ${danger}` };
   try {
-    const response = await get(`${url}${path}`, token);
+    const response = await get(url, link);
     const httpStatus = response.statusCode ?? 0;
     const read = parseJson(await bounded(response), "the answer", ok);
     const json = read.ok ? read.value : null;
@@ -227,10 +233,21 @@ async function ask<Body>(
         ? `the submitter refuses this node (HTTP ${httpStatus}): it needs a token with the role read`
         : `the submitter answers HTTP ${httpStatus}${reasonIn(json)}`;
     return { ok: false, httpStatus, problem };
-  } catch {
-    const problem = `the submitter does not answer at submitter.url${proxyAdvice(url ?? "", process)}`;
+  } catch (error) {
+    const problem =
+      tlsProblemOf(error) ??
+      `the submitter does not answer at submitter.url${proxyAdvice(url, process)}`;
     return { ok: false, httpStatus: null, problem };
   }
+}
+
+/** Describes a failed TLS handshake, which would otherwise look like a submitter that is down. */
+function tlsProblemOf(error: unknown): string | null {
+  if (Object(error).code === "EPROTO")
+    return "submitter.url begins with https://, but the server there has no TLS";
+  const code = certificateRefusal(error);
+  if (code === null) return null;
+  return `the submitter's certificate is refused (${code}): check submitter.caFile, and the host in submitter.url`;
 }
 
 /**
@@ -242,11 +259,11 @@ function reasonIn(json: unknown): string {
   return typeof message === "string" ? `: ${oneLine(message)}` : "";
 }
 
-function get(url: string, token: string | null): Promise<IncomingMessage> {
+function get(url: string, { token, tls }: SubmitterLink): Promise<IncomingMessage> {
   const login = token === null ? {} : { authorization: `Bearer ${token}` };
   // Not `agent: false`: only the global agent knows the egress proxy.
   const headers = { ...login, connection: "close" };
-  return httpGet(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  return httpGet(url, { ...tls, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
 }
 
 async function bounded(response: IncomingMessage): Promise<string> {

@@ -10,6 +10,7 @@ import { logNodeWarnings } from "@quorate/settings/internal";
 import { configureNode } from "@quorate/settings/internal/configure-node";
 import { createAuditLog, createLedgerDatabase } from "@quorate/store-postgres";
 import { systemClock } from "@quorate/telemetry";
+import { composeAccess } from "../compose-access.ts";
 import {
   composeCollector,
   composeLedger,
@@ -48,7 +49,11 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     recent: (path) => history.recentTile(path),
     onDamage: (error) => history.noteDamage(error.message),
   });
-  const ledgerServer = setup.ledger && composeLedgerServer(setup.settings, reader, logger);
+  const { settings } = setup;
+  const hasPort = setup.ledger !== null && settings.ledger.port !== undefined;
+  const ledgerServer = hasPort
+    ? composeLedgerServer(settings, reader, composeAccess(settings, { clock, logger }))
+    : null;
   link.listen({
     ...reader,
     listen: async (_none, options) => await ledgerServer?.start(options),

@@ -88,16 +88,24 @@ export function checkTokens(path: string): DoctorCheck {
 }
 
 /**
- * If a node's configuration names a submitter and a token for it, the token must have the role
- * `read`. Otherwise the node does not start.
+ * Checks the token that a node sends to `submitter.url` and `ledger.sources`. It must have the role
+ * `read`, or the node does not start.
+ * @param sources the node's `ledger.sources`
  */
-export async function checkSubmitterToken({ url, tokenFile }: NodeSettings["submitter"]) {
+export async function checkSubmitterToken(
+  { url, tokenFile }: NodeSettings["submitter"],
+  sources: readonly string[] = [],
+) {
   const { ok, fail } = verdicts("submitter token");
-  if (url === undefined || tokenFile === undefined) return [];
+  const remedy =
+    "ask the submitter's operator for a token with the role read, and name its file in submitter.tokenFile";
+  if (tokenFile === undefined && sources.length > 0) {
+    const problem =
+      "ledger.sources needs a token: without one this trustee can't cosign the ledger";
+    return [fail(problem, remedy)];
+  }
+  if (tokenFile === undefined || (url === undefined && sources.length === 0)) return [];
   const role = await probe(async () => roleOfToken(readSecret(tokenFile, "token file")));
   if (role.ok && role.value === "read") return [ok(tokenFile)];
-  const problem = role.ok ? `${tokenFile} holds no token with the role read` : role.problem;
-  return [
-    fail(problem, "get such a token from the submitter's operator, or leave submitter.url out"),
-  ];
+  return [fail(role.ok ? `${tokenFile} holds no token with the role read` : role.problem, remedy)];
 }

@@ -1,5 +1,6 @@
-import { localOrigin } from "@quorate/ports";
+import type { ApiAddress } from "../../shell/find-tokens.ts";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
+import { fetchOwn } from "../own-api.ts";
 
 const MONTH_SECONDS = 30 * 86_400;
 /**
@@ -16,13 +17,11 @@ const { ok } = verdicts("rpc calls");
  * Estimates a month's RPC calls from the running process's counters. Returns no check if the
  * process is not running here, because the settings alone do not determine the number of calls.
  */
-export async function askRpcCalls(
-  api: { readonly host: string; readonly port: number },
-  nowMs: number,
-): Promise<DoctorCheck[]> {
+export async function askRpcCalls(api: ApiAddress, nowMs: number): Promise<DoctorCheck[]> {
   if (api.port === 0) return [];
-  const url = `${localOrigin(api.host, api.port)}/metrics`;
-  const metrics = await probe(async (signal) => (await fetch(url, { signal })).text());
+  const metrics = await probe(async (signal) =>
+    (await fetchOwn(api, "/metrics", { signal })).text(),
+  );
   return metrics.ok ? estimateRpcCalls(metrics.value, nowMs) : [];
 }
 

@@ -168,7 +168,7 @@ async function perform(
 
 /** Whether the first trustee's certified ledger has an entry of this type for the id. */
 async function isCertified({ cluster, txId }: Place, type: string): Promise<boolean> {
-  const files = ledgerAt(cluster.nodes[0]?.url ?? "");
+  const files = ledgerAt(cluster.nodes[0]?.url ?? "", { token: cluster.nodes[0]?.token });
   const head = headIn((await readText(files, "checkpoint")) ?? "");
   if (head === null) return false;
   for await (const { entry } of new Shard(files, head).entries(0))
