@@ -472,10 +472,9 @@ const periods = z.strictObject({
   voteHistoryMs: ageMs
     .default(DEFAULT_RETENTION.voteHistoryMs)
     .meta({ help: "how long votes stay in PostgreSQL" }),
-  voteHistory: z
-    .enum(["delete", "archive"])
-    .default(DEFAULT_RETENTION.voteHistory)
-    .meta({ help: "whether older votes are deleted or archived" }),
+  voteHistory: z.enum(["delete", "archive"]).optional().meta({
+    help: "what happens to older votes; if unset, they are archived unless the ledger holds them",
+  }),
   deliveriesMs: ageMs.optional().meta({
     help: "how long a confirmed result's certificate, signed transactions and nonce history stay in PostgreSQL; if unset, for ever",
   }),

@@ -20,9 +20,9 @@ export interface RetentionOptions {
   readonly voteHistoryMs: number;
   /**
    * Whether expired votes are deleted from the history, or moved to an archive table that the
-   * operator must empty.
+   * operator must empty. If unset, they are archived unless the ledger holds them.
    */
-  readonly voteHistory: "delete" | "archive";
+  readonly voteHistory?: "delete" | "archive" | undefined;
   /**
    * When the tally is nearly full, an id may be purged early, but only this many ms after it was
    * confirmed or aborted.
@@ -45,7 +45,6 @@ export const DEFAULT_RETENTION: RetentionOptions = {
   recordsMs: 7 * DAY_MS,
   submissionsMs: 30 * DAY_MS,
   voteHistoryMs: 90 * DAY_MS,
-  voteHistory: "delete",
   // Five minutes is ten times the default voting deadline. Garbage collection waits longer if a
   // charter sets a longer deadline.
   earlyAfterMs: 300_000,

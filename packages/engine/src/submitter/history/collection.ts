@@ -10,6 +10,7 @@ import type {
 } from "@quorate/ports";
 import type { Uses } from "../../shared/uses.ts";
 import { judgeContinuity } from "./continuity.ts";
+import { completeSinceMs } from "../ledger/complete-since.ts";
 import type { Retirer } from "./retirer.ts";
 import type { DropDependencies } from "./drop-lone.ts";
 
@@ -24,7 +25,7 @@ export interface CollectionDependencies extends DropDependencies, Uses<"clock" |
     Pick<TallyFeed, "read" | "revision" | "lineage" | "findRollback">;
   readonly audit: Pick<AuditLog, "position" | "lineage" | "continuity">;
   /** Omitted if the ledger is off. */
-  readonly ledger?: Pick<LedgerStore, "head"> | undefined;
+  readonly ledger?: Pick<LedgerStore, "head" | "name" | "read"> | undefined;
   /** If omitted, results stay in etcd. */
   readonly retirer?: Pick<Retirer, "retire" | "sweep" | "beginPass">;
 }
@@ -66,6 +67,9 @@ const NOSPACE_GRACE_MS = 1_000;
  * not worth taking a member offline.
  */
 const FREE_SHARE_MIN = 0.2;
+
+/** Allows for different clocks at the ledger's writer, this process and PostgreSQL. */
+const CLOCK_MARGIN_MS = 86_400_000;
 
 export const isFull = ({ alarms }: TallyStorage): boolean => alarms.includes("NOSPACE");
 
@@ -185,11 +189,27 @@ export class Collection {
       moved = await retention.archiveSubmissions(query, this.#abort);
       this.done.archivedSubmissions += moved;
     }
-    for (let gone = limit; gone === limit; ) {
-      const query = { recordedForMs: this.#grown(voteHistoryMs), limit, to: voteHistory };
-      gone = await retention.retireVotes(query, this.#abort);
+    if (voteHistory !== undefined) return await this.#retireVotes(voteHistoryMs, voteHistory);
+    const heldMs = await this.#agesInLedgerMs();
+    await this.#retireVotes(Math.max(voteHistoryMs, heldMs), "archive");
+    if (heldMs > voteHistoryMs) await this.#retireVotes(voteHistoryMs, "delete");
+  }
+
+  async #retireVotes(ageMs: number, to: "delete" | "archive"): Promise<void> {
+    for (let gone = ROWS_MAX; gone === ROWS_MAX; ) {
+      const query = { recordedForMs: this.#grown(ageMs), limit: ROWS_MAX, to };
+      gone = await this.#deps.retention.retireVotes(query, this.#abort);
       this.done.retiredVotes += gone;
     }
+  }
+
+  /** The age up to which the ledger holds every vote, in ms. It is 0 if that is in doubt. */
+  async #agesInLedgerMs(): Promise<number> {
+    const { ledger, clock } = this.#deps;
+    if (ledger === undefined || this.#isLedgerStalled) return 0;
+    // The ledger's writer reports damage. Here it only means that votes are archived.
+    const sinceMs = await completeSinceMs(ledger, this.#abort).catch(() => null);
+    return sinceMs === null ? 0 : clock.nowMs() - sinceMs - CLOCK_MARGIN_MS;
   }
 
   /**

@@ -1,7 +1,15 @@
-import { DEFAULT_RETENTION, isArchived } from "@quorate/core";
+import { DEFAULT_RETENTION, isArchived, unwrap } from "@quorate/core";
+import { LedgerCopy, sampleLedger } from "@quorate/ledger";
 import type { TallyStorage } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
-import { memoryLogger, memoryMetrics, MemoryRetentionStore, testCluster } from "@quorate/testkit";
+import {
+  memoryLogger,
+  memoryMetrics,
+  MemoryRetentionStore,
+  simVerify,
+  simVoteSigner,
+  testCluster,
+} from "@quorate/testkit";
 import { beforeEach, expect, test, vi } from "vitest";
 import {
   CLUSTER,
@@ -43,10 +51,16 @@ class GarbageWorld extends Tally {
   storage: (() => TallyStorage) | null = null;
 
   /** @param turn its place among the collectors, from 0 to 1 */
-  collector({ margin = 0, turn = 0, metrics = memoryMetrics(), ...more } = {}): GarbageCollector {
+  collector({
+    margin = 0,
+    turn = 0,
+    voteHistory,
+    metrics = memoryMetrics(),
+    ...more
+  } = {}): GarbageCollector {
     const { store, clock, logger, retention } = this;
     const step = <T>(name: string, call: Promise<T>) => call.finally(() => this.afterStep(name));
-    const kept = { ...DEFAULT_RETENTION, compactionMarginRevisions: margin };
+    const kept = { ...DEFAULT_RETENTION, voteHistory, compactionMarginRevisions: margin };
     const timing = { leaseTtlSeconds: 10, watchIntervalMs: 30_000, pageMax: 1 };
     return new GarbageCollector(
       { retention: kept, candidate: `at ${turn}`, ...timing },
@@ -141,6 +155,46 @@ test("votes go a day after confirmation, status and record after a week, and the
     expect(await world.left(ids)).toEqual([left]);
   }
 });
+
+const GAP = { type: "gap", lineage: "", reason: "lost" };
+/** When the sample ledger begins. */
+const LEDGER_START_MS = Date.UTC(2027, 0, 1);
+const LEDGERS = {
+  off: async () => undefined,
+  whole: () =>
+    sampleLedger(
+      { transactions: 2, frameVotes: 1, signerOf: simVoteSigner },
+      { verify: simVerify },
+    ),
+  unreadable: async () => overriding(await LEDGERS.whole(), { read: async () => null }),
+  gapped: async () => {
+    const ledger = await LEDGERS.whole();
+    const copy = await LedgerCopy.load(ledger, { verify: simVerify });
+    unwrap(copy.offer(GAP, { revision: 50, step: 0, placed: true }));
+    await copy.flush();
+    return ledger;
+  },
+};
+
+test.each([
+  ["off", undefined, ["before", "since"]],
+  ["unreadable", undefined, ["before", "since"]],
+  ["gapped", undefined, ["before", "since"]],
+  ["whole", undefined, ["before"]],
+  ["whole", "archive", ["before", "since"]],
+  ["off", "delete", []],
+])(
+  "with a ledger that is %s and the setting %s, old votes %j are archived",
+  async (kind, voteHistory, archived) => {
+    await world.pass(LEDGER_START_MS + 200 * DAY_MS - world.clock.nowMs());
+    world.retention.recordVote(tx("before"), LEDGER_START_MS - DAY_MS);
+    world.retention.recordVote(tx("since"), LEDGER_START_MS + 10 * DAY_MS);
+    world.retention.recordVote(tx("young"), LEDGER_START_MS + 150 * DAY_MS);
+    const collector = world.collector({ ledger: await LEDGERS[kind](), voteHistory });
+    expect(await world.until(collector.runOnce())).toMatchObject({ retiredVotes: 2 });
+    expect(world.retention.archivedVotes).toEqual(archived);
+  },
+);
 
 test("a collector whose clock is wrong takes nothing before its time", async () => {
   const ids = await world.settle();
