@@ -79,6 +79,7 @@ import {
   retentionOf,
 } from "./compose-history.ts";
 import { composeStores, connectionsOf } from "./compose-stores.ts";
+import { formerTrusteesJob } from "./former-trustees.ts";
 import { pruningJobs } from "./prune-history.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
 import { HistoryThread } from "./thread/history-thread.ts";
@@ -384,6 +385,8 @@ async function compose(
       watchStorageGrowth(sizes, { ...shared, ...tasks.untilStopped });
       tasks.start("gauges", (until) => gauges.run(until));
       tasks.start("comparing heads", (until) => stalls.run(until));
+      const removing = formerTrusteesJob(settings, { ...shared, charters });
+      tasks.start("former trustees", (until) => removing.run(until));
       for (const job of pruningJobs(retentionOf(settings), { ...shared, pruning }))
         tasks.start("pruning", (until) => job.run(until));
     },

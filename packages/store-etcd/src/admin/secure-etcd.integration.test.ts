@@ -7,7 +7,7 @@ import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
 import { etcdWorld } from "../testing/etcd-world.ts";
 import { storeAt, useEtcd } from "../testing/use-etcd.ts";
-import { type EtcdUser, secureEtcd } from "./secure-etcd.ts";
+import { type EtcdUser, removeNodeUsers, secureEtcd } from "./secure-etcd.ts";
 import * as contract from "@quorate/testkit";
 
 const CLUSTER = contract.testClusterId("secured");
@@ -104,6 +104,24 @@ test("made again it takes back what an earlier release allowed", async () => {
   await secure();
   expect(await mayDo(NODE, put(CLAIM, "7"))).toBe(false);
   expect(await mayDo(NODE, put(KEYS.status(TX), "x"))).toBe(true);
+});
+
+test("the submitter deletes the named nodes of its own cluster, and they can be admitted again", async () => {
+  const leaver: EtcdUser = { name: "leaver", role: "node", password: "four" };
+  const neighbour: EtcdUser = { name: "neighbour", role: "node", password: "five" };
+  await secure([leaver]);
+  await secureEtcd(
+    { ...place, clusterId: contract.testClusterId("other"), users: [neighbour] },
+    PARTS,
+  );
+  const names = ["leaver", "neighbour", OPERATOR.name, "root", "unknown"];
+  const remove = () => removeNodeUsers({ ...place, security: { user: SUBMITTER }, names }, PARTS);
+  expect([await remove(), await remove()]).toEqual([["leaver"], []]);
+  const raw = rawAs(leaver);
+  await expect(raw.get(KEYS.epoch).string()).rejects.toThrow("authentication failed");
+  raw.close();
+  await secure([leaver]);
+  expect(await mayDo(leaver, { request_range: { key: keyBytes(KEYS.epoch) } })).toBe(true);
 });
 
 test("nobody without a user reads anything", async () => {

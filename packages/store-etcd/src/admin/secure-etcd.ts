@@ -124,6 +124,43 @@ async function revokeUsers(ask: Ask, { clusterId, users, revoke = [] }: SecureEt
   return { revoked, others: present.filter((name) => !handled.has(name)) };
 }
 
+export interface RemoveUsersParameters extends AbortOptions {
+  readonly hosts: readonly string[];
+  readonly clusterId: ClusterId;
+  /** How to connect as a user with the role `root`. */
+  readonly security?: ServerSecurity | undefined;
+  readonly names: readonly string[];
+}
+
+/**
+ * Deletes those of the named users that are nodes of this cluster. Unlike a revocation, this does
+ * not keep a name from being admitted again.
+ * @returns the names of the deleted users
+ */
+export async function removeNodeUsers(
+  { hosts, clusterId, security, names, signal }: RemoveUsersParameters,
+  dependencies: { readonly clock: Clock; readonly logger: Logger },
+): Promise<readonly string[]> {
+  const dataKeys = dataKeysOf(keysOf(clusterId));
+  const options = { hosts, requestTimeoutMs: TIMEOUT_MS, security, dataKeys };
+  const etcd = new EtcdHosts(options, dependencies);
+  const ask: Ask = (call) => etcd.idempotent("maintenance", call, { signal });
+  try {
+    const { users } = await ask(({ auth }, call) => auth.userList(call));
+    const removed: string[] = [];
+    for (const name of users.filter((user) => names.includes(user))) {
+      // Another cluster in the same etcd may have a trustee of this name.
+      const { roles } = await ask(({ auth }, call) => auth.userGet({ name }, call));
+      if (!roles.includes(roleName(clusterId, "node"))) continue;
+      await ask(({ auth }, call) => auth.userDelete({ name }, call));
+      removed.push(name);
+    }
+    return removed;
+  } finally {
+    etcd.close();
+  }
+}
+
 type Ask = <T>(attempt: Attempt<T>) => Promise<T>;
 
 const roleName = (clusterId: ClusterId, role: "node" | "operator"): string =>

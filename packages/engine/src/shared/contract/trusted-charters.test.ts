@@ -393,3 +393,30 @@ describe("signatures count", () => {
     }
   });
 });
+
+describe("a removed trustee", () => {
+  const SMALLER = after(FIRST, { trustees: FIRST.trustees.slice(0, 3), threshold: 2 });
+
+  test("is a former one from the close of its last charter until its return is approved", async () => {
+    expect(charters.formerTrustees()).toEqual([]);
+    await world.enact(SMALLER);
+    await charters.follow();
+    expect(charters.formerTrustees()).toEqual([]);
+    await world.pass(DAY_MS + 1_000);
+    world.chain.mine(2);
+    await charters.follow();
+    expect(charters.formerTrustees()).toEqual([FIRST.trustees[3].nodeId]);
+
+    await world.propose(after(SMALLER, { trustees: FIRST.trustees, threshold: 3 }));
+    await charters.follow();
+    expect(charters.formerTrustees()).toEqual([]);
+  });
+
+  test("is not made by an endpoint that invents an epoch", async () => {
+    const invented = { epoch: 9, fingerprint: NEXT.fingerprint, sinceSeconds: 0 };
+    vi.spyOn(world.chain, "charterInForce").mockResolvedValue(invented);
+    await charters.follow();
+    expect(charters.closedAt(FIRST.epoch)).not.toBeNull();
+    expect(charters.formerTrustees()).toEqual([]);
+  });
+});

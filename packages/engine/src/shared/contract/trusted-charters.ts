@@ -8,6 +8,7 @@ import {
   type EvmAddress,
   LIMITS,
   LogPace,
+  type NodeId,
   parseEpoch,
   progressOf,
   quorumOf,
@@ -200,6 +201,22 @@ export class TrustedCharters {
   closedAt(epoch: Epoch): bigint | null {
     const look = this.#look;
     return look === null || counts(epoch, look, look.blockSeconds) ? null : look.block;
+  }
+
+  /**
+   * The names that only closed charters list. The newest charter that this process trusts never
+   * counts as closed, so an endpoint that invents an epoch can't make its trustees former ones.
+   */
+  formerTrustees(): readonly NodeId[] {
+    const charters = this.#known.map(({ charter }) => charter);
+    const current = charters.at(-1);
+    if (current === undefined) return [];
+    const open = charters.filter((one) => one === current || this.closedAt(one.epoch) === null);
+    // A trustee who returns may get new credentials before this process adopts that charter.
+    const coming = this.#approved.filter(({ charter }) => charter.epoch > current.epoch);
+    const listing = [...open, ...coming.map(({ charter }) => charter)];
+    const names = new Set(charters.flatMap(({ byNodeId }) => [...byNodeId.keys()]));
+    return [...names].filter((name) => !listing.some(({ byNodeId }) => byNodeId.has(name)));
   }
 
   /**
