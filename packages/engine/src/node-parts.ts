@@ -141,7 +141,11 @@ export function createNodeParts(
   const outcomeFeed =
     deps.feed &&
     new OutcomeFeed(
-      { clusterId, singleEndpoint: options.chain.endpoints < 2 },
+      {
+        clusterId,
+        singleEndpoint: options.chain.endpoints < 2,
+        lacksSecondProvider: options.chain.lacksSecondProvider === true,
+      },
       {
         ...common,
         ...deps.feed,

@@ -132,11 +132,7 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
   const { spent, ledger } = ports;
   const verified = withVerifiedViolations(withLists(ports.store), shared.config, shared.verify);
   const retired =
-    spent &&
-    new RetiredIds(
-      { clusterId, finality: chain.finality, slowsWhenIdle: chain.slowsWhenIdle },
-      { ...shared, ...spent, store: verified },
-    );
+    spent && new RetiredIds({ ...chain, clusterId }, { ...shared, ...spent, store: verified });
   const store = retired
     ? overriding(verified, { read: retired.read, commit: retired.commit })
     : verified;

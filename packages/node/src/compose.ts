@@ -36,7 +36,7 @@ import {
 import { addLedgerRoutes, serveNoLedger } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
 import { OldIdList } from "@quorate/precharter/old-ids";
 import { Problems } from "@quorate/runtime";
 import { Tasks } from "@quorate/runtime/internal";
@@ -173,6 +173,7 @@ export function composeNode(
       chain: {
         finality,
         endpoints: distinctEndpoints(rpcUrls).length,
+        lacksSecondProvider: lacksSecondProvider(rpcUrls, settings.chain.quorum),
         slowsWhenIdle: settings.chain.idlePollMs !== undefined,
       },
       pipeline: { ...PIPELINE, ...settings.pipeline },

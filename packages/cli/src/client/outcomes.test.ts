@@ -56,14 +56,13 @@ test("outcomes are printed as a table, or as JSON Lines with all their fields", 
   expect(asked).toEqual([null, "c0"]);
 });
 
-test("a forgery, an unknown id and a lone endpoint are shown", async () => {
-  const entry = { ...RESULT, txId: null, forged: true, singleEndpoint: true };
+test("a forgery and an unknown id are shown", async () => {
+  const entry = { ...RESULT, txId: null, forged: true };
   const { words } = await serveFeed(() => ({ outcomes: [entry] }));
   const screen: string[] = [];
   const show = (line: string): void => void screen.push(line);
   await run(words, { ...recordingTerminal(), data: show, note: show });
   expect(screen).toEqual([
-    expect.stringContaining("only chain endpoint"),
     expect.stringContaining(`FORGED result  ${KEY}`),
     expect.stringContaining("Do not act on its result"),
     "outcomes: 1",

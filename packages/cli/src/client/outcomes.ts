@@ -65,12 +65,7 @@ function read(
 async function print(feed: AsyncIterable<OutcomeEntry>, out: Output): Promise<void> {
   const linesOf = streamingTable(COLUMNS, out.dataStyle.bold);
   let count = 0;
-  let hasWarnedOfEndpoint = false;
   for await (const outcome of feed) {
-    if (outcome.singleEndpoint && !hasWarnedOfEndpoint) {
-      hasWarnedOfEndpoint = true;
-      out.warn("the node has trusted its only chain endpoint for some of these outcomes");
-    }
     out.data(out.json ? JSON.stringify(outcome) : linesOf(cellsOf(outcome)));
     count++;
     if (outcome.forged)

@@ -165,8 +165,7 @@ function checkEndpoint({ clock, quiet, head: newest }: Look, report: EndpointRep
 /** Compares the endpoints' block hashes at a height that all of them have reached. */
 async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck> {
   const { ok, fail, skip } = verdicts("agreement");
-  if (endpoints.length === 1)
-    return ok("one endpoint only: its answers are trusted without a cross-check");
+  if (endpoints.length === 1) return ok("one endpoint, so there is nothing to compare");
   const usable = reports.flatMap(({ endpoint, problem, head, finalized }, i) => {
     // Prefer the final block, because healthy endpoints may briefly disagree about the head.
     const [chain, deepest] = [endpoints[i], finalized ?? head];
@@ -184,7 +183,7 @@ async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck
   const said = usable.map(({ endpoint }, i) => `${endpoint}: ${hashes[i]?.slice(0, 12) ?? "none"}`);
   return fail(
     `the endpoints differ about block ${height} (${said.join(", ")})`,
-    "one of them follows another chain or lies: find out which. Keep at least two endpoints, because a single one is trusted, and replace the faulty one in chain.rpcUrls",
+    "one of them follows another chain or lies: find out which, and replace it in chain.rpcUrls",
   );
 }
 

@@ -47,6 +47,7 @@ async function setUp(nodeId = "t1") {
     confirmed: new Map(),
     isBehind: false,
     singleEndpoint: false,
+    lacksSecondProvider: false,
     sync: async () => {},
     feed: undefined,
     stop: async () => {},
@@ -83,7 +84,11 @@ async function setUp(nodeId = "t1") {
     // The simulated clock does not wait for real I/O.
     await file.open().catch(() => {});
     const feed = new OutcomeFeed(
-      { clusterId, singleEndpoint: world.singleEndpoint },
+      {
+        clusterId,
+        singleEndpoint: world.singleEndpoint,
+        lacksSecondProvider: world.lacksSecondProvider,
+      },
       {
         ...shared,
         store,
@@ -175,6 +180,26 @@ test("a reader gets each result and final abort once, in pages, across a restart
     ],
     caughtUp: true,
   });
+});
+
+test("with a sole untrusted provider the feed keeps its entries, says why it waits, and catches up later", async () => {
+  const world = await setUp();
+  world.record("a");
+  await world.pass();
+  world.lacksSecondProvider = true;
+  await world.start();
+  world.record("b");
+  await world.finishAbort("c");
+  world.feed.checks();
+  await world.pass(60);
+  const problem = expect.stringContaining("set chain.quorum to 1");
+  expect(await world.get()).toMatchObject({ outcomes: [{ txId: "a" }], caughtUp: false, problem });
+  expect(world.feed.checks()).toMatchObject([{ name: "outcome feed", detail: problem }]);
+
+  world.lacksSecondProvider = false;
+  await world.start();
+  expect((await world.names()).sort()).toEqual(["abort c", "result a", "result b"]);
+  expect(await world.get()).toMatchObject({ caughtUp: true, problem: null });
 });
 
 test("an entry is served only once it is on disk, and a waiting reader then gets it", async () => {

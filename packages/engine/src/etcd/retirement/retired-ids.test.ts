@@ -12,7 +12,13 @@ import { CLUSTER, quietly } from "../../testing/fixtures.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** A new node. The contract holds 7 for "paid", and etcd knows nothing of it. */
-async function setUp({ mark = 1n, dataVersion = 3, fault = null, isFollowed = false } = {}) {
+async function setUp({
+  mark = 1n,
+  dataVersion = 3,
+  fault = null,
+  isFollowed = false,
+  lacksSecondProvider = false,
+} = {}) {
   const clock = new SimClock();
   const shared = new SharedTally({ clock });
   const store = new MemoryTallyStore(shared, { clock });
@@ -22,7 +28,11 @@ async function setUp({ mark = 1n, dataVersion = 3, fault = null, isFollowed = fa
   const chain = new MemoryChain({ cluster: CLUSTER, fault: () => fault }, { clock });
   const files = { index: memorySpentIndex(), journal: memoryVoteJournal(), outcomes: {} };
   const ids = new RetiredIds(
-    { clusterId: CLUSTER.set.clusterId, finality: { kind: "confirmations", blocks: 0 } },
+    {
+      clusterId: CLUSTER.set.clusterId,
+      finality: { kind: "confirmations", blocks: 0 },
+      lacksSecondProvider,
+    },
     { ...files, store, mark: store, chain, clock, ...quietly(), config: () => config },
   );
   await ids.open({});
@@ -61,6 +71,11 @@ test.each([1n, null])(
     expect([await ids.lookUp("paid", {}), await ids.lookUp("a", {})]).toEqual([7n, null]);
   },
 );
+
+test("the value of a retired id is withheld if only an untrusted provider gives it", async () => {
+  const { ids } = await setUp({ lacksSecondProvider: true });
+  expect([await ids.lookUp("paid", {}), await ids.lookUp("a", {})]).toEqual(["unverified", null]);
+});
 
 test("without index and chain a node signs nothing, commits nothing and denies no id", async () => {
   const { ids, abort, refusalOf } = await setUp({ fault: { fail: true } });

@@ -36,6 +36,10 @@ export interface RetiredIdsDependencies extends SpentKeysDependencies, Uses<"con
   readonly journal: Pick<VoteJournal, "get" | "hasGaps">;
 }
 
+export interface RetiredIdsOptions extends SpentKeysOptions {
+  readonly lacksSecondProvider?: boolean | undefined;
+}
+
 type Ballot = Pick<Vote, "txId" | "value">;
 
 const LOCK_OUT_POLL_MS = 5_000;
@@ -50,6 +54,7 @@ const LOCK_OUT_POLL_MS = 5_000;
  * contract, so if etcd then lacks the claim, it must have been removed.
  */
 export class RetiredIds {
+  readonly #options: RetiredIdsOptions;
   readonly #deps: RetiredIdsDependencies;
   readonly #spent: SpentKeys;
   /**
@@ -59,7 +64,8 @@ export class RetiredIds {
   readonly #followed = new Set<TxId>();
   #isOpen = false;
 
-  constructor(options: SpentKeysOptions, dependencies: RetiredIdsDependencies) {
+  constructor(options: RetiredIdsOptions, dependencies: RetiredIdsDependencies) {
+    this.#options = options;
     this.#deps = dependencies;
     this.#spent = new SpentKeys(options, dependencies);
   }
@@ -133,15 +139,20 @@ export class RetiredIds {
 
   /**
    * Returns the value of a retired id (one that is recorded on the chain and removed from etcd).
-   * Returns "unknown" if that can't be determined now, and null for any other id.
+   * Returns "unknown" if that can't be determined now, "unverified" if only an untrusted provider
+   * says so, and null for any other id.
    */
-  async lookUp(txId: TxId, options: AbortOptions): Promise<Value | "unknown" | null> {
+  async lookUp(
+    txId: TxId,
+    options: AbortOptions,
+  ): Promise<Value | "unknown" | "unverified" | null> {
     if (!this.#isRetiring || this.#followed.has(txId)) return null;
     const { spent, unknown } = await this.#spent.lookUp([txId]);
     const value = spent.get(txId);
     if (value === undefined) return unknown.has(txId) ? "unknown" : null;
     const { snapshot } = await this.#deps.store.read(txId, options);
-    return snapshot.claim === null ? value : null;
+    if (snapshot.claim !== null) return null;
+    return this.#options.lacksSecondProvider ? "unverified" : value;
   }
 
   /**

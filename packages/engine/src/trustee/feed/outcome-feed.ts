@@ -35,6 +35,11 @@ export interface FeedDependencies
   readonly readerJob: string;
 }
 
+export interface OutcomeFeedOptions extends FeedOptions {
+  /** If true, the feed serves the entries that it has, and adds none. */
+  readonly lacksSecondProvider: boolean;
+}
+
 export type FeedRead =
   | {
       readonly kind: "page";
@@ -62,6 +67,9 @@ const STUCK_MS = 30_000;
 /** How long a forged outcome is reported, in ms. Its entry keeps the flag for ever. */
 const FORGED_MS = 86_400_000;
 
+const SOLE_PROVIDER =
+  "the node has only one chain provider, which could invent a result, so the feed waits: add a second provider to chain.rpcUrls, or set chain.quorum to 1 if this one is your own node";
+
 const joined = (texts: readonly (string | null)[]): string | null =>
   texts.filter((text) => text !== null).join("; ") || null;
 
@@ -75,6 +83,7 @@ const joined = (texts: readonly (string | null)[]): string | null =>
  *     outcome journal ──────→ FeedAborts ───┘
  */
 export class OutcomeFeed implements Running {
+  readonly #options: OutcomeFeedOptions;
   readonly #deps: FeedDependencies;
   readonly #writer: FeedWriter;
   readonly #records: FeedRecords;
@@ -88,7 +97,8 @@ export class OutcomeFeed implements Running {
   /** When the tally last changed or was up to date, by the monotonic clock. */
   #followedAtMs: number | null = null;
 
-  constructor(options: FeedOptions, dependencies: FeedDependencies) {
+  constructor(options: OutcomeFeedOptions, dependencies: FeedDependencies) {
+    this.#options = options;
     this.#deps = dependencies;
     const { store, outcomes, listDecided, sources, isBehind = () => false } = dependencies;
     const writer = new FeedWriter(options, dependencies);
@@ -128,7 +138,9 @@ export class OutcomeFeed implements Running {
     await new Job(opening, this.#deps).run(untilOpen);
     if (options.signal.aborted) return;
     this.#state = "open";
-    const parts = [this.#records, this.#aborts, this.#search, this.#omissions];
+    const parts = this.#options.lacksSecondProvider
+      ? []
+      : [this.#records, this.#aborts, this.#search, this.#omissions];
     await runTogether([...parts, new Job(keeping, this.#deps)], options);
   }
 
@@ -216,6 +228,7 @@ export class OutcomeFeed implements Running {
 
   /** Leaves out a stuck log, which has a check and an alert of its own. */
   get #ownProblem(): string | null {
+    if (this.#options.lacksSecondProvider) return SOLE_PROVIDER;
     const { problems, readerJob } = this.#deps;
     const stale = this.#state === "open" ? this.#records.problem : null;
     const failures = problems.ofTasks(stale === null ? ALL_JOBS : [...ALL_JOBS, readerJob]);
