@@ -82,6 +82,13 @@ export {
   thresholdProblems,
   type Trustee,
 } from "./charter/charter.ts";
+export {
+  type Committee,
+  committeeOf,
+  safeThreshold,
+  thresholdAfter,
+  thresholdDanger,
+} from "./charter/threshold.ts";
 export type { LogRestart } from "./charter/restart.ts";
 export {
   DEFAULT_RULES,

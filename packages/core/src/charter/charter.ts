@@ -6,6 +6,7 @@ import { LIMITS } from "../limits.ts";
 import { err, ok, type Result, unwrap } from "../result.ts";
 import { type LogRestart, restartField } from "./restart.ts";
 import { type Rules, rulesProblems } from "./rules.ts";
+import { safeThreshold } from "./threshold.ts";
 import {
   bytes32Of,
   hashOfWords,
@@ -276,7 +277,7 @@ export interface FaultBounds {
 
 export function faultBounds(trusteeCount: number, threshold: number): FaultBounds {
   const warnings: string[] = [];
-  const recommended = Math.ceil((2 * trusteeCount) / 3);
+  const recommended = safeThreshold(trusteeCount);
   if (threshold * 2 <= trusteeCount)
     warnings.push(
       `threshold ${threshold} is at most half of ${trusteeCount} trustees: two different values could both reach it`,

@@ -45,7 +45,7 @@ it("a refused change says all problems at once, and what would do", () => {
   expect(problemsOf(addTrustee(FOUR, trustee(2, 3), withThreshold(9)))).toEqual([
     `t-2 is a trustee of epoch 1 already, with another key (${trustee(2).peerId}): replace it, or take another name`,
     `peer id ${trustee(3).peerId} is that of trustee t-3 already`,
-    "threshold 9 is more than the 5 trustees, so nothing could ever be decided; a threshold of 3 to 5 is more than half of 5, and 4 is recommended",
+    "threshold 9 is more than the 5 trustees, so nothing could ever be decided; a safe threshold for 5 is 4",
   ]);
   expect(problemsOf(addTrustee(FOUR, trustee(2), TERMS))).toEqual([
     "t-2 is a trustee of epoch 1 already, with this key",
@@ -55,7 +55,7 @@ it("a refused change says all problems at once, and what would do", () => {
     "trustee t-5: peer id does not belong to its public key",
   ]);
   expect(problemsOf(removeTrustee(charterOf(5, 5), SECOND, TERMS))).toEqual([
-    "threshold 5 is more than the 4 trustees, so nothing could ever be decided; a threshold of 3 to 4 is more than half of 4, and 3 is recommended",
+    "threshold 5 is more than the 4 trustees, so nothing could ever be decided; a safe threshold for 4 is 3",
   ]);
   expect(problemsOf(removeTrustee(charterOf(2, 2), trustee(9).nodeId, withThreshold(0)))).toEqual([
     "t-9 is not a trustee of epoch 1 (these are: t-1, t-2)",

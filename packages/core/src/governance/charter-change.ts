@@ -5,6 +5,7 @@ import { LIMITS } from "../limits.ts";
 import { err, type Result, unwrap } from "../result.ts";
 import type { LogRestart } from "../charter/restart.ts";
 import { RULES_VERSION, type Rules } from "../charter/rules.ts";
+import { safeThreshold } from "../charter/threshold.ts";
 
 /** The next charter, or the reasons why the change is invalid. */
 export type CharterChange = Result<Charter, readonly string[]>;
@@ -117,17 +118,14 @@ function next(
 }
 
 /**
- * Lists why N trustees and threshold t are not a valid combination, and suggests a valid threshold.
+ * Lists why N trustees and threshold t are not a valid combination, and suggests a safe threshold.
  */
 function problemsOf(trusteeCount: number, threshold: number): readonly string[] {
   const problems = thresholdProblems(trusteeCount, threshold);
   const countFits = trusteeCount >= 1 && trusteeCount <= LIMITS.trusteesMax;
   if (problems.length === 0 || !countFits) return problems;
-  const least = Math.floor(trusteeCount / 2) + 1;
-  const range = least === trusteeCount ? `${least}` : `${least} to ${trusteeCount}`;
-  const recommended = Math.ceil((2 * trusteeCount) / 3);
   return problems.map(
     (problem) =>
-      `${problem}; a threshold of ${range} is more than half of ${trusteeCount}, and ${recommended} is recommended`,
+      `${problem}; a safe threshold for ${trusteeCount} is ${safeThreshold(trusteeCount)}`,
   );
 }
