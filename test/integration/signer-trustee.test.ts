@@ -40,7 +40,7 @@ for (const order of ["etcd", "trustees"])
 
     const home = join(directory, "frida");
     const [gossip, port] = [`/ip4/127.0.0.1/tcp/${await freePort()}`, await freePort()];
-    const places = ["--out", home, "--like", cluster.nodes[0].configFile];
+    const places = ["--out", home, "--like", cluster.nodes[0].configFile, "--rpc", rpcUrl];
     const ports = ["--listen", gossip, "--api-port", String(port)];
     const key = ["--signer", signer.url, "--signer-address", signer.address];
     await quorate(["trustee", "create", "frida", ...places, ...ports, ...key]);
@@ -62,6 +62,9 @@ for (const order of ["etcd", "trustees"])
     const client = createNodeClient(frida);
     const everyone = [...cluster.nodes, frida];
 
+    // The threshold needs every trustee, so that nothing is signed without the remote key.
+    const CONSENT = ["--yes", "--unsafe-threshold"];
+
     /** The first one proposes, and the others approve. The last one pays for the transaction. */
     async function decide([first, ...others], ...words) {
       const file = join(directory, `${words[0]}.json`);
@@ -70,12 +73,15 @@ for (const order of ["etcd", "trustees"])
       let last = await by(first, "trustee", ...words);
       for (const node of others) {
         expect(last.inForce).toBe(false);
-        last = await by(node, "approve", file);
+        last = await by(node, "approve", file, ...CONSENT);
       }
       // The log holds a charter back until its newcomer has caught up.
       const approver = others.at(-1) ?? first;
       if (last.heldBack)
-        await soon(async () => (await by(approver, "approve", file)).inForce, 90_000).toBe(true);
+        await soon(
+          async () => (await by(approver, "approve", file, ...CONSENT)).inForce,
+          90_000,
+        ).toBe(true);
       for (const node of everyone)
         await soon(() => createNodeClient(node).status(), 90_000).toMatchObject({
           charter: last.fingerprint,
@@ -84,7 +90,14 @@ for (const order of ["etcd", "trustees"])
     }
 
     const all = String(everyone.length);
-    await decide(cluster.nodes, "add", join(home, "card.json"), "--threshold", all);
+    await decide(
+      cluster.nodes,
+      "add",
+      join(home, "card.json"),
+      "--threshold",
+      all,
+      "--unsafe-threshold",
+    );
     expect(await quorate(["doctor", "--config", frida.configFile])).toMatch(/EVM signer +ok/);
 
     isDown = true;

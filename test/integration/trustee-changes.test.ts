@@ -61,10 +61,11 @@ const by = (number: Trustee, argv: readonly string[], notes?: string[]) =>
   quorate([...argv, "--config", nodeAt(number - 1).configFile], notes);
 
 /** The first proposes, the others approve. @returns what the last one was told */
-async function decide(argv: string[], [first, second, last]: [Trustee, Trustee, Trustee]) {
+async function decide(argv: string[], [first, ...others]: [Trustee, ...Trustee[]]) {
   const { fingerprint } = JSON.parse(await by(first, ["trustee", ...argv, "--json"]));
-  await by(second, ["approve", fingerprint]);
-  return await by(last, ["approve", fingerprint]);
+  let told = "";
+  for (const number of others) told = await by(number, ["approve", fingerprint]);
+  return told;
 }
 
 test("a new node has no connection and no say until it is admitted", async () => {
@@ -89,12 +90,12 @@ test("once admitted it votes and its vote counts", async () => {
   const add = ["add", join(home, "card.json")];
   expect(await by(1, ["trustee", ...add, "--dry-run"])).toContain("a dry run");
   const added = await decide(add, [1, 2, 3]);
-  expect(added).toMatch(/^changes +\+trustee-5, threshold 3 of 4 → 3 of 5$/m);
+  expect(added).toMatch(/^changes +\+trustee-5, threshold 3 of 4 → 4 of 5$/m);
   expect(added).toContain("in force since block");
   await soon(async () => (await node(5).status()).ready, JOIN_MS_MAX).toBe(true);
   await knowsEpoch(2, 2);
-  await votes("new", [5, 1, 2]);
-  expect(await end("new")).toBe("CONFIRMED in epoch 2 by 125");
+  await votes("new", [5, 1, 2, 3]);
+  expect(await end("new")).toBe("CONFIRMED in epoch 2 by 1235");
 });
 
 test("what opened before keeps its trustees and its threshold", async () => {
@@ -110,9 +111,9 @@ test("what opened before keeps its trustees and its threshold", async () => {
 });
 
 test("a removed trustee is waited for, its vote counts on what was open and on nothing new", async () => {
-  await votes("new", [3, 4]);
-  await votes("in-flight", [2, 5]);
-  await decide(["remove", "trustee-1"], [2, 3, 4]);
+  await votes("new", [4]);
+  await votes("in-flight", [2, 3, 5]);
+  await decide(["remove", "trustee-1"], [1, 2, 3, 4]);
   await knowsEpoch(4, 3);
   await knowsEpoch(1, 3);
   await expect(node(1).vote("after", "7")).rejects.toMatchObject({
@@ -123,10 +124,10 @@ test("a removed trustee is waited for, its vote counts on what was open and on n
   const draining = by(2, ["trustee", "drain", "trustee-1"], notes);
   await soon(() => notes.join(), 20_000).toContain("that need trustee-1: 1");
   await votes("in-flight", [1]);
-  expect(await end("in-flight")).toBe("CONFIRMED in epoch 2 by 125");
+  expect(await end("in-flight")).toBe("CONFIRMED in epoch 2 by 1235");
   expect(await draining).toContain("nothing needs trustee-1 any more");
   const listed = await by(2, ["trustee", "list", "--epochs"]);
-  expect(listed).toMatch(/^2 +3 of 5 +\+trustee-5, /m);
+  expect(listed).toMatch(/^2 +4 of 5 +\+trustee-5, /m);
   expect(listed).toMatch(/^3 +3 of 4 +-trustee-1, /m);
 });
 

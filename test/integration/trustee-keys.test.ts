@@ -80,6 +80,6 @@ for (const order of ["etcd", "trustees"])
       ),
     );
     const file = join(directory, "proposal.json");
-    for (const node of others) await by(node, "approve", file, "--out", file);
+    for (const node of others) await by(node, "approve", file, "--yes", "--out", file);
     await soon(() => client.status(), 90_000).toMatchObject({ charter: fingerprint });
   });

@@ -88,6 +88,8 @@ test("a newcomer is admitted by the usual commands, replays the log, and serves 
     home("frida"),
     "--like",
     first.configFile,
+    "--rpc",
+    servers.anvil.rpcUrl,
     ...place,
   ]);
   copyFileSync(home("charter.json"), home("frida", "charter.json"));
@@ -114,7 +116,7 @@ test("a newcomer is admitted by the usual commands, replays the log, and serves 
   await soon(async () => (await createNodeClient(frida).status()).ready, 60_000).toBe(true);
   // Five need four, so the log needs the newcomer.
   await last.stop();
-  await vote("e", [first, second, frida]);
+  await vote("e", [first, second, third, frida]);
   await soon(() => statusAt(frida, "e")).toBe("CONFIRMED");
   const audit = [
     "audit",

@@ -415,7 +415,16 @@ describe("a trustee's check", () => {
     rmSync(join(copy.home(ONE), "old-ids.txt"));
     expect(await quorate(...copy.join(ONE))).toMatchObject({ outcome: "restored" });
     const like = ["--like", join(copy.home(ONE), "node.json"), "--address", "/dns4/frida/tcp/1"];
-    await quorate("trustee", "create", "frida", ...like, "--out", copy.home("frida"));
+    await quorate(
+      "trustee",
+      "create",
+      "frida",
+      ...like,
+      "--rpc",
+      "http://127.0.0.1:8545",
+      "--out",
+      copy.home("frida"),
+    );
     expect([listOf(ONE), listOf("frida")]).toEqual([list, list]);
   });
 

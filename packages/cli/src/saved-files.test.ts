@@ -25,7 +25,7 @@ const at = useScratch();
 
 beforeAll(async () => {
   await done("trustee", "create", "ada", "--out", at("ada"));
-  await done("cluster", "create", at("ada/card.json"), "--threshold", "1", "--out", at("c"));
+  await done("cluster", "create", "--trustees", "1", "--out", at("c"));
   const certificate = {
     format: "quorate-certificate/1",
     kind: "results",
@@ -45,7 +45,7 @@ const settingsBy = (schema) => (file) => {
 
 /** Each kind of file, its reader, and the name in its mark. */
 const KINDS = [
-  ["c/ada/node.json", settingsBy(nodeSchema), "configuration"],
+  ["c/trustee-1/node.json", settingsBy(nodeSchema), "configuration"],
   ["c/submitter/submitter.json", settingsBy(submitterSchema), "configuration"],
   ["ada/card.json", readCard, "card"],
   ["c/charter.json", readCharterFile, "charter"],

@@ -89,14 +89,16 @@ describe("a planned cluster", () => {
     }
   });
 
-  it("made of cards holds no trustee's key, and no token for a node", () => {
+  it("made of cards holds no trustee's key, and no token or endpoint for a node", () => {
     const trustees = ["anna", "ben"].map((name) => memberOf(name).trustee);
     const made = plan(trustees, 2);
     expect(made.charter.trustees).toEqual(trustees);
     const paths = made.files.map((file) => file.path);
     expect(paths.filter((path) => path.endsWith(".key"))).toEqual(["submitter/submitter.key"]);
     expect(paths.filter((path) => /^ben.*token/.test(path))).toEqual(["ben/submitter.token"]);
-    expect(nodeIn(made, "ben/node.json").nodeId).toBe("ben");
+    const ben = JSON.parse(contentOf(made, "ben/node.json"));
+    expect(ben.nodeId).toBe("ben");
+    expect(ben.chain).not.toHaveProperty("rpcUrls");
   });
 
   it("keeps every key in a secret file and none anywhere else", () => {

@@ -26,9 +26,18 @@ import type { AddressPlan, NodeAddresses } from "./addresses.ts";
 import { type Member, makeEvmKey, makeMember } from "./member.ts";
 import { configFile, jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";
 
-/** The chain's settings, as they appear in configuration files. */
-export interface ChainPlace {
+/** In a cluster's directory in BFT mode: the operator's own settings, which no trustee receives. */
+export const OPERATOR_FILE = "operator.json";
+
+/** One party's chain endpoints. Their URLs may hold its API keys. */
+export interface Endpoints {
   readonly rpcUrls: readonly string[];
+  /** 1 if that party trusts a sole provider. */
+  readonly quorum?: 1;
+}
+
+/** The chain's settings, as they appear in configuration files. */
+export interface ChainPlace extends Endpoints {
   readonly chainId: number;
   /** When a block counts as final: a block tag, or a number of confirmations. */
   readonly finality: "finalized" | "safe" | number;
@@ -54,7 +63,10 @@ export interface ClusterRequest {
    * submitter.
    */
   readonly servers: { readonly etcdHosts: readonly string[]; readonly postgresUrl: string } | null;
+  /** Its endpoints are the operator's. A node gets them only if this machine holds the node's keys. */
   readonly chain: ChainPlace;
+  /** The file with the headers of those endpoints. Each configuration that has them gets a copy. */
+  readonly rpcHeaders?: PlannedFile | undefined;
   readonly feeCapGwei?: number | undefined;
   readonly logLevel: "error" | "warn" | "info" | "debug";
 }
@@ -135,37 +147,53 @@ export function planCluster(
   const feeCap =
     request.feeCapGwei === undefined ? {} : { sender: { feeCapGwei: request.feeCapGwei } };
   const charterFile = jsonFile("charter.json", charterToJson({ charter, signatures: [] }));
+  const { rpcHeaders } = request;
+  const withEndpoints = (path: string, config: object): readonly PlannedFile[] =>
+    rpcHeaders === undefined
+      ? [configFile(path, config)]
+      : [configFile(path, { ...config, rpcHeadersFile: rpcHeaders.path }), rpcHeaders];
+  const ownsNodes = typeof given === "number";
+  const nodeFile = (config: object): readonly PlannedFile[] =>
+    ownsNodes
+      ? withEndpoints("node.json", config)
+      : [configFile("node.json", { ...config, ...withoutSecrets(place) })];
   const nodeFiles = members.flatMap(({ trustee: { nodeId }, files }, i) => {
     const own = plan.nodes[i];
     if (own === undefined) throw new Error(`${nodeId} has no address`);
     const config = { ...nodeConfig(nodeId, { place, addresses: own }), log };
     if (servers === null)
-      return below(nodeId, [
-        configFile("node.json", { ...config, ...feeCap }),
-        charterFile,
-        NEW_LOG,
-        ...files,
-      ]);
-    return below(nodeId, [
-      configFile("node.json", { ...config, submitter: submitterOf(plan, own) }),
-      ...files,
-    ]);
+      return below(nodeId, [...nodeFile({ ...config, ...feeCap }), charterFile, NEW_LOG, ...files]);
+    return below(nodeId, [...nodeFile({ ...config, submitter: submitterOf(plan, own) }), ...files]);
   });
   const submitterFiles = servers && [
-    configFile("submitter/submitter.json", {
-      ...place,
-      postgres: { url: servers.postgresUrl },
-      ...feeCap,
-      keyFile: "submitter.key",
-      api: plan.submitterApi,
-      log,
-    }),
-    secretFile("submitter/submitter.key", submitter.key),
+    ...below("submitter", [
+      ...withEndpoints("submitter.json", {
+        ...place,
+        postgres: { url: servers.postgresUrl },
+        ...feeCap,
+        keyFile: "submitter.key",
+        api: plan.submitterApi,
+        log,
+      }),
+      secretFile("submitter.key", submitter.key),
+    ]),
     ...readers.map(({ nodeId, token }) => secretFile(`${nodeId}/submitter.token`, token)),
     ...below("submitter", tokenFiles("operate", guests)),
   ];
-  const files = [charterFile, ...nodeFiles, ...(submitterFiles ?? [])];
+  const { rpcUrls, quorum } = chain;
+  const operatorFiles = ownsNodes
+    ? []
+    : withEndpoints(OPERATOR_FILE, { chain: { rpcUrls, quorum } });
+  // In etcd mode the submitter's configuration has the operator's endpoints.
+  const files = [charterFile, ...nodeFiles, ...(submitterFiles ?? operatorFiles)];
   return ok({ charter, place, submitterAddress: submitter.address, files });
+}
+
+/** The shared settings whose URLs may hold the operator's keys and passwords, without those. */
+function withoutSecrets({ chain, etcd }: ClusterPlace): object {
+  const { rpcUrls: _urls, quorum: _quorum, ...shared } = chain;
+  const hosts = etcd?.hosts.map((host) => new URL(host).origin);
+  return { chain: shared, ...(hosts && { etcd: { hosts } }) };
 }
 
 /**

@@ -10,7 +10,9 @@ export {
 export {
   type ClusterPlace,
   type ClusterRequest,
+  type Endpoints,
   nodeIdsOf,
+  OPERATOR_FILE,
   planCluster,
   planJoin,
 } from "./cluster-plan.ts";

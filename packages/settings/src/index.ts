@@ -2,6 +2,7 @@ export { createCharterFile } from "./charter/charter-file.ts";
 export { envNameOf } from "./environment.ts";
 export { readFirstCharter } from "./charter/first-charter.ts";
 export { describeProblems, loadSettings } from "./load-settings.ts";
+export type { Problem } from "./problem.ts";
 export { type ObserverSettings, observerSchema } from "./observer/schema.ts";
 export { findExposures, type ProcessSettings, refuseExposures } from "./plain-text.ts";
 export { readExisting, replaceFile } from "./replace-file.ts";

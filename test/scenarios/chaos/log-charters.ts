@@ -169,10 +169,10 @@ async function admitLearner(context: ScenarioContext) {
   assert.equal((await approve(third, fingerprint)).inForce, true);
   await adopted(4, stage.honest);
   await until("the newcomer to be ready", async () => (await fetch(`${newcomer.url}/ready`)).ok);
-  await stage.vote("after", [first, second, newcomer]);
+  await stage.vote("after", [first, second, third, newcomer]);
   await stage.reached("after", "confirmed");
   await fourth.start({ signal: context.signal });
-  await stage.vote("after", [third, fourth]);
+  await stage.vote("after", [fourth]);
   const { figures } = await stage.close();
   return { problems: stage.problems, detail: figures };
 }

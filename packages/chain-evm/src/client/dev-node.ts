@@ -28,6 +28,13 @@ export class DevNode {
     this.#clock = clock;
   }
 
+  /** Whether the endpoint answers as Hardhat, Anvil or Ganache does. False if it does not answer. */
+  async isDevelopmentNode(): Promise<boolean> {
+    return (
+      typeof (await this.#try("hardhat_getAutomine")) === "boolean" || (await this.#isGanache())
+    );
+  }
+
   /**
    * Whether the node mines blocks only when it receives a transaction. False if that can't be
    * determined.
@@ -37,8 +44,7 @@ export class DevNode {
     if (automine === true) return true;
     // Ganache does not report its mining mode. Assuming on-demand mining is safe, because Ganache
     // has no reorgs in any mode.
-    const client = await this.#try("web3_clientVersion");
-    if (typeof client === "string" && client.startsWith("Ganache")) return true;
+    if (await this.#isGanache()) return true;
     const head = await this.#try("eth_getBlockByNumber", ["latest", false]);
     return isRecord(head) && this.#clock.nowMs() - 1_000 * Number(head["timestamp"]) > STILL_MS;
   }
@@ -68,6 +74,11 @@ export class DevNode {
           throw passing("RPC_UNREACHABLE", `${this.#label}: ${error.message}`, error);
       }
     return false;
+  }
+
+  async #isGanache(): Promise<boolean> {
+    const client = await this.#try("web3_clientVersion");
+    return typeof client === "string" && client.startsWith("Ganache");
   }
 
   #try(method: string, params: readonly unknown[] = []): Promise<unknown> {

@@ -23,7 +23,7 @@ import { httpUrls, parsedBy, TX } from "../shell/options.ts";
 import { depositHint } from "./render/deposit-hint.ts";
 import { fields } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
-import { chainIdAt, DEVELOPMENT_CHAINS, type Finality, finalityFrom } from "../shell/chains.ts";
+import { chainIdAt, type Finality, finalityFrom, isDevelopmentChain } from "../shell/chains.ts";
 import { waitFor } from "./voting/wait-for.ts";
 import { type CommandContext } from "../shell/context.ts";
 
@@ -207,7 +207,7 @@ async function findPlace(given: ValuesOf<typeof PLACE>, context: CommandContext)
   if (rpc === undefined || contract === undefined || clusterId === undefined)
     throw usageError("give all of --rpc, --contract and --cluster-id");
   const chainId = await chainIdAt(rpc);
-  const usual = DEVELOPMENT_CHAINS.includes(chainId) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
+  const usual = (await isDevelopmentChain(chainId, rpc)) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
   return {
     rpcUrls: rpc,
     chainId,

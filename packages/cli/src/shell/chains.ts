@@ -1,15 +1,28 @@
 import { lookAtChain } from "@quorate/chain-evm";
+import { DevNode } from "@quorate/chain-evm/internal";
 import { type ClusterRequest, toolDependencies } from "@quorate/provision";
 import { InvalidArgumentError } from "commander";
 import { CliError, messageOf } from "./failure.ts";
 
 const TIMEOUT_MS = 10_000;
 
-/**
- * The chain ids of Anvil and Hardhat, and of older development tools. These chains are disposable,
- * so shallow finality and frequent polling cause no warning.
- */
+/** The chain ids of Anvil and Hardhat, and of older development tools. */
 export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
+
+/**
+ * Whether a chain is disposable, so that shallow finality and frequent polling do no harm. The id
+ * alone does not show that, because many private networks keep 1337. Nor do the endpoints' methods
+ * alone, because a provider of a public chain could answer them falsely.
+ */
+export async function isDevelopmentChain(
+  chainId: number,
+  rpcUrls: readonly string[],
+): Promise<boolean> {
+  if (!DEVELOPMENT_CHAINS.includes(chainId) || rpcUrls.length === 0) return false;
+  const nodes = rpcUrls.map((url) => new DevNode(url, toolDependencies()));
+  const answers = await Promise.all(nodes.map((node) => node.isDevelopmentNode()));
+  return answers.every(Boolean);
+}
 
 export type Finality = ClusterRequest["chain"]["finality"];
 

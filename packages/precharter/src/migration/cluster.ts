@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { copyFile, link, mkdir, rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import type { Bytes32, Charter } from "@quorate/core";
+import { type Bytes32, type Charter, committeeOf } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
 import { writeCluster } from "@quorate/provision";
 import { MigrationError, must } from "../errors.ts";
@@ -20,7 +20,7 @@ import { readTrustees } from "../source/trustees.ts";
 import { requireNew, scratchFor, syncFile } from "./directories.ts";
 import { openHandover } from "./handover.ts";
 import { type Choices, chooseMembers, oldSchemaOf, type Plan, planNewCluster } from "./plan.ts";
-import { changedTerms } from "./terms.ts";
+import { changedTerms, type ThresholdCheck } from "./terms.ts";
 
 export interface ClusterRequest extends Choices {
   readonly old: OldSubmitter;
@@ -32,6 +32,7 @@ export interface ClusterRequest extends Choices {
    */
   readonly handovers: readonly string[];
   readonly out: string;
+  readonly checkThreshold: ThresholdCheck;
   readonly dryRun: boolean;
 }
 
@@ -109,6 +110,7 @@ export async function migrateCluster(
   const precharter = { oldIdsSha256, banned: bans.map(({ peerId }) => peerId) };
   const threshold = request.threshold ?? trustees.set.threshold;
   const plan = planNewCluster(old, members, { ...request, threshold, precharter });
+  if (!isRepeated) request.checkThreshold(committeeOf(plan.charter), committeeOf(trustees.set));
   const facts = {
     oldIdsSha256,
     oldContract: contractAddress,

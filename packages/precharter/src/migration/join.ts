@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Charter, Trustee } from "@quorate/core";
+import { type Charter, committeeOf, type Trustee } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
 import { MigrationError, must } from "../errors.ts";
 import { loadClusterFile } from "../evidence/trustee-set.ts";
@@ -26,7 +26,7 @@ import {
 } from "./node-files.ts";
 import { readOwnCard } from "./prepare.ts";
 import { type Review, reviewIds, reviewMembers } from "./review.ts";
-import { changedTerms, changedTrustees } from "./terms.ts";
+import { changedTerms, changedTrustees, type ThresholdCheck } from "./terms.ts";
 
 export interface JoinRequest {
   readonly old: OldNode;
@@ -36,6 +36,9 @@ export interface JoinRequest {
   readonly out: string;
   /** The URLs of this trustee's own RPC endpoints. */
   readonly rpc: readonly string[];
+  /** 1 if this trustee trusts a sole provider. */
+  readonly quorum?: 1 | undefined;
+  readonly checkThreshold: ThresholdCheck;
   /** A backup to read instead of the old etcd. */
   readonly backup?: string | undefined;
   /** An old `cluster.json` that this trustee trusts. */
@@ -79,7 +82,8 @@ export async function joinCluster(request: JoinRequest, say: Progress): Promise<
       `${out} has joined charter ${joined.fingerprint} already. Two clusters could each pay the same new id. If that cluster has been abandoned, prepare a new directory`,
     );
   const { trustee: self, address } = readOwnCard(old, out);
-  const files = planNodeFiles(old, folder, charter, { rpcUrls: request.rpc, address });
+  const { rpc: rpcUrls, quorum } = request;
+  const files = planNodeFiles(old, folder, charter, { rpcUrls, quorum, address });
   const journals = journalsOf(old);
   const review = await reviewAll(request, { charter, list, journals, self, files }, say);
   const outcome = await outcomeOf(review, request, charter);
@@ -144,7 +148,7 @@ interface Reviewed extends Migrated {
 }
 
 async function reviewAll(
-  { old, out, folder, backup, cluster, rpc, fromBlock, toBlock }: JoinRequest,
+  { old, out, folder, backup, cluster, rpc, fromBlock, toBlock, checkThreshold }: JoinRequest,
   { charter, list, journals, self, files }: Reviewed,
   say: Progress,
 ): Promise<Review> {
@@ -177,6 +181,8 @@ async function reviewAll(
     faults.push("the list of old ids and the charter name different chains");
   if (String(header.bans.map(({ peerId }) => peerId)) !== String(charter.precharter?.banned))
     faults.push("the list of old ids and the charter name different bans");
+  if (faults.length === 0)
+    checkThreshold(committeeOf(charter), committeeOf(trusted ?? trustees.set));
   const changes = [
     ...changedTrustees(trustees.set, trusted),
     ...changedTerms(charter, trustees, protocol),

@@ -61,12 +61,19 @@ export interface NodeFiles {
   readonly changes: readonly string[];
 }
 
+/** The settings that the trustee chooses, whatever the operator's folder says. */
+interface OwnChoices {
+  readonly rpcUrls: readonly string[];
+  readonly quorum: 1 | undefined;
+  readonly address: string | null;
+}
+
 /** Merges a node's old settings with those in the operator's folder. */
 export function planNodeFiles(
   old: OldNode,
   folder: string,
   charter: Charter,
-  { rpcUrls, address }: { readonly rpcUrls: readonly string[]; readonly address: string | null },
+  { rpcUrls, quorum, address }: OwnChoices,
 ): NodeFiles {
   requireFileIn(folder, NODE_FILE, `the folder "${old.settings.nodeId}" that the operator sent`);
   const offered = readSettings(join(folder, NODE_FILE));
@@ -79,6 +86,7 @@ export function planNodeFiles(
     );
   const settings = new Map([...offered].filter(([path]) => FROM_OPERATOR.includes(path)));
   settings.set("chain.rpcUrls", rpcUrls).set("keyFile", "node.key").set("evmKeyFile", "evm.key");
+  if (quorum !== undefined) settings.set("chain.quorum", quorum);
   const names = ["charter.json"];
   for (const [setting, name] of Object.entries(CREDENTIALS)) {
     if (!offered.has(setting)) continue;

@@ -27,6 +27,8 @@ export interface Choices {
   readonly etcd?: readonly string[] | undefined;
   readonly postgres?: string | undefined;
   readonly rpc?: readonly string[] | undefined;
+  /** 1 if the operator trusts a sole provider. */
+  readonly quorum?: 1 | undefined;
   /** Old trustees to leave out of the new cluster. */
   readonly without: readonly string[];
 }
@@ -117,6 +119,7 @@ export function planNewCluster(
       servers: choices.order === "etcd" ? servers : null,
       chain: {
         rpcUrls: choices.rpc ?? chain.rpcUrls,
+        ...(choices.quorum && { quorum: choices.quorum }),
         chainId,
         // Leave the default out, because a given `pollMs` also fixes the pace while idle.
         ...(pollMs !== 1_000 && { pollMs }),

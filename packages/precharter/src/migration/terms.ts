@@ -1,7 +1,10 @@
-import type { Charter } from "@quorate/core";
+import type { Charter, Committee } from "@quorate/core";
 import type { TrusteeSet } from "../evidence/trustee-set.ts";
 import type { OldNode } from "../source/configuration.ts";
 import type { OldTrustees } from "../source/trustees.ts";
+
+/** Throws if the new cluster's trustees and threshold must not replace the old cluster's. */
+export type ThresholdCheck = (next: Committee, before: Committee) => void;
 
 /**
  * How the first charter differs from the old cluster, one sentence per difference. A proven ban is

@@ -120,8 +120,8 @@ test("a key is private, and is never written over", async () => {
   expect(statSync(file).mode & 0o777).toBe(0o600);
 });
 
-test("a cluster of 64 bits is told at its creation that it is no bridge's, and is refused", async () => {
-  expect((await createCluster("narrow")).stderr).toContain("--value-bits 256 --deadline-ms 15m");
+test("a cluster of 64 bits is refused", async () => {
+  await createCluster("narrow", "--value-bits", "64");
   const { deploy } = await newPayer();
   expect(await deploy(save("narrow.json", written), "--cluster", scratch("narrow"))).toMatchObject(
     failure(2, "64-bit"),

@@ -1,19 +1,21 @@
+import { existsSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { readWords } from "@quorate/chain-evm/internal/bridge";
 import { type Charter, valueBitsOf } from "@quorate/core";
+import { loadClusterFile } from "@quorate/files/internal";
 import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
 import { check, type DoctorCheck, notChecked } from "../../doctor/check.ts";
 import { flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
-import { usageError } from "../../shell/failure.ts";
+import { must, usageError } from "../../shell/failure.ts";
 import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
 import type { BridgeChains } from "./bridge-chains.ts";
 import { type BridgeFile, isStrict, refusal } from "../bridge-file.ts";
 import type { Account } from "./funds.ts";
 
 export const CLUSTER = flag(
-  "--cluster <dir>",
-  "the directory that `cluster create` made",
-  directoryOf,
+  "--cluster <path>",
+  "the cluster's public cluster.json, or the directory that `cluster create` made",
 );
 
 /** The cluster's identity, which must match the bridge file. */
@@ -31,24 +33,54 @@ export interface BridgeCluster extends ClusterFacts {
   readonly payers: readonly Account[];
 }
 
+interface FoundCluster extends ClusterFacts {
+  readonly charter: Charter;
+  readonly hasSubmitter: boolean;
+}
+
+/** Reads `--cluster`. Only the operator has the directory, which may hold secrets. */
+async function readCluster(path: string): Promise<FoundCluster> {
+  const publicFile = findPublicFile(path);
+  if (publicFile === null) {
+    const { charter, settings, configs } = await openClusterDirectory(directoryOf(path), "chain");
+    const { clusterId, chain } = settings;
+    return { clusterId, chain, charter, hasSubmitter: configs.has("submitter") };
+  }
+  const { charter, chain, servers } = must(loadClusterFile(publicFile));
+  return {
+    clusterId: charter.clusterId,
+    chain: { chainId: charter.chainId, contractAddress: chain.contractAddress },
+    charter,
+    hasSubmitter: servers !== null,
+  };
+}
+
+/** The `cluster.json` that a path names, under any name. Null for the operator's directory. */
+function findPublicFile(path: string): string | null {
+  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+  if (isFile) return path.endsWith("charter.json") ? null : path;
+  const inside = join(path, "cluster.json");
+  return existsSync(inside) && !existsSync(join(path, "charter.json")) ? inside : null;
+}
+
 /** @throws CliError if the cluster can't serve a bridge, or is not the one that the file names */
-export async function openCluster(directory: string, file: BridgeFile): Promise<BridgeCluster> {
-  const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
+export async function openCluster(path: string, file: BridgeFile): Promise<BridgeCluster> {
+  const { hasSubmitter, ...cluster } = await readCluster(path);
+  const { charter } = cluster;
   if (valueBitsOf(charter) !== 256)
     throw usageError(
-      `the cluster in ${directory} has 64-bit values, which are too small for a hash and can't be widened. Create a new cluster from the same cards: ${COMMAND} cluster create --value-bits 256`,
+      `the cluster in ${path} has 64-bit values, which are too small for a hash and can't be widened. Create a new cluster from the same cards: ${COMMAND} cluster create`,
     );
-  insistOnCluster(file, settings, directory);
+  insistOnCluster(file, cluster, path);
   const trustees = charter.trustees.map(
     ({ nodeId, evmAddress }): Account => ({ role: "trustee", name: nodeId, address: evmAddress }),
   );
   refuseCharterKeys(file, trustees);
-  const { clusterId, chain } = settings;
-  return { clusterId, chain, charter, trustees, payers: configs.has("submitter") ? [] : trustees };
+  return { ...cluster, trustees, payers: hasSubmitter ? [] : trustees };
 }
 
 /**
- * The cluster's current threshold. Its directory holds only the first charter, so that charter's
+ * The cluster's current threshold. `--cluster` gives only the first charter, so that charter's
  * threshold is used only while it is still in force at the recorder.
  * @param given the value of `--threshold`
  * @returns null if the threshold is unknown

@@ -57,13 +57,9 @@ interface Warning {
   readonly text: string;
 }
 
-/**
- * Warnings about a charter, and about the change from `before`. A warning is `loud` if money is at
- * risk.
- */
-export function warningsOf(charter: Charter, before?: Charter): readonly Warning[] {
-  if (before === undefined) return sizeWarnings(charter);
-  return [...sizeWarnings(charter), ...abortWarnings(before, charter), finalityWarning(before)];
+/** Warnings about a change of charter. A warning is `loud` if money is at risk. */
+export function warningsOf(charter: Charter, before: Charter): readonly Warning[] {
+  return [...abortWarnings(before, charter), finalityWarning(before)];
 }
 
 /** Every change delays aborts, even one that only lifts a ban. */
@@ -82,24 +78,10 @@ function abortWarnings(before: Charter, { threshold, signers }: Charter): readon
   const unsigned = before.trustees.length - signaturesNeeded("aborts", before);
   const free = Math.min(unsigned, stayed) + signers.length - stayed;
   if (threshold > free) return [];
-  const advice =
-    free < signers.length ? `use ${free + 1} or more` : "change fewer trustees at a time";
-  const text = `an id that was aborted under charter ${before.epoch} could still be paid by new trustees and those who did not sign the abort (up to ${free} together): a threshold of ${threshold} is enough for that; ${advice}`;
+  // A threshold that needs every trustee would be refused.
+  const advice = free + 1 < signers.length ? `; ${free + 1} or more prevents that` : "";
+  const text = `an id that was aborted under charter ${before.epoch} could still be paid by new trustees and those who did not sign the abort (up to ${free} together): a threshold of ${threshold} is enough for that${advice}`;
   return [{ loud: true, text }];
-}
-
-function sizeWarnings(charter: Charter): readonly Warning[] {
-  const total = charter.trustees.length;
-  const loud = charter.threshold * 2 <= total;
-  const advice = loud ? `; use a threshold of ${Math.floor(total / 2) + 1} or more` : "";
-  const bounds = faultBounds(total, charter.threshold).warnings.map((text) => ({
-    loud,
-    text: `${text}${advice}`,
-  }));
-  if (quorumOf(charter) < total) return bounds;
-  const ends = charter.threshold === total ? "results and changes" : "changes";
-  const text = `all ${total} trustees must sign: one lost machine ends ${ends} for good`;
-  return [...bounds, { loud: false, text }];
 }
 
 export function boundsText({ trustees, threshold }: Charter): string {

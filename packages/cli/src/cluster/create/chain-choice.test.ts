@@ -14,6 +14,7 @@ const hex = (number: number): string => `0x${number.toString(16)}`;
 async function rpcOf(chain: typeof MAINNET): Promise<readonly string[]> {
   const host = await serveRpc((method, [tag = ""]) => {
     if (method === "eth_chainId") return hex(chain.id);
+    if (method === "hardhat_getAutomine") return chain.automine ?? null;
     if (method === "eth_syncing") return chain.syncing ?? false;
     if (method === "eth_estimateGas") return chain.estimate ?? hex(1_500_000);
     if (tag === "finalized" && !chain.final) return null;
@@ -128,21 +129,11 @@ test("trustees on machines of their own are never told that a server is on 127.0
   expect(stderr).toMatch(/--etcd is missing.*\n.*--rpc is missing/);
 });
 
-test.each([
-  ["http://u:s3cret@HOST", true],
-  ["http://HOST/?apikey=s3cret", true],
-  ["http://HOST/v3/s3cret0123456789abcdef", true],
-  ["http://HOST/ext/bc/C/rpc", false],
-])("an access key that goes into the trustees' files is warned of: %s", async (url, isWarned) => {
-  const { host } = new URL((await rpcOf(MAINNET))[1]);
-  const { said } = await create("--rpc", url.replace("HOST", host));
-  expect(said.includes(`the URL of ${host} seems to hold an access key`)).toBe(isWarned);
-  expect(said).not.toContain("no URL of the submitter");
-});
-
-test("a node that gets no URL of the submitter is named", async () => {
-  await done("trustee", "create", "emil", "--address", "/ip4/192.0.2.5/tcp/4001", "--out", at("e"));
-  const words = ["cluster", "create", at("e/card.json"), "-t", "1", "--out", at("y")];
-  const { stderr } = await quorate(...words, "--etcd=http://192.0.2.1", ...(await rpcOf(MAINNET)));
-  expect(stderr).toContain("note: the node.json of emil has no URL of the submitter");
+test("a private network with chain id 1337 is no development chain, but a Hardhat node is", async () => {
+  const network = await create(...(await rpcOf({ ...MAINNET, id: 1_337 })));
+  expect(network.chosen).toMatchObject({ finality: "finalized", pollMs: 4_000 });
+  const hardhat = await create(...(await rpcOf({ ...MAINNET, id: 1_337, automine: true })));
+  expect(hardhat.chosen).toMatchObject({ finality: 0, pollMs: 250 });
+  const pretender = await create(...(await rpcOf({ ...MAINNET, automine: true })));
+  expect(pretender.chosen).toMatchObject({ finality: "finalized" });
 });

@@ -5,7 +5,7 @@ import { ChainError } from "@quorate/ports";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
 import { IDLE_POLL_MS } from "@quorate/settings/internal";
 import { systemClock } from "@quorate/telemetry";
-import { DEVELOPMENT_CHAINS, type Finality } from "../../shell/chains.ts";
+import { type Finality, isDevelopmentChain } from "../../shell/chains.ts";
 import { messageOf, usageError } from "../../shell/failure.ts";
 
 /** Settings that suit a chain. `why` has the reasons, for display. */
@@ -46,8 +46,6 @@ export async function chooseChain(given: {
   const look = await askFirst(given.rpc, given.valueBits);
   if ("recorder" in look && look.recorder.kind === "unsupported")
     throw usageError(`chain ${look.chainId} can't run the contract: ${look.recorder.why}`);
-  if (given.chainId !== undefined && DEVELOPMENT_CHAINS.includes(given.chainId))
-    return await forDevelopment(given.chainId, "problem" in look ? [] : given.rpc, given.finality);
   const where = given.rpc.map(hostOf).join(", ");
   if ("problem" in look) {
     const { problem, mayComeLater } = look;
@@ -61,7 +59,7 @@ export async function chooseChain(given: {
   const { chainId, namesFinal } = look;
   if (given.chainId !== undefined && given.chainId !== chainId)
     throw usageError(`${where} is on chain ${chainId}, not on ${given.chainId}`);
-  if (DEVELOPMENT_CHAINS.includes(chainId))
+  if (await isDevelopmentChain(chainId, given.rpc))
     return await forDevelopment(chainId, given.rpc, given.finality);
   if (given.finality === undefined && !namesFinal)
     throw usageError(

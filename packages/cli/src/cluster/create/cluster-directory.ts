@@ -1,14 +1,19 @@
 import { existsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { isRecord, whyNewer, precharterMessage } from "@quorate/core";
+import { basename, dirname, join, resolve } from "node:path";
+import { err, isRecord, precharterMessage, type Result, whyNewer } from "@quorate/core";
 import { readJson } from "@quorate/files";
+import { loadClusterFile } from "@quorate/files/internal";
+import { OPERATOR_FILE } from "@quorate/provision";
 import {
   describeProblems,
   loadSettings,
+  type NodeSettings,
   nodeSchema,
+  type Problem,
   replaceFile,
   submitterSchema,
 } from "@quorate/settings";
+import { settleTree } from "@quorate/settings/internal";
 import { argument } from "../../shell/command.ts";
 import { CliError } from "../../shell/failure.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
@@ -28,11 +33,17 @@ export type ClusterDirectory = Awaited<ReturnType<typeof openClusterDirectory>>;
 
 /**
  * Opens a directory made by `cluster create`. Returns the first charter, the submitter's settings
- * (in BFT mode the first node's), and the path of each process's configuration by name.
+ * (in BFT mode the first node's, with the operator's endpoints), and the path of each process's
+ * configuration by name.
  */
 export async function openClusterDirectory(directory: string, needs: "etcd" | "chain" = "etcd") {
   const has = (name: string): boolean => existsSync(join(directory, name));
-  if (has("cluster.json") && !has("charter.json")) throw new CliError(precharterMessage(directory));
+  if (has("cluster.json") && !has("charter.json"))
+    throw new CliError(
+      loadClusterFile(join(directory, "cluster.json")).ok
+        ? `${directory} has only the public cluster.json: give the operator's directory, which \`cluster create\` made`
+        : precharterMessage(directory),
+    );
   const charter = await readCharterFile(join(directory, "charter.json"));
   const nodes = charter.trustees.map(
     ({ nodeId }) => [nodeId, join(directory, nodeId, "node.json")] as const,
@@ -46,12 +57,46 @@ export async function openClusterDirectory(directory: string, needs: "etcd" | "c
     throw new CliError(`the cluster in ${directory} has no etcd: skip this step`);
   const loaded = hasSubmitter
     ? loadSettings({ schema: submitterSchema, file, env: process.env })
-    : loadSettings({ schema: nodeSchema, file: nodeFile, env: process.env });
+    : loadWithOperatorFile(nodeFile, join(directory, OPERATOR_FILE));
   if (!loaded.ok) throw new CliError(describeProblems(loaded.error));
   useRpcHeaders(loaded.value);
   const configs = new Map<string, string>(nodes);
   if (hasSubmitter) configs.set("submitter", file);
   return { charter, settings: loaded.value, configs };
+}
+
+const OPERATOR_SETTINGS = /^(chain\.rpcUrls|chain\.quorum|rpcHeadersFile)\b/;
+
+/**
+ * Loads a node's settings with the operator's endpoints. A rehearsal, and a directory of a release
+ * before 0.7.0, has no operator's file, and keeps the endpoints in each node's configuration.
+ */
+function loadWithOperatorFile(
+  nodeFile: string,
+  operatorFile: string,
+): Result<NodeSettings, readonly Problem[]> {
+  const request = { schema: nodeSchema, file: nodeFile, env: process.env };
+  const { format: _mark, ...node } = readConfig(nodeFile);
+  if (!existsSync(operatorFile) && "rpcUrls" in Object(node["chain"])) return loadSettings(request);
+  const { chain, rpcHeadersFile } = existsSync(operatorFile) ? readConfig(operatorFile) : {};
+  const { rpcUrls, quorum } = Object(chain);
+  const loaded = settleTree(
+    {
+      ...node,
+      chain: { ...Object(node["chain"]), rpcUrls, quorum },
+      rpcHeadersFile:
+        typeof rpcHeadersFile === "string"
+          ? resolve(dirname(operatorFile), rpcHeadersFile)
+          : rpcHeadersFile,
+    },
+    request,
+  );
+  if (loaded.ok) return loaded;
+  const isOperators = ({ path, source }: Problem): boolean =>
+    source === nodeFile && OPERATOR_SETTINGS.test(path);
+  return err(
+    loaded.error.map((one) => (isOperators(one) ? { ...one, source: operatorFile } : one)),
+  );
 }
 
 /**

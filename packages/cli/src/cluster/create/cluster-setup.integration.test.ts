@@ -11,11 +11,13 @@ const SHORT = ["--valid-for", "0.00002"];
 /** Every trustee has its own directory there, with the keys that only it has. */
 const at = useScratch();
 const servers: string[] = [];
+let rpcUrl = "";
 
 beforeAll(async () => {
   const etcd = await startEtcd({ dataDir: at("etcd"), members: 1 });
   const anvil = await startAnvil({ blockTimeSeconds: 1, logFile: at("anvil.log") });
-  servers.push("--etcd", etcd.endpoints.join(","), "--rpc", anvil.rpcUrl);
+  rpcUrl = anvil.rpcUrl;
+  servers.push("--etcd", etcd.endpoints.join(","), "--rpc", rpcUrl);
   await writeFile(at("funded.key"), anvil.accounts[0]?.privateKey ?? "", { mode: 0o600 });
   return () => stopAll();
 });
@@ -46,15 +48,24 @@ it("five trustees make a cluster, and change it only together", async () => {
   expect(await done("cluster", "init", dir)).toContain("written");
   expect(await done("cluster", "init", dir)).toContain("already");
   // What each of them is handed.
-  for (const name of NAMES)
+  for (const name of NAMES) {
     for (const file of ["node.json", "etcd.password"])
       await cp(join(dir, name, file), at(name, file));
+    await updateConfig(at(name, "node.json"), "chain", { rpcUrls: [rpcUrl] });
+  }
 
-  const joining = ["--like", at("anna/node.json"), "--address", "/ip4/127.0.0.1/tcp/4999"];
+  const joining = [
+    "--like",
+    at("anna/node.json"),
+    "--rpc",
+    rpcUrl,
+    "--address",
+    "/ip4/127.0.0.1/tcp/4999",
+  ];
   await done("trustee", "create", "frida", ...joining, "--out", at("frida"));
   const hash = await propose("anna", "add", at("frida/card.json"));
   const rival = await propose("emil", "remove", "ben");
-  const gone = await propose("emil", "threshold", "3", ...SHORT);
+  const gone = await propose("emil", "threshold", "3", "--unsafe-threshold", ...SHORT);
   expect((await as("ben", "approve", hash)).stdout).toMatch(/approved +2 of 4 needed: anna, ben/);
   expect((await as("cleo", "approve", hash)).stdout).toMatch(/approved +3 of 4 needed/);
   expect((await as("dora", "approve", hash)).stderr).toContain(`approve ${hash} --pay-with FILE`);

@@ -2,9 +2,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import {
   type Card,
+  type Committee,
   DEFAULT_RULES,
   RULES_VERSION,
   parseClusterId,
+  safeThreshold,
   thresholdProblems,
 } from "@quorate/core";
 import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
@@ -14,6 +16,7 @@ import {
   type ClusterRequest,
   containerAddresses,
   loopbackAddresses,
+  type PlannedFile,
   planCluster,
   portsFrom,
   writeCluster,
@@ -31,21 +34,21 @@ import { DEVELOPMENT_CHAINS, finalityFrom } from "../../shell/chains.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
-import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
+import { endpointsFrom, OWN_ENDPOINT } from "../../shell/own-endpoints.ts";
+import { givenHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
-import { boundsText, charterSummary, warningsOf } from "../../client/render/charter.ts";
+import { boundsText, charterSummary } from "../../client/render/charter.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../../shell/unsafe-threshold.ts";
 import { readCard } from "../access/card-file.ts";
-import { noteForBridges } from "./bridge-needs.ts";
-import { chooseChain, hasUsualFactory } from "./chain-choice.ts";
+import { chooseChain, forDevelopment, hasUsualFactory } from "./chain-choice.ts";
 import {
   COMPOSE_ADDRESSES,
   COMPOSE_TRUSTEES,
   hasSubmitter,
   writeComposeFiles,
 } from "./compose-files.ts";
-import { adviseOnHandOut } from "./hand-out.ts";
 import { VALUE_BITS } from "./value-bits.ts";
 
 /** The local servers that a new cluster uses unless flags name others. */
@@ -62,11 +65,12 @@ const INPUTS = {
     "[cards...]",
     "each trustee's card.json, from `trustee create`",
   ),
-  threshold: required(
+  threshold: flag(
     "-t, --threshold <t>",
-    "how many trustees must vote for the same value to decide it",
+    "how many trustees must vote for the same value to decide it (default: two thirds, rounded up)",
     anyNumber,
   ),
+  unsafeThreshold: UNSAFE_THRESHOLD,
   out: required("--out <dir>", "directory to create; it must be absent or empty"),
   name: flagOr("quorate", "--name <id>", "the cluster's id"),
   order: ORDER,
@@ -79,9 +83,10 @@ const INPUTS = {
   postgres: flag("--postgres <url>", "the submitter's PostgreSQL URL (default: on this machine)"),
   rpc: flag(
     "--rpc <urls>",
-    "EVM endpoints, separated by commas (default: on this machine)",
+    "your own EVM endpoints, of two or more providers, separated by commas (default: on this machine)",
     httpUrls,
   ),
+  ownEndpoint: OWN_ENDPOINT,
   chainId: flag(
     "--chain-id <number>",
     "the chain's id (default: read from the endpoint)",
@@ -116,13 +121,14 @@ export const createCluster = command({
   about: "create the first charter and all configurations in a new directory",
   inputs: INPUTS,
   examples: [
-    "quorate cluster create cards/*.json --threshold 4 --out my-cluster",
-    "quorate cluster create --compose --threshold 4 --out cluster",
-    "quorate cluster create cards/*.json --threshold 5 --out prod --name prod \\",
+    "quorate cluster create cards/*.json --out my-cluster",
+    "quorate cluster create --compose --out cluster",
+    "quorate cluster create cards/*.json --out prod --name prod \\",
     "  --etcd https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379 \\",
     "  --postgres postgres://quorate@db/quorate --rpc https://one.example,https://two.example,https://three.example",
   ],
-  notes: "A bridge needs --value-bits 256, which can't be changed later, and --deadline-ms 15m.",
+  notes: `With cards, no trustee's directory gets your endpoints: each trustee names its own.
+A bridge needs --deadline-ms 15m.`,
   run,
 });
 
@@ -146,22 +152,30 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     return await completeCompose(options, terminal);
   const cards = await Promise.all(files.map(readCard));
   const size = keysToMake ?? cards.length;
-  const clusterId = checkCreate(given, postgres, cards, size);
+  const { threshold = safeThreshold(size) } = given;
+  const clusterId = checkCreate(given, postgres, cards, { size, threshold });
+  refuseUnsafeThreshold(given, { size, threshold });
+  // The Anvil of docker-compose.yml is the cluster's own, although it is not on loopback.
+  const isOwnAnvil = isCompose && given.rpc === undefined;
+  const endpoints = endpointsFrom(rpc, isOwnAnvil || given.ownEndpoint);
+  const rpcHeaders = headersFile(options.out);
   // Without `--rpc`, a development chain id (the default) means a local Anvil. It is not queried,
   // because it need not be running yet.
   const { chainId = 31_337 } = given;
   const isLocal = given.rpc === undefined && DEVELOPMENT_CHAINS.includes(chainId);
-  const asked = isLocal ? { chainId, rpc: [] } : {};
-  const { why, feeCapGwei, ...chain } = await chooseChain({ ...options, ...asked });
+  const { why, feeCapGwei, ...chain } = isLocal
+    ? await forDevelopment(chainId, [], given.finality)
+    : await chooseChain(options);
   const isAddressFinal = await hasUsualFactory(isLocal ? [] : rpc);
   const request: ClusterRequest = {
     clusterId,
     trustees: keysToMake ?? cards.map(({ trustee }) => trustee),
-    threshold: options.threshold,
+    threshold,
     valueBits: options.valueBits,
     rules: { ...DEFAULT_RULES, version: RULES_VERSION, ...rulesFrom(options) },
     servers: given.order === "etcd" ? { etcdHosts: etcd, postgresUrl: postgres } : null,
-    chain: { rpcUrls: options.rpc, ...chain },
+    chain: { ...endpoints, ...chain },
+    rpcHeaders,
     feeCapGwei,
     logLevel: "info",
   };
@@ -174,12 +188,6 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
   const { charter, place, submitterAddress } = planned.value;
   await writeCluster(planned.value, options.out);
   const composeFiles = isCompose ? await writeComposeFiles(options.out) : [];
-  for (const { text } of warningsOf(charter)) terminal.warn(text);
-  if (useRpcHeaders() !== null)
-    terminal.warn(
-      "your RPC headers file is not in the configurations, because other trustees receive them. Set rpcHeadersFile for each process that needs it",
-    );
-  if (!isRehearsal) adviseOnHandOut(place, planned.value.files, terminal);
   if (isRehearsal && !isCompose)
     terminal.warn(
       `${options.out} holds the keys of all trustees, so this machine alone can decide anything. For a real cluster, each trustee runs: ${COMMAND} trustee create`,
@@ -210,9 +218,16 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
       `chain ${chain.chainId}: ${chosen.join(", ")} (${why.join(", ")})`,
     ].join("\n"),
   );
-  const forBridges = noteForBridges(charter);
-  if (!terminal.json && forBridges !== null) terminal.note(`note: ${forBridges}`);
   if (!terminal.json) terminal.note(isCompose ? composeSteps(options) : nextSteps(options));
+}
+
+/** A copy of the user's RPC headers file, if one was given. */
+function headersFile(directory: string): PlannedFile | undefined {
+  const given = givenHeaders();
+  const { rpcHeadersFile: path } = headersSetting(directory);
+  return given === null || path === undefined
+    ? undefined
+    : { path, content: given.text, secret: true };
 }
 
 function contractLine(address: string, isFinal: boolean | null): string {
@@ -280,9 +295,8 @@ function checkCreate(
   options: CreateOptions,
   postgres: string,
   cards: readonly Card[],
-  size: number,
+  { size, threshold }: Committee,
 ) {
-  const { threshold, name } = options;
   const problems = [...thresholdProblems(size, threshold)];
   const hasAddresses = cards.some(({ address }) => address !== null);
   if (hasAddresses && options.containers)
@@ -290,16 +304,14 @@ function checkCreate(
   if (hasAddresses)
     for (const server of ["etcd", "rpc"] as const)
       if (options[server] === undefined && (server === "rpc" || options.order === "etcd"))
-        problems.push(
-          `--${server} is missing: the default of 127.0.0.1 would point each trustee at its own machine`,
-        );
+        problems.push(`--${server} is missing: the default of 127.0.0.1 suits only one machine`);
   if (options.order === "trustees" && (options.etcd || options.postgres))
     problems.push("--order trustees can't be used with --etcd or --postgres");
   if (options.order === "trustees" && size < 4)
     problems.push(
       "--order trustees needs four trustees: with fewer, one Byzantine node can fork the log",
     );
-  const clusterId = parseClusterId(name);
+  const clusterId = parseClusterId(options.name);
   if (!clusterId.ok) problems.push(clusterId.error.message);
   const postgresUrl = parsePostgresUrl(postgres);
   if (!postgresUrl.ok) problems.push(`--postgres ${postgresUrl.error}`);
@@ -308,7 +320,8 @@ function checkCreate(
 }
 
 function nextSteps({ out, order }: CreateOptions): string {
-  const submitterUrl = order === "etcd" ? " --submitter-url URL" : "";
+  const submitterUrl =
+    order === "etcd" ? " --submitter-url https://HOST:7600 --submitter-listen 0.0.0.0:7600" : "";
   const deploy = `${COMMAND} cluster deploy ${shellWord(out)} --pay-with YOUR.key${submitterUrl}`;
   return ["", "Next:", `  ${deploy}`].join("\n");
 }

@@ -51,7 +51,16 @@ it("a backup takes certificate and password: no certificate alone is a user", as
 it("a trustee that comes later needs only the files of --also, and can't be root", async () => {
   const home = scratch("frida");
   const like = ["--like", at("anna/node.json"), "--address", "/ip4/127.0.0.1/tcp/4999"];
-  await saidBy("trustee", "create", "frida", ...like, "--out", home);
+  await saidBy(
+    "trustee",
+    "create",
+    "frida",
+    ...like,
+    "--rpc",
+    "http://127.0.0.1:8545",
+    "--out",
+    home,
+  );
   await secure("--also", "frida");
   await cp(at("frida"), home, { recursive: true });
   const said = await saidBy("doctor", "--config", `${home}/node.json`);

@@ -31,10 +31,10 @@ async function create(name: string, directory = name, ...more: readonly string[]
   await done("trustee", "create", name, "--out", at(directory), "--address", address, ...more);
 }
 
-async function found(directory: string): Promise<string> {
+async function found(directory: string, ...more: readonly string[]): Promise<string> {
   const cards = FOUNDERS.map((name) => at(name, "card.json"));
   const flags = ["-t", "3", "--order", "trustees", "--rpc", `${rpcUrl}/?key=operators-key`];
-  await done("cluster", "create", ...cards, ...flags, "--out", at(directory));
+  await done("cluster", "create", ...cards, ...flags, ...more, "--out", at(directory));
   return (await publishClusterFile(at(directory))).fingerprint;
 }
 
@@ -119,6 +119,21 @@ describe("join writes nothing, and names the cause", () => {
     expectRefusal("anna", cause, ...changed(change)),
   );
 
+  it("for a sole provider on another machine", async () => {
+    const before = contentOf("anna");
+    const rpc = ["--rpc", "https://one.example/a,https://one.example/b"];
+    expect(await join("anna", "ours/cluster.json", ...rpc)).toEqual(failure(2, "--own-endpoint"));
+    expect(contentOf("anna")).toEqual(before);
+  });
+
+  it("for a founder of a cluster with an unsafe threshold", async () => {
+    const flag = ["--fingerprint", await found("weak", "-t", "2", "--unsafe-threshold")];
+    await done("cluster", "deploy-contract", at("weak"), "--pay-with", at("funded.key"));
+    const before = contentOf("anna");
+    expect(await join("anna", "weak/cluster.json", ...flag)).toEqual(failure(2, "no majority"));
+    expect(contentOf("anna")).toEqual(before);
+  });
+
   it("for another chain, a missing contract and silent endpoints", async () => {
     const other = await startAnvil({ chainId: 1_337, logFile: at("other.log") });
     const withRpc = (urls: string) => ["ours/cluster.json", "--rpc", urls];
@@ -135,11 +150,15 @@ it("a founder joins with its own endpoints, and a repeat keeps its settings", as
   const first = await join("anna");
   expect(first.code, first.stdout + first.stderr).toBe(0);
   expect(first.stdout).toMatch(/^membership +ok/m);
+  expect(first.stdout).toMatch(
+    /You accept these rules:[^]*256 bits[^]*strict-abort[^]*deadline +30s/,
+  );
   expect(first.stderr).toContain(` node --config ${at("anna/node.json")}`);
-  const load = (file: string) => unwrap(loadSettings({ schema: nodeSchema, file, env: {} }));
+  const env = { QUORATE_CHAIN_RPC_URLS: rpcUrl };
+  const load = (file: string) => unwrap(loadSettings({ schema: nodeSchema, file, env }));
   const [own, planned] = [load(at("anna/node.json")), load(at("ours/anna/node.json"))];
-  expect(own.chain).toEqual({ ...planned.chain, rpcUrls: [expect.stringContaining(rpcUrl)] });
-  expect(own.chain.rpcUrls.join()).not.toContain("operators-key");
+  expect(own.chain).toEqual(planned.chain);
+  expect(readJson(at("anna/node.json")).chain.rpcUrls).toEqual([expect.stringContaining(rpcUrl)]);
   expect([own.consensus.peers, own.sender]).toEqual([planned.consensus.peers, planned.sender]);
 
   expect((await join("anna")).stdout).toContain("no file has changed");
@@ -279,7 +298,8 @@ describe("keys that have run", () => {
   it("lose their marker also at a first start without join", async () => {
     fs.cpSync(at("ours/cleo"), at("cleo"), { recursive: true });
     const config = readJson(at("cleo/node.json"));
-    fs.writeFileSync(at("cleo/node.json"), JSON.stringify({ ...config, api: { port: 0 } }));
+    const chain = { ...config.chain, rpcUrls: [rpcUrl] };
+    fs.writeFileSync(at("cleo/node.json"), JSON.stringify({ ...config, chain, api: { port: 0 } }));
     await startAndStop("cleo");
     expect(fs.existsSync(at("cleo/keys.unused"))).toBe(false);
   });

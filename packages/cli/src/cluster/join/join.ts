@@ -1,7 +1,14 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { type Bytes32, type Charter, parseBytes32, type PeerId, peerIdOf } from "@quorate/core";
+import {
+  type Bytes32,
+  type Charter,
+  committeeOf,
+  parseBytes32,
+  type PeerId,
+  peerIdOf,
+} from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { type ClusterFile, type ClusterMember, loadClusterFile } from "@quorate/files/internal";
@@ -27,10 +34,13 @@ import { EXIT, usageError } from "../../shell/failure.ts";
 import { nameFrom } from "../../shell/keys/directories.ts";
 import { SIGNER, signerSettings } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";
+import { OWN_ENDPOINT, refuseSoleProvider } from "../../shell/own-endpoints.ts";
 import { copyHeaders, headersSetting, useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../../shell/unsafe-threshold.ts";
 import { readConfig } from "../create/cluster-directory.ts";
+import { acceptedRules, describeRules } from "./accepted-rules.ts";
 import { type Credentials, openCredentials } from "./box.ts";
 import { signerOfMember, verifyEvmKey } from "./evm-key.ts";
 import { beginJournals, findKeyUse, type KeyUse, NEW_KEYS } from "./journals.ts";
@@ -47,9 +57,11 @@ const INPUTS = {
   ),
   rpc: flag(
     "--rpc <urls>",
-    "your own EVM endpoints, separated by commas; a repeat keeps those of node.json",
+    "your own EVM endpoints, of two or more providers, separated by commas; a repeat keeps those of node.json",
     httpUrls,
   ),
+  ownEndpoint: OWN_ENDPOINT,
+  unsafeThreshold: UNSAFE_THRESHOLD,
   directory: flag(
     "--dir <dir>",
     "the directory that `trustee create` made (default: that of QUORATE_CONFIG, or this one)",
@@ -74,14 +86,15 @@ export const joinCluster = command({
   examples: [
     "quorate trustee join cluster.json --dir anna --fingerprint 0x5d3c… \\",
     "  --rpc https://one.example,https://two.example,https://three.example",
-    "quorate trustee join cluster.json --dir gus --fingerprint 0x5d3c… --rpc https://one.example \\",
-    "  --signer https://signer.gus.example",
+    "quorate trustee join cluster.json --dir gus --fingerprint 0x5d3c… \\",
+    "  --rpc https://one.example,https://two.example --signer https://signer.gus.example",
   ],
   notes: `It writes nothing unless the file has that fingerprint, lists this trustee, and matches the contract.
 It refuses keys that may have signed but lack their journals, and never overwrites a journal.
 Repeat it with a newer file to update credentials and addresses: your other settings are kept.
 With --signer, the account and the signer's files default to those of \`trustee create\`.
-It ends with the checks of \`quorate doctor\`, and exits with 1 if one of them fails.`,
+It prints the rules that you accept, and ends with the checks of \`quorate doctor\`.
+It exits with 1 if one of them fails.`,
   run,
 });
 
@@ -148,7 +161,7 @@ async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
     member,
     credentials: credentialsOf(file, member, seed),
   };
-  if (given.rpc === undefined && existing["chain"] === undefined)
+  if (given.rpc === undefined && Object(existing["chain"]).rpcUrls === undefined)
     throw usageError(
       "--rpc is missing: give your own EVM endpoints, ideally of three providers. The file has none",
     );
@@ -160,19 +173,30 @@ async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
     apiPort: given.apiPort,
     evmSigner: signer ? signerSettings(signer, (path) => nameFrom(directory, path)) : undefined,
   };
-  const config = nodeConfigOf(joining, own, existing);
+  const config = nodeConfigOf(joining, own, withQuorum(existing, given));
   const settings = settingsOf(config, configPath);
   if (settings.charter !== file.charter.fingerprint || settings.nodeId !== member.nodeId)
     throw refusal(
       `${configPath} is for ${settings.nodeId} in the cluster of charter ${settings.charter}, but the file is for ${member.nodeId} and charter ${file.charter.fingerprint}. Each cluster needs its own keys and directory`,
     );
+  refuseSoleProvider(settings.chain.rpcUrls, settings.chain.quorum);
   const use = await findKeyUse(settings, peerId, given.isMoved === true);
   await verifyEvmKey(settings, member);
   if (use === "unused") refuseUsedAccount(file.charter, member, peerId);
   useRpcHeaders(settings);
   await verifyContract(file, settings, systemClock());
+  // A founder approves the first charter by its first join.
+  if (use === "unused" && file.charter.byPeerId.has(peerId))
+    refuseUnsafeThreshold(given, committeeOf(file.charter));
   const isConfigChanged = !isDeepStrictEqual(config, existing);
   return { ...joining, peerId, config, isConfigChanged, settings, use };
+}
+
+/** Applies `--own-endpoint`. The trust in an earlier endpoint never passes to new ones. */
+function withQuorum(existing: Config, { rpc, ownEndpoint }: JoinOptions): Config {
+  if (rpc === undefined && ownEndpoint === undefined) return existing;
+  const { quorum: _earlier, ...chain } = Object(existing["chain"]);
+  return { ...existing, chain: { ...chain, ...(ownEndpoint && { quorum: 1 }) } };
 }
 
 function readNodeKey(directory: string, { keyFile }: Config): Uint8Array {
@@ -235,12 +259,19 @@ async function report(
   const found = await diagnose({ file: config, set: [], env: process.env }, systemClock());
   const checks = found.map((one) => (isFounder ? one : forLaterTrustee(one, plan)));
   const start = `${COMMAND} node --config ${shellWord(config)}`;
-  const summary = { clusterId, nodeId: member.nodeId, charter, isFounder, config, written, start };
+  const rules = acceptedRules(file.charter, settings);
+  const { nodeId } = member;
+  const summary = { clusterId, nodeId, charter, isFounder, rules, config, written, start };
   const head = [
     `${config}: ${member.nodeId}, ${isFounder ? "a founder" : "a later trustee"} of cluster ${clusterId}`,
     `first charter ${charter}: ${threshold} of ${trustees.map(({ nodeId }) => nodeId).join(", ")}`,
     `contract ${contractAddress} on chain ${chainId} began with that charter`,
     written.length === 0 ? "no file has changed" : `written: ${written.join(", ")}`,
+    "",
+    isFounder && plan.use !== "started"
+      ? "You accept these rules:"
+      : `The cluster began with these rules. \`${COMMAND} trustee list --epochs\` shows later changes.`,
+    describeRules(file.charter, rules),
   ].join("\n");
   const answer: Output["answer"] = (document, table) =>
     out.answer({ ...summary, ...Object(document) }, `${head}\n\n${table}`);

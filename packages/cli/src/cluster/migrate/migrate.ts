@@ -21,11 +21,13 @@ import {
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, exitCodeIf, usageError } from "../../shell/failure.ts";
 import { httpUrls, ORDER, parsedBy, TX, wholeNumber } from "../../shell/options.ts";
-import { charterSummary, warningsOf } from "../../client/render/charter.ts";
+import { charterSummary } from "../../client/render/charter.ts";
+import { endpointsFrom, OWN_ENDPOINT } from "../../shell/own-endpoints.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { exitCodeAfter, handlingSignals } from "../../shell/signals.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { VALUE_BITS } from "../create/value-bits.ts";
+import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../../shell/unsafe-threshold.ts";
+import { valueBitsFrom } from "../create/value-bits.ts";
 import { checkAddress } from "../trustee/trustee-create.ts";
 import { renderCluster, renderJoin, renderLookUp } from "./render.ts";
 
@@ -105,6 +107,7 @@ const cluster = command({
       "EVM endpoints, separated by commas (default: the old ones)",
       httpUrls,
     ),
+    ownEndpoint: OWN_ENDPOINT,
     name: flag(
       "--name <id>",
       "the new cluster's id (default: the old one)",
@@ -115,7 +118,12 @@ const cluster = command({
       "how many trustees must vote for the same value (default: as before)",
       wholeNumber(1, 100),
     ),
-    valueBits: VALUE_BITS,
+    unsafeThreshold: UNSAFE_THRESHOLD,
+    valueBits: flag(
+      "--value-bits <bits>",
+      "width of values, fixed for the cluster's lifetime: 64 or 256 (default: 64, as before)",
+      valueBitsFrom,
+    ),
     without: repeated("--without <name>", "leave this trustee out; may be repeated"),
     dryRun: DRY_RUN,
   },
@@ -134,9 +142,12 @@ const cluster = command({
       throw usageError(
         `the old etcd still holds the data of cluster ${name}: give the new cluster another --etcd or another --name, or use --order trustees`,
       );
-    const report = await exitingOnSignal(() => migrateCluster({ ...given, dryRun, old }, out.note));
+    const { quorum } = endpointsFrom(given.rpc ?? old.settings.chain.rpcUrls, given.ownEndpoint);
+    const checkThreshold = refuseUnsafeThreshold.bind(null, given);
+    const report = await exitingOnSignal(() =>
+      migrateCluster({ ...given, quorum, checkThreshold, dryRun, old }, out.note),
+    );
     for (const warning of report.warnings) out.warn(warning);
-    for (const { text } of warningsOf(report.charter)) out.warn(text);
     const unmade = report.outcome === "dry-run" ? { fingerprint: null } : {};
     const charter = { ...charterSummary(report.charter), ...unmade };
     out.answer({ ...report, charter }, renderCluster(report, directory));
@@ -168,6 +179,8 @@ const joinCommand = command({
       "this trustee's own EVM endpoints, separated by commas",
       httpUrls,
     ),
+    ownEndpoint: OWN_ENDPOINT,
+    unsafeThreshold: UNSAFE_THRESHOLD,
     backup: flag("--backup <dir>", "compare with this old backup instead of the old etcd"),
     cluster: flag(
       "--cluster <file>",
@@ -197,10 +210,11 @@ const joinCommand = command({
     "Exit code 1: it found a fault, or changes that were not accepted. Nothing is written then.",
   run: async ({ config, dryRun = false, acceptChanges = false, ...given }, out) => {
     const old = readOldNode(config, process.env);
+    const { quorum } = endpointsFrom(given.rpc, given.ownEndpoint);
+    const checkThreshold = refuseUnsafeThreshold.bind(null, given);
     const report = await exitingOnSignal(() =>
-      joinCluster({ ...given, dryRun, acceptChanges, old }, out.note),
+      joinCluster({ ...given, quorum, checkThreshold, dryRun, acceptChanges, old }, out.note),
     );
-    for (const { text } of warningsOf(report.charter)) out.warn(text);
     out.answer(
       { ...report, charter: charterSummary(report.charter) },
       renderJoin(report, given.out),

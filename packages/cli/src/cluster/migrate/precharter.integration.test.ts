@@ -58,7 +58,7 @@ test("the old steps make a cluster, put it in place, list it and prepare a new n
 
   const listen = "/ip4/0.0.0.0/tcp/5";
   const announce = "/dns4/four/tcp/6";
-  const create = `trustee create four --out @/four --etcd ${host} --bootstrap /x --listen ${listen} --announce ${announce}`;
+  const create = `trustee create four --out @/four --etcd ${host} --rpc ${anvil.rpcUrl} --bootstrap /x --listen ${listen} --announce ${announce}`;
   expect(await typed(`${create} -c old`)).toEqual(failure(2, "--like"));
   await succeeds(`${create} -c @/c/cluster.json`);
   expect(readJson(path("four/node.json"))).toMatchObject({

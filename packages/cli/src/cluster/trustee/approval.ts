@@ -12,6 +12,7 @@ import {
   charterDocument,
   charterToJson,
   checkProposal,
+  committeeOf,
   type EvmAddress,
   parseBytes32,
   type ProposalProgress,
@@ -26,10 +27,12 @@ import { loadCharter } from "@quorate/files";
 import { ChainError, type CharterProposal, StoreError, signDocument } from "@quorate/ports";
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { COMMAND } from "../../shell/command-name.ts";
+import { offerToCancel, requireConsent } from "../../shell/consent.ts";
 import { CliError, must, usageError } from "../../shell/failure.ts";
 import { charterSummary, warningsOf } from "../../client/render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { jsonDocument, type Output } from "../../shell/terminal.ts";
+import { refuseUnsafeThreshold, type ThresholdChoice } from "../../shell/unsafe-threshold.ts";
 import { checkLogSize, checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
 import { warnOfLeavers } from "./leaving-guardians.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
@@ -45,7 +48,7 @@ const GOSSIP = { looks: 7, pauseMs: 500 } as const;
  */
 const POOL = { looks: 50, pauseMs: 500 } as const;
 
-export interface ApproveOptions {
+export interface ApproveOptions extends ThresholdChoice {
   /** File with the key that pays for the call that puts the charter in force. */
   readonly payWith?: string | undefined;
   /** File to which the charter and its signatures are written, for passing to other trustees. */
@@ -62,7 +65,7 @@ export interface ApproveOptions {
  */
 export async function approveAction(
   named: readonly string[],
-  options: ApproveOptions,
+  options: ApproveOptions & { readonly yes?: true | undefined },
   terminal: Output,
   cluster: ClusterAccess,
 ): Promise<void> {
@@ -73,12 +76,24 @@ export async function approveAction(
     : await joinApprovals(named, cluster.chain.domain);
   checkOpen(proposal.charter, cluster);
   showProposal(proposal.charter, terminal, cluster);
+  refuseUnsafeThreshold(options, committeeOf(proposal.charter), committeeOf(cluster.config.set));
   await warnOfLeavers(proposal.charter, terminal, cluster);
   await checkRulesSwitch(proposal.charter, options.without ?? [], terminal, cluster);
-  if (!(await terminal.confirm("Sign it? A signature can't be taken back.")))
-    throw new CliError("nothing is signed");
+  if (options.yes !== true) await confirmSigning(isHash, terminal);
   if (!isHash) await offerProposal(proposal, options, terminal, cluster);
   await signProposal(proposal, options, terminal, cluster);
+}
+
+/**
+ * A hash says what is signed, so a script needs no consent. A file's name does not.
+ * @throws CliError
+ */
+async function confirmSigning(isHash: boolean, terminal: Output): Promise<void> {
+  const question = "Sign it? A signature can't be taken back.";
+  const undone = "nothing is signed";
+  if (isHash) return await offerToCancel(question, undone, terminal);
+  const risk = "the file's author chose this charter, so check the changes above";
+  await requireConsent({ risk, question, undone, flag: "--yes" }, terminal);
 }
 
 /** @throws CliError if no open proposal has this hash, or it can no longer come into force */
@@ -112,18 +127,10 @@ export function showProposal(charter: Charter, terminal: Output, cluster: Cluste
   checkLogSize(charter, cluster);
   checkPendingCharters(charter, cluster);
   (terminal.json ? terminal.note : terminal.data)(describeProposal(config.set, charter, bans));
-  warn(charter, terminal, config.set);
-  checkRestart(charter, terminal, cluster);
-}
-
-/**
- * Prints a charter's warnings.
- * @param before the charter that it would replace
- */
-export function warn(charter: Charter, terminal: Output, before?: Charter): void {
-  for (const { loud, text } of warningsOf(charter, before))
+  for (const { loud, text } of warningsOf(charter, config.set))
     if (loud) terminal.note(terminal.style.bad(`WARNING: ${text}`));
     else terminal.warn(text);
+  checkRestart(charter, terminal, cluster);
 }
 
 /**

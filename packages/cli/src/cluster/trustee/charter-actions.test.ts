@@ -9,6 +9,7 @@ import {
   parseNodeId,
   removeTrustee,
   renewCharter,
+  safeThreshold,
   signingDigest,
   unwrap,
 } from "@quorate/core";
@@ -25,7 +26,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
-import { type ApproveOptions, approveAction, signerOf } from "./approval.ts";
+import { approveAction, signerOf } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
 import { replaceAction } from "./replace-trustee.ts";
 
@@ -36,6 +37,7 @@ const MEMBERS = ["anna", "ben", "cleo", "dora", "emil"].map((name) => makeMember
 const FRIDA = makeMember(idOf("frida"));
 const NOW_SECONDS = 1_700_000_000;
 const OPTIONS = { validFor: 7 };
+const UNSAFE = { unsafeThreshold: true } as const;
 const UNTIL = "it may come into force until 2023-11-21T22:13:20.000Z";
 const adding =
   (change: object = {}): Edit =>
@@ -44,7 +46,7 @@ const adding =
 const without =
   (name: string): Edit =>
   (now, terms) =>
-    removeTrustee(now, idOf(name), terms);
+    removeTrustee(now, idOf(name), { ...terms, threshold: safeThreshold(now.trustees.length - 1) });
 const ADD_FRIDA = adding();
 
 const at = useScratch("test");
@@ -106,7 +108,7 @@ async function propose(edit: Edit, by = "anna") {
 const approve = async (
   name: string,
   named: string | string[],
-  options: ApproveOptions = {},
+  options: Parameters<typeof approveAction>[1] = {},
   over: Partial<ClusterAccess> = {},
 ) => approveAction([named].flat(), options, terminal, await as(name, over));
 
@@ -139,6 +141,22 @@ describe("a change of the charter", () => {
     expect(await proposed()).toEqual([]);
   });
 
+  it.each([
+    [2, "2 of 5 is no majority"],
+    [3, "3 of 5 is below two thirds"],
+    [5, "5 of 5 ends all results"],
+  ])("to the unsafe threshold %i needs the flag from every signer", async (threshold, danger) => {
+    const offer = async (flag: object) =>
+      proposeAction(renewCharter, { ...OPTIONS, threshold, ...flag }, terminal, await as("anna"));
+    await expect(offer({})).rejects.toThrow(danger);
+    expect(await proposed()).toEqual([]);
+    await offer(UNSAFE);
+    await expect(approve("ben", await proposed())).rejects.toThrow(danger);
+    expect((await store.readProposals())[0]?.signatures.size).toBe(1);
+    await approve("ben", await proposed(), UNSAFE);
+    expect((await store.readProposals())[0]?.signatures.size).toBe(2);
+  });
+
   it("gets no signature from a key that is no trustee's", async () => {
     const hash = await propose(ADD_FRIDA);
     await approve("frida", hash);
@@ -163,7 +181,12 @@ describe("a change of the charter", () => {
       shown = terminal.stdout();
       return false;
     };
-    const approving = approveAction([hash], {}, { ...terminal, confirm }, await as("ben"));
+    const approving = approveAction(
+      [hash],
+      {},
+      { ...terminal, confirm, isInteractive: true },
+      await as("ben"),
+    );
     await expect(approving).rejects.toThrow("nothing is signed");
     expect(shown).toContain(UNTIL);
     expect(shown).toMatch(new RegExp(`^peer of frida +${impostor.peerId}$`, "m"));
@@ -181,23 +204,29 @@ describe("a change of the charter", () => {
       "Use --out FILE to pass it to the other trustees as a file",
     );
     await offer({ out: file("anna") });
+    await expect(approve("ben", file("anna"), {}, alone)).rejects.toThrow("give --yes");
     for (const name of ["ben", "cleo"])
-      await approve(name, file("anna"), { out: file(name) }, alone);
+      await approve(name, file("anna"), { yes: true, out: file(name) }, alone);
     expect(sent).toEqual([]);
     const signed = [file("ben"), file("cleo")];
-    await approve("dora", signed, { out: file("dora") }, alone);
+    await approve("dora", signed, { yes: true, out: file("dora") }, alone);
     expect(sent).toEqual([accountOf("dora")]);
     await offer({ out: file("rival"), threshold: 5 });
     await expect(approve("emil", [file("rival"), ...signed])).rejects.toThrow("different charters");
     // Where etcd takes it, all find it there.
-    await approve("emil", signed);
+    await approve("emil", signed, { yes: true });
     expect((await store.readProposals())[0]?.signatures.size).toBe(4);
   });
 
   it("that lets those pay who did not sign an abort is warned of in capitals", async () => {
     const warningsAt = async (threshold: number, edit: Edit = renewCharter): Promise<string> => {
       const said = recordingTerminal();
-      await proposeAction(edit, { ...OPTIONS, threshold, dryRun: true }, said, await as("anna"));
+      await proposeAction(
+        edit,
+        { ...OPTIONS, ...UNSAFE, threshold, dryRun: true },
+        said,
+        await as("anna"),
+      );
       return said.stderr();
     };
     expect(await warningsAt(1)).toContain("WARNING: an id that was aborted under charter 1");
@@ -322,16 +351,11 @@ describe("proposals", () => {
 });
 
 describe("trustee list", () => {
-  it("shows who is there, and warns when one lost machine ends everything", async () => {
+  it("shows who is there", async () => {
     await listTrustees({ epochs: true }, terminal, await as("anna"));
     expect(terminal.stdout()).toMatch(/^threshold +4 of 5; a change needs 4$/m);
     expect(terminal.stdout()).toMatch(/^anna +offline +0x\w{40} +12D3KooW/m);
     expect(terminal.stderr()).toBe("");
-    const all = unwrap(makeCharter({ ...first, threshold: 5 }));
-    const cluster = await as("anna");
-    const config = { ...cluster.config, set: all };
-    await listTrustees({}, terminal, { ...cluster, config });
-    expect(terminal.stderr()).toContain("one lost machine ends results and changes for good");
   });
 });
 

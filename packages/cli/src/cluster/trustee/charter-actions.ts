@@ -4,6 +4,7 @@ import {
   type Charter,
   type CharterChange,
   checkProposal,
+  committeeOf,
   isoTime,
   LIMITS,
   type NodeId,
@@ -21,13 +22,8 @@ import { describeProgress, describeProposal, progressJson } from "./render-propo
 import { paintTrustee } from "../../client/render/status.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
-import {
-  type ApproveOptions,
-  offerProposal,
-  showProposal,
-  signProposal,
-  warn,
-} from "./approval.ts";
+import { refuseUnsafeThreshold } from "../../shell/unsafe-threshold.ts";
+import { type ApproveOptions, offerProposal, showProposal, signProposal } from "./approval.ts";
 import { warnOfGuards, warnOfLeavers } from "./leaving-guardians.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
@@ -94,7 +90,6 @@ export async function listTrustees(
     { ...charterSummary(set), trustees, observers, epochs: epochs && history },
     parts.join("\n\n"),
   );
-  warn(set, out);
 }
 
 /**
@@ -120,6 +115,7 @@ export async function proposeAction(
     );
   const charter = next.value;
   showProposal(charter, out, cluster);
+  refuseUnsafeThreshold(options, committeeOf(charter), committeeOf(current));
   await warnOfLeavers(charter, out, cluster);
   await checkRulesSwitch(charter, options.without ?? [], out, cluster);
   if (dryRun)

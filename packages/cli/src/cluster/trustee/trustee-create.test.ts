@@ -8,6 +8,8 @@ import { done, failure, quorate, readJson, useScratch } from "../../testing/fixt
 
 const ADDRESS = ["--address", "/dns4/frida.example/tcp/4007"];
 
+const RPC = ["--rpc", "http://127.0.0.1:8545"];
+
 const at = useScratch("test");
 
 const create = (name: string, ...more: readonly string[]) =>
@@ -28,7 +30,7 @@ const ours = (...more: readonly string[]) => [
 async function annasCluster(...more: readonly string[]): Promise<readonly string[]> {
   await create("anna");
   await done(...ours(...more));
-  return [...ADDRESS, "--like", at("ours/anna/node.json")];
+  return [...ADDRESS, ...RPC, "--like", at("ours/anna/node.json")];
 }
 
 describe("trustee create", () => {
@@ -65,7 +67,7 @@ describe("trustee create", () => {
     expect(made.code, made.stderr).toBe(0);
     const anna = readJson(at("ours/anna/node.json"));
     const frida = readJson(at("frida/node.json"));
-    expect(nodeSchema.parse(frida).chain).toEqual(nodeSchema.parse(anna).chain);
+    expect(frida.chain).toMatchObject({ ...anna.chain, rpcUrls: [RPC[1]] });
     expect(frida).toMatchObject({ nodeId: "frida", charter: anna.charter, etcd: anna.etcd });
     expect(frida.network).toEqual({
       listen: ["/ip4/0.0.0.0/tcp/4007"],
@@ -74,7 +76,6 @@ describe("trustee create", () => {
     expect(made.stderr).toContain(
       `compare the cluster's charter with another trustee: ${anna.charter}`,
     );
-    expect(made.stderr).toContain("chooses the endpoints too (127.0.0.1:8545)");
   });
 
   it("gives new keys the first charter of the old directory, and proposes to replace", async () => {
@@ -92,7 +93,7 @@ describe("trustee create", () => {
       "--out",
       at("ours"),
     );
-    const like = [...ADDRESS, "--like", at("ours/anna/node.json")];
+    const like = [...ADDRESS, ...RPC, "--like", at("ours/anna/node.json")];
     const made = await quorate("trustee", "create", "anna", "--out", at("new"), ...like);
     expect(readJson(at("new/charter.json"))).toEqual(readJson(at("ours/charter.json")));
     expect(made.stderr).toContain("trustee replace anna card.json");
@@ -110,6 +111,21 @@ describe("trustee create", () => {
     const made = await create("frida", ...(await annasCluster()), "--rpc", rpcUrls.join(","));
     expect(made.stderr).not.toContain("warning");
     expect(readJson(at("frida/node.json")).chain.rpcUrls).toEqual(rpcUrls);
+  });
+
+  it("trusts a sole provider on another machine only with --own-endpoint", async () => {
+    const flags = [
+      ...(await annasCluster()),
+      "--rpc",
+      "https://one.example/a,https://one.example/b",
+    ];
+    expect(await create("frida", ...flags)).toEqual(failure(2, "one.example is the only provider"));
+    await expect(stat(at("frida"))).rejects.toThrow("ENOENT");
+    expect((await create("frida", ...flags, "--own-endpoint")).code).toBe(0);
+    expect(readJson(at("frida/node.json")).chain.quorum).toBe(1);
+
+    await create("gus", ...ADDRESS, ...RPC, "--like", at("frida/node.json"));
+    expect(readJson(at("gus/node.json")).chain).not.toHaveProperty("quorum");
   });
 
   it("makes a cluster whose contract only the version deploys that made it", async () => {
@@ -136,6 +152,7 @@ describe("trustee create", () => {
     [["anna", "--address", "/ip4/0.0.0.0/tcp/4001"], "what the others dial"],
     [["anna", "--address", "/ip6/::/tcp/4001"], "what the others dial"],
     [["anna", "--like", "node.json"], "--address is missing"],
+    [["anna", ...ADDRESS, "--like", "node.json"], "--rpc is missing"],
     [["anna", "--rpc", "https://one.example"], "--rpc goes with --like"],
   ])("refuses %j before any key is made", async (argv, said) => {
     const [name = "", ...more] = argv;
@@ -197,7 +214,8 @@ describe("cluster create", () => {
 
   it("makes a submitter.token that the node and the doctor miss by its name", async () => {
     await annasCluster();
-    const made = nodeSchema.parse(readJson(at("ours/anna/node.json")));
+    const node = readJson(at("ours/anna/node.json"));
+    const made = nodeSchema.parse({ ...node, chain: { ...node.chain, rpcUrls: [RPC[1]] } });
     const submitter = { ...made.submitter, tokenFile: at("ours/anna/submitter.token") };
     expect(await checkSubmitterToken(submitter)).toMatchObject([{ level: "ok" }]);
     await rm(submitter.tokenFile);
@@ -219,6 +237,5 @@ describe("cluster create", () => {
     expect((await make(at("emma.json"))).stderr).toContain("emma.json is not signed by its own");
     const all = await make(...cards);
     expect(all.code, all.stderr).toBe(0);
-    expect(all.stderr).toContain("one lost machine ends results and changes for good");
   });
 });

@@ -2,12 +2,18 @@ import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
+import { type NodeId, parseNodeId } from "@quorate/core";
 import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/files";
 import { keysMarker, writeMarker } from "@quorate/files/internal";
 import { listenAddressFor } from "@quorate/ports";
 import { LIST_FILE } from "@quorate/precharter/old-ids";
-import { type ClusterPlace, type Member, makeMember, writeCluster } from "@quorate/provision";
+import {
+  type ClusterPlace,
+  type Endpoints,
+  type Member,
+  makeMember,
+  writeCluster,
+} from "@quorate/provision";
 import { makeRemoteMember, withConfiguration } from "@quorate/provision/internal";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../shell/command.ts";
@@ -26,6 +32,7 @@ import {
   signerUrlWord,
 } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
+import { endpointsFrom, OWN_ENDPOINT } from "../../shell/own-endpoints.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
@@ -43,9 +50,10 @@ const INPUTS = {
   like: flag("--like <file>", "another node's configuration, to join its cluster"),
   rpc: flag(
     "--rpc <urls>",
-    "its own EVM endpoints, separated by commas (default: those of --like)",
+    "with --like, which needs it: its own EVM endpoints, of two or more providers, separated by commas",
     httpUrls,
   ),
+  ownEndpoint: OWN_ENDPOINT,
   cluster: flag(
     "-c, --cluster <dir>",
     "in place of --like: the directory that `cluster create` made",
@@ -73,6 +81,7 @@ export const createTrustee = command({
     "quorate trustee create frida --address /dns4/frida.example/tcp/4001 --like node.json \\",
     "  --rpc https://x.example,https://y.example,https://z.example --out frida",
     "quorate trustee create gus --address /dns4/gus.example/tcp/4001 --like node.json --out gus \\",
+    "  --rpc https://x.example,https://y.example,https://z.example \\",
     "  --signer https://signer.gus.example --signer-address 0x…",
   ],
   notes: `With --signer the EVM key stays in the signer, which signs the card, and no evm.key is written. The
@@ -85,16 +94,16 @@ signer's authorization and TLS files are copied into the directory.`,
  * joins a cluster. The only server that it contacts is the remote signer, if there is one.
  */
 async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
-  const { nodeId, out, listen, address = listen, rpc, apiPort } = given;
+  const { nodeId, out, listen, address = listen, apiPort } = given;
   const like = given.like ?? (await configInCluster(given));
   if (listen !== undefined && !/^\/(?:ip4|ip6|dns[46]?)\/[^/]+\/tcp\/\d+$/.test(listen))
     throw usageError("--listen must be like /ip4/0.0.0.0/tcp/4001");
   if (address !== undefined) checkAddress(address);
   if (like !== undefined && address === undefined)
     throw usageError("--address is missing: the others could not reach this node");
-  if (rpc !== undefined && like === undefined)
+  if (like === undefined && (given.rpc ?? given.ownEndpoint) !== undefined)
     throw usageError("--rpc goes with --like: otherwise give your endpoints to `trustee join`");
-  const joined = like === undefined ? null : settingsLike(like);
+  const joined = like === undefined ? null : settingsLike(like, ownEndpoints(given));
   if (joined?.order === "trustees" && given.etcd !== undefined)
     throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
   const headers = joined === null ? {} : headersSetting(out);
@@ -111,10 +120,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
           member,
           {
             place: {
-              ...placeOf(joined, rpc),
+              ...placeOf(joined),
               ...headers,
               ...(joined.order === "etcd"
-                ? { etcd: { ...etcdLike(joined, nodeId), hosts: given.etcd ?? joined.etcd.hosts } }
+                ? { etcd: etcdLike(joined, nodeId, given.etcd) }
                 : { order: joined.order, consensus: { peers: joined.consensus.peers } }),
             },
             addresses: {
@@ -138,12 +147,6 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     { nodeId, peerId, evmAddress, card, files: files.map((file) => file.path) },
     `${out}: keys of ${nodeId}\npeer id ${peerId}\nEVM account ${evmAddress}`,
   );
-  if (joined !== null && rpc === undefined) {
-    const hosts = joined.chain.rpcUrls.map(hostOf).join(", ");
-    terminal.warn(
-      `${like} chooses the endpoints too (${hosts}), so its author controls what this node sees of the chain: give your own with --rpc, or in chain.rpcUrls`,
-    );
-  }
   if (signer === null && joined?.nodeId === nodeId && joined.evmSigner.kind === "remote")
     terminal.warn(
       `the old EVM key is in a remote signer, but the new one is the file ${join(out, "evm.key")}. To avoid that, delete ${out} and repeat this with --signer`,
@@ -155,11 +158,11 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   const steps =
     joined === null
       ? [
-          `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
+          `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --out DIR`,
           `or, if the cluster runs already, hand it to a trustee, who proposes it: ${COMMAND} trustee add card.json`,
           `in that case also hand it to the operator, who adds you to cluster.json: ${COMMAND} cluster admit DIR card.json`,
           `once you have cluster.json and its fingerprint: ${joinCommand(out, signer)}`,
-          `if you get a directory instead, copy all of it into ${out}, without overwriting any of your files`,
+          `if you get a directory instead, copy all of it into ${out}, without overwriting any of your files, and set chain.rpcUrls in its node.json to your own endpoints`,
           ...(signer === null ? [] : [setSignerStep(signer, out)]),
           `for a bridge, make a guardian's key outside the node's directory, and also send its address: ${COMMAND} bridge key ${shellWord(join(observerDirectoryOf(out), "guardian.key"))}`,
         ]
@@ -269,8 +272,18 @@ export function checkAddress(address: string): void {
     );
 }
 
-function settingsLike(file: string): NodeSettings {
-  const loaded = loadSettings({ schema: nodeSchema, file, env: {} });
+/** @throws CliError */
+function ownEndpoints({ rpc, ownEndpoint }: ValuesOf<typeof INPUTS>): Endpoints {
+  if (rpc !== undefined) return endpointsFrom(rpc, ownEndpoint);
+  throw usageError(
+    "--rpc is missing: give this node's own EVM endpoints, of two or more providers. Another node's are never copied, because they may hold its API keys, and would control what this node sees of the chain",
+  );
+}
+
+/** Another node's settings, with this node's endpoints in place of any that the file has. */
+function settingsLike(file: string, { rpcUrls, quorum }: Endpoints): NodeSettings {
+  const set = [`chain.rpcUrls=${rpcUrls.join(",")}`, `chain.quorum=${quorum ?? 2}`];
+  const loaded = loadSettings({ schema: nodeSchema, file, env: {}, set });
   if (loaded.ok) return loaded.value;
   throw new CliError(`${file} is not a node's configuration: ${describeProblems(loaded.error)}`);
 }
@@ -279,10 +292,15 @@ function settingsLike(file: string): NodeSettings {
  * The new node's etcd settings: the hosts and kinds of credentials of an existing node, with the
  * file names that `secure-etcd` creates.
  */
-function etcdLike({ etcd }: NodeSettings, userName: NodeId): NonNullable<ClusterPlace["etcd"]> {
+function etcdLike(
+  { etcd }: NodeSettings,
+  userName: NodeId,
+  hosts: readonly string[] | undefined,
+): NonNullable<ClusterPlace["etcd"]> {
   const { caFile, ...own } = CERTIFICATE_FILES;
   return {
-    hosts: etcd.hosts,
+    // The origin omits a password in the other node's URL.
+    hosts: hosts ?? etcd.hosts.map((host) => new URL(host).origin),
     ...(etcd.caFile === undefined ? {} : { caFile }),
     ...(etcd.certFile === undefined ? {} : own),
     ...(etcd.userName === undefined ? {} : { userName, passwordFile: PASSWORD_FILE }),
@@ -290,14 +308,14 @@ function etcdLike({ etcd }: NodeSettings, userName: NodeId): NonNullable<Cluster
 }
 
 /** The settings that all processes of a cluster share, in the format of a configuration file. */
-function placeOf({ clusterId, charter, chain }: NodeSettings, rpc?: readonly string[]) {
-  const { finality, timeoutMs: _own, ...place } = chain;
+function placeOf({ clusterId, charter, chain }: NodeSettings): ClusterPlace {
+  const { finality, quorum, timeoutMs: _own, ...place } = chain;
   return {
     clusterId,
     charter,
     chain: {
       ...place,
-      rpcUrls: rpc ?? chain.rpcUrls,
+      ...(quorum === 1 && { quorum }),
       finality: finality.kind === "confirmations" ? finality.blocks : finality.kind,
     },
   };

@@ -1,11 +1,15 @@
 import {
   addTrustee,
+  type ChangeTerms,
+  type Charter,
   changeRules,
   changeThreshold,
+  committeeOf,
   parseNodeId,
   removeTrustee,
   renewCharter,
   type Rules,
+  thresholdAfter,
 } from "@quorate/core";
 import { onCluster, PAY_WITH, withCluster } from "../access/cluster-access.ts";
 import { CONFIG } from "../../shell/config/process-config.ts";
@@ -13,6 +17,7 @@ import { argument, command, flag, flagOr, group, repeated, toggle } from "../../
 import { durationIn } from "../../shell/duration-flags.ts";
 import { usageError } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, parsedBy, RULES, rulesFrom } from "../../shell/options.ts";
+import { UNSAFE_THRESHOLD } from "../../shell/unsafe-threshold.ts";
 import { readCard } from "../access/card-file.ts";
 import { joinCluster } from "../join/join.ts";
 import { approveAction } from "./approval.ts";
@@ -29,11 +34,14 @@ import { setSigner } from "./set-signer.ts";
 import { createTrustee } from "./trustee-create.ts";
 
 const NAME = argument("<name>", "the trustee's name", parsedBy(parseNodeId));
-const THRESHOLD = flag(
-  "-t, --threshold <t>",
-  "the new threshold: how many trustees must vote for the same value",
-  anyNumber,
-);
+const thresholdFlags = (byDefault: string) => ({
+  threshold: flag(
+    "-t, --threshold <t>",
+    `the new threshold: how many trustees must vote for the same value (default: ${byDefault})`,
+    anyNumber,
+  ),
+  unsafeThreshold: UNSAFE_THRESHOLD,
+});
 const WITHOUT = repeated(
   "--without <name>",
   "raise the rules version without waiting for this process; may be repeated",
@@ -53,6 +61,12 @@ export const PROPOSING = {
   ),
   dryRun: toggle("--dry-run", "show the next charter and what it tolerates, and propose nothing"),
 };
+
+/** The terms with the default threshold for one trustee more or fewer, unless they have one. */
+function resized(current: Charter, change: 1 | -1, terms: ChangeTerms): ChangeTerms {
+  const usual = thresholdAfter(committeeOf(current), current.trustees.length + change);
+  return { ...terms, threshold: terms.threshold ?? usual };
+}
 
 const list = command({
   about: "the trustees in force, what they tolerate, and who is online",
@@ -87,7 +101,7 @@ const add = command({
   inputs: {
     card: argument("<card>", "the new trustee's card.json"),
     ...PROPOSING,
-    threshold: THRESHOLD,
+    ...thresholdFlags("two thirds, rounded up, and no lower than before"),
   },
   examples: [
     "quorate trustee add card.json --dry-run",
@@ -97,13 +111,21 @@ const add = command({
     "Once the others have approved, `quorate cluster admit` adds the trustee to the cluster.json with\nwhich it joins.",
   run: onCluster(async (given, ...rest) => {
     const { trustee } = await readCard(given.card);
-    await proposeAction((current, terms) => addTrustee(current, trustee, terms), given, ...rest);
+    await proposeAction(
+      (current, terms) => addTrustee(current, trustee, resized(current, 1, terms)),
+      given,
+      ...rest,
+    );
   }),
 });
 
 const remove = command({
   about: "propose to remove a trustee",
-  inputs: { name: NAME, ...PROPOSING, threshold: THRESHOLD },
+  inputs: {
+    name: NAME,
+    ...PROPOSING,
+    ...thresholdFlags("two thirds, rounded up, and at most one lower than before"),
+  },
   examples: [
     "quorate trustee remove trustee-2",
     "quorate trustee remove trustee-2 --threshold 3 --dry-run",
@@ -111,7 +133,11 @@ const remove = command({
   notes:
     "Open transactions keep their trustees: leave its node running until `quorate trustee drain` says\nthat it may be stopped.",
   run: onCluster((given, ...rest) =>
-    proposeAction((current, terms) => removeTrustee(current, given.name, terms), given, ...rest),
+    proposeAction(
+      (current, terms) => removeTrustee(current, given.name, resized(current, -1, terms)),
+      given,
+      ...rest,
+    ),
   ),
 });
 
@@ -121,7 +147,7 @@ const replace = command({
     name: NAME,
     card: argument("<card>", "the card.json with the new keys, under this name or another"),
     ...PROPOSING,
-    threshold: THRESHOLD,
+    ...thresholdFlags("as before"),
   },
   examples: [
     "quorate trustee replace trustee-2 card.json --dry-run",
@@ -156,6 +182,7 @@ const threshold = command({
   inputs: {
     t: argument("<t>", "how many trustees must vote for the same value to decide it", anyNumber),
     ...PROPOSING,
+    unsafeThreshold: UNSAFE_THRESHOLD,
   },
   examples: ["quorate trustee threshold 4 --dry-run"],
   run: onCluster(({ t: threshold, ...given }, ...rest) =>
@@ -202,6 +229,8 @@ const approve = command({
     ),
     ...SIGNING,
     without: WITHOUT,
+    unsafeThreshold: UNSAFE_THRESHOLD,
+    yes: toggle("--yes", "sign without asking; a script needs this to approve files"),
   },
   examples: [
     "quorate approve 0x5d3c…                           in the trustee's directory",

@@ -32,7 +32,6 @@ const NEEDS: ClusterNeeds = {
   name: "bridge",
   absent: [],
   rules: { settleMs: 1_500, deadlineMs: 60_000 },
-  valueBits: 256,
 };
 
 export interface BridgeResult extends ScenarioResult {

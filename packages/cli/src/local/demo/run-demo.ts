@@ -84,7 +84,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
           ? `etcd ${servers.etcd.endpoints.join(",")}  postgres ${servers.postgres.port}  `
           : "";
         say(style.dim(`${stores}anvil ${servers.anvil.rpcUrl}`));
-        const build = ({ name, rules, absent, valueBits = 64 }: ClusterNeeds) =>
+        const build = ({ name, rules, absent }: ClusterNeeds) =>
           start({
             directory: join(directory, name),
             clusterId: unwrap(parseClusterId(`demo-${name}`)),
@@ -92,7 +92,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
             threshold: THRESHOLD,
             rules,
             absent,
-            valueBits,
+            valueBits: 256,
             ledger: options.keep && { anchorMs: 3_600_000 },
             programOf: options.programOf,
             onDeath: (app, end) =>
@@ -119,7 +119,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         if (options.keep && hasEtcd)
           say(`\nEach cluster's folder has a ledger, such as:\n  ${audit}`);
         say(
-          `\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach${hasEtcd ? "" : " --order trustees"}${options.bridge ? " --value-bits 256" : ""}`,
+          `\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach${hasEtcd ? "" : " --order trustees"}`,
         );
         return exitCodeIf(ok);
       });

@@ -1,4 +1,4 @@
-import type { AbortReason, Rules, TxStatus, ValueBits, ViolationType } from "@quorate/core";
+import type { AbortReason, Rules, TxStatus, ViolationType } from "@quorate/core";
 
 /** How a scenario must end. */
 export interface Expectation {
@@ -38,7 +38,6 @@ export interface ClusterNeeds {
   /** Trustees whose node is not started. */
   readonly absent: readonly string[];
   readonly rules: Partial<Rules>;
-  readonly valueBits?: ValueBits;
 }
 
 export interface Scenario extends ClusterNeeds {

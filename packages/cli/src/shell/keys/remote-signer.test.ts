@@ -2,12 +2,14 @@ import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync 
 import { loadSettings, nodeSchema } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { expect, test } from "vitest";
+import { updateConfig } from "../../cluster/create/cluster-directory.ts";
 import { checkTrusteeKey } from "../../doctor/keys/trustee-key.ts";
 import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
 import { startSigner } from "../../testing/web3signer.ts";
 
 const at = useScratch("test");
 const ADDRESS = ["--address", "/dns4/frida.example/tcp/4001"];
+const RPC = ["--rpc", "http://127.0.0.1:8545"];
 const OTHER = `0x${"12".repeat(20)}`;
 
 const create = (name, ...more) => quorate("trustee", "create", name, "--out", at(name), ...more);
@@ -15,7 +17,7 @@ const create = (name, ...more) => quorate("trustee", "create", name, "--out", at
 async function newCluster() {
   await done(..."cluster create --trustees 4 -t 3 --order trustees --out".split(" "), at("old"));
   const like = at("old/trustee-1/node.json");
-  return { joining: [...ADDRESS, "--like", like], chainId: readJson(like).chain.chainId };
+  return { joining: [...ADDRESS, ...RPC, "--like", like], chainId: readJson(like).chain.chainId };
 }
 
 const checkKeyOf = (name) => {
@@ -45,7 +47,7 @@ test("a joining trustee gets no EVM key file, and a private copy of the signer's
   expect(statSync(at("frida", authorizationFile)).mode & 0o777).toBe(0o600);
   expect(await checkKeyOf("frida")).toMatchObject({ name: "EVM signer", level: "ok" });
 
-  const again = ["trustee", "create", "frida", ...ADDRESS, "--like", at("frida/node.json")];
+  const again = ["trustee", "create", "frida", ...ADDRESS, ...RPC, "--like", at("frida/node.json")];
   expect((await quorate(...again, "--out", at("new"))).stderr).toContain(
     "the old EVM key is in a remote signer",
   );
@@ -56,6 +58,7 @@ test("a founding trustee names its signer with the printed command, and only for
   const { stderr } = await create("anna", ...flags);
   await done("cluster", "create", at("anna/card.json"), "-t", "1", "--out", at("ours"));
   cpSync(at("ours/anna"), at("anna"), { recursive: true });
+  await updateConfig(at("anna/node.json"), "chain", { rpcUrls: [RPC[1]] });
   expect((await checkKeyOf("anna")).advice).toContain("trustee set-signer");
 
   const words = /trustee set-signer .*/.exec(stderr)[0].split(" ");

@@ -38,7 +38,6 @@ const needsOf = (name: string): ClusterNeeds => ({
   name,
   absent: [],
   rules: { settleMs: 200, deadlineMs: 60_000 },
-  valueBits: 256,
 });
 
 /**
