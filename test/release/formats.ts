@@ -287,12 +287,12 @@ export const STORED: readonly StoredFormat[] = [
   },
   {
     name: "[`cluster.json`](#clusterjson)",
-    versions: { "0.6.0": 1 },
+    versions: { "0.6.0": 1, "0.7.0": 2 },
     file: "made/cluster.json",
     mark: after("quorate-cluster/"),
     reader: "cluster.json",
-    declaredAs: ["quorate-cluster/1"],
-    note: "The version also covers the content of its boxes",
+    declaredAs: ["quorate-cluster/1", "quorate-cluster/2"],
+    note: "It stays 1 without a CA of the submitter. The version also covers the content of its boxes",
     write: writeClusterFile,
   },
   {

@@ -34,8 +34,12 @@ import { FILE_BYTES_MAX } from "./limits.ts";
 import { asIs, hex, ordered } from "./normalise.ts";
 import { readText } from "./read-file.ts";
 
-const FORMAT = "quorate-cluster/1";
-const VERSION = 1;
+/**
+ * Version 2 adds the submitter's CA. A file without one stays version 1, so that it keeps the
+ * fingerprint that the trustees were told.
+ */
+const FORMAT = { withoutCa: "quorate-cluster/1", withCa: "quorate-cluster/2" } as const;
+const VERSION = 2;
 /** Far above any real number of etcd members, CAs or submitters. */
 const ENTRIES_MAX = 256;
 
@@ -72,6 +76,8 @@ export interface ClusterServers {
   readonly submitterUrl: string | null;
   /** The submitters that serve the ledger. Empty if the ledger is off. */
   readonly ledgerSources: readonly string[];
+  /** The private CAs of the submitters' certificate, in DER. Empty if they have none. */
+  readonly submitterAuthorities: readonly Uint8Array[];
 }
 
 export interface ClusterMember {
@@ -103,8 +109,10 @@ export const clusterFingerprint = (file: ClusterFile): Bytes32 =>
   unwrap(parseBytes32(`0x${bytesToHex(sha256(utf8(JSON.stringify(toJson(file)))))}`));
 
 function toJson({ charter, chain, servers, members }: ClusterFile): object {
+  const submitterAuthorities = servers?.submitterAuthorities.map(toBase64Lines) ?? [];
+  const hasCa = submitterAuthorities.length > 0;
   return {
-    format: FORMAT,
+    format: hasCa ? FORMAT.withCa : FORMAT.withoutCa,
     charter: charterToJson({ charter, signatures: [] }),
     chain: {
       contractAddress: chain.contractAddress,
@@ -121,6 +129,7 @@ function toJson({ charter, chain, servers, members }: ClusterFile): object {
       etcdAuthorities: servers.etcdAuthorities.map(toBase64Lines),
       submitterUrl: servers.submitterUrl,
       ledgerSources: servers.ledgerSources,
+      ...(hasCa && { submitterAuthorities }),
     },
     members: members.map(({ nodeId, publicKey, evmAddress, address, box }) => ({
       nodeId,
@@ -149,7 +158,8 @@ export function parseClusterFile(text: string, at: string): Result<ClusterFile, 
   if (!json.ok) return err(`${at} ${json.error}`);
   const otherFormat = whyOtherFormat(json.value, at);
   if (otherFormat !== null) return err(otherFormat);
-  const read = clusterJson(json.value, at);
+  const hasCa = isRecord(json.value) && json.value["format"] === FORMAT.withCa;
+  const read = clusterJson(hasCa ? serversWithCa : nullable(serversWithoutCa))(json.value, at);
   // A parser quotes a wrong value, which might be a pasted secret.
   if (!read.ok) return err(read.error.replace(/, but got .*$/s, ""));
   const { charter, chain, servers, members } = read.value;
@@ -164,12 +174,12 @@ export function parseClusterFile(text: string, at: string): Result<ClusterFile, 
 function whyOtherFormat(json: unknown, at: string): string | null {
   const fields = isRecord(json) ? json : {};
   const mark = typeof fields["format"] === "string" ? fields["format"] : "";
-  if (mark === FORMAT) return null;
+  if (mark === FORMAT.withoutCa || mark === FORMAT.withCa) return null;
   const version = Number(/^quorate-cluster\/(\d{1,9})$/.exec(mark)?.[1]);
   if (version > VERSION) return newerFormatMessage(at, version, VERSION);
   if ("protocol" in fields && "trustees" in fields) return precharterMessage(at);
   const found = /^quorate-[a-z-]{1,30}\/\d{1,9}$/.test(mark) ? `, but has ${mark}` : "";
-  return `${at} must have the format ${FORMAT}${found}: ask the cluster's operator for cluster.json`;
+  return `${at} must have the format ${FORMAT.withoutCa} or ${FORMAT.withCa}${found}: ask the cluster's operator for cluster.json`;
 }
 
 /** An object with exactly these keys, in any order. An unknown key would escape the fingerprint. */
@@ -230,27 +240,40 @@ const memberJson = exactly<ClusterMember>({
   ),
 });
 
-const clusterJson = exactly<ClusterFile & { readonly format: unknown }>({
-  format: asIs,
-  charter: firstCharter,
-  chain: exactly<ClusterChain>({
-    contractAddress: evmAddress,
-    factoryAddress: evmAddress,
-    finality,
-    quiet: nullable(trueOrFalse),
-    pollMs: nullable(amount),
-    idlePollMs: nullable(amount),
-    leastTipGwei: nullable(amount),
-    feeCapGwei: nullable(amount),
-  }),
-  servers: nullable(
-    exactly<ClusterServers>({
-      etcdHosts: listOf(url, ENTRIES_MAX),
-      etcdAuthorities: listOf(base64Lines, ENTRIES_MAX),
-      submitterUrl: nullable(url),
-      ledgerSources: listOf(url, ENTRIES_MAX),
-    }),
+const SERVER_FIELDS = {
+  etcdHosts: listOf(url, ENTRIES_MAX),
+  etcdAuthorities: listOf(base64Lines, ENTRIES_MAX),
+  submitterUrl: nullable(url),
+  ledgerSources: listOf(url, ENTRIES_MAX),
+};
+
+const serversWithoutCa: Reader<ClusterServers> = after(
+  exactly<Omit<ClusterServers, "submitterAuthorities">>(SERVER_FIELDS),
+  (servers) => ok({ ...servers, submitterAuthorities: [] }),
+);
+
+const serversWithCa: Reader<ClusterServers> = exactly<ClusterServers>({
+  ...SERVER_FIELDS,
+  submitterAuthorities: after(listOf(base64Lines, ENTRIES_MAX), (authorities, at) =>
+    authorities.length > 0 ? ok(authorities) : err(`${at} is empty`),
   ),
-  // Trustees that have left stay listed.
-  members: listOf(memberJson, 10 * LIMITS.trusteesMax),
 });
+
+const clusterJson = (servers: Reader<ClusterServers | null>): Reader<ClusterFile> =>
+  exactly<ClusterFile & { readonly format: unknown }>({
+    format: asIs,
+    charter: firstCharter,
+    chain: exactly<ClusterChain>({
+      contractAddress: evmAddress,
+      factoryAddress: evmAddress,
+      finality,
+      quiet: nullable(trueOrFalse),
+      pollMs: nullable(amount),
+      idlePollMs: nullable(amount),
+      leastTipGwei: nullable(amount),
+      feeCapGwei: nullable(amount),
+    }),
+    servers,
+    // Trustees that have left stay listed.
+    members: listOf(memberJson, 10 * LIMITS.trusteesMax),
+  });

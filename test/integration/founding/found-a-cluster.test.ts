@@ -4,12 +4,13 @@
 
 import { cpSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { askRpc, startAnvil, startPostgres } from "@quorate/devkit";
+import { askRpc, locateEtcd, startAnvil, startPostgres } from "@quorate/devkit";
 import { expect, test } from "vitest";
+import { ignoresRoles } from "../../../packages/cli/src/doctor/versions/known-faults.ts";
 import { namespacesUnfit } from "../../scenarios/lib/cluster/namespaces.ts";
 import { newDirectory, started } from "../world.ts";
 import { installPrograms, Machine } from "./machine.ts";
-import { makeNamespaces, shareLoopback } from "./network.ts";
+import { makeNamespaces, type Network, shareLoopback } from "./network.ts";
 import { type Block, type Mode, patternOf, readBlocks } from "./page.ts";
 
 const FOUNDERS = ["anna", "ben", "cleo", "dora"];
@@ -29,14 +30,28 @@ const POLLING = { timeout: 90_000, interval: 500 };
 const scratch = await newDirectory();
 const programs = await installPrograms(join(scratch, "bin"));
 const unfit = namespacesUnfit();
-if (unfit !== null) console.warn(`The machines share one network, because ${unfit}`);
-const network = unfit === null ? makeNamespaces(MACHINES, scratch) : shareLoopback(MACHINES);
+const namespaces = unfit === null ? makeNamespaces(MACHINES, scratch) : null;
 const [anvil, postgres] = await Promise.all([
   started(startAnvil({ blockTimeSeconds: 0.25 })),
   started(startPostgres({ dataDir: join(scratch, "postgres") })),
 ]);
-const rpcUrl = await network.expose(anvil.rpcUrl);
-const postgresUrl = await network.expose(postgres.url);
+
+/** A network, and the URLs at which its machines reach the test's servers. */
+interface Site {
+  readonly network: Network;
+  readonly rpcUrl: string;
+  readonly postgresUrl: string;
+}
+
+async function siteFor(mode: Mode): Promise<Site> {
+  const { version } = await locateEtcd();
+  const isRefused = mode === "etcd" && ignoresRoles(version);
+  const reason = isRefused ? `etcd ${version} is refused beyond loopback: use .ci/servers` : unfit;
+  if (reason !== null) console.warn(`The machines share one network, because ${reason}`);
+  const network = namespaces === null || isRefused ? shareLoopback(MACHINES) : namespaces;
+  const rpcUrl = await network.expose(anvil.rpcUrl);
+  return { network, rpcUrl, postgresUrl: await network.expose(postgres.url) };
+}
 
 const accessKeyOf = (name: string): string => `access-key-of-${name}`;
 const fund = (address: string) =>
@@ -53,12 +68,14 @@ class Parties {
   /** The content of every file that has passed from one organisation to another. */
   readonly sent: string[] = [];
   readonly unplayed: Set<Block>;
+  readonly site: Site;
   readonly #machines: ReadonlyMap<string, Machine>;
 
-  constructor(directory: string, blocks: readonly Block[]) {
+  constructor(directory: string, blocks: readonly Block[], site: Site) {
+    this.site = site;
     this.unplayed = new Set(blocks);
     this.#machines = new Map(
-      MACHINES.map((name) => [name, new Machine(name, directory, network, programs)]),
+      MACHINES.map((name) => [name, new Machine(name, directory, site.network, programs)]),
     );
   }
 
@@ -82,11 +99,12 @@ class Parties {
     this.unplayed.delete(block);
     const outputs = await Promise.all(names.map((name) => this.#type(name, block, code)));
     for (const line of block.shown)
-      expect.soft(outputs[0], line).toMatch(patternOf(network.adapt(line)));
+      expect.soft(outputs[0], line).toMatch(patternOf(this.site.network.adapt(line)));
     return outputs;
   }
 
   async #type(name: string, { lines }: Block, expectedCode: number): Promise<string> {
+    const { rpcUrl, postgresUrl } = this.site;
     let said = "";
     for (const written of lines) {
       const line = written
@@ -128,9 +146,9 @@ async function createAndFundKeys(parties: Parties, block: Block): Promise<void> 
 }
 
 /** Takes the operator's most powerful secrets offline, or puts them back. */
-function moveEtcdSecrets(parties: Parties, from: string, to: string): void {
+function moveSecrets(parties: Parties, from: string, to: string): void {
   const operator = parties.machine("operator");
-  for (const name of ["etcd-authorities", "etcd-root.password"])
+  for (const name of ["etcd-authorities", "etcd-root.password", "submitter-authority"])
     renameSync(operator.at(from, name), operator.at(to, name));
 }
 
@@ -142,13 +160,13 @@ async function deployWithEtcd(parties: Parties, blocks: readonly Block[]): Promi
   for (const member of MEMBERS) {
     const folder = parties
       .machine("operator")
-      .at("prod/etcd-members", network.adapt(`${member}.example`));
+      .at("prod/etcd-members", parties.site.network.adapt(`${member}.example`));
     cpSync(folder, parties.machine(member).at(), { recursive: true });
   }
   await parties.play(startMember);
   const [done] = await parties.play(deployAgain);
   await parties.play(startSubmitter);
-  moveEtcdSecrets(parties, "prod", ".");
+  moveSecrets(parties, "prod", ".");
   return done;
 }
 
@@ -159,7 +177,7 @@ function expectNoSecretSent(parties: Parties): void {
   expect(files.length).toBeGreaterThan(4 * FOUNDERS.length);
   // A key in PEM begins with a header, and ends with its public half.
   const lines = files.map((file) => find(/^([^-\n].{15,})$/m, readFileSync(file, "utf8")));
-  const secrets = [...lines, ...MACHINES.map(accessKeyOf), new URL(postgresUrl).host];
+  const secrets = [...lines, ...MACHINES.map(accessKeyOf), new URL(parties.site.postgresUrl).host];
   const sent = parties.sent.join("\n");
   for (const secret of secrets) expect(sent).not.toContain(secret.replace(/^0x/, ""));
 }
@@ -169,7 +187,7 @@ test.each<Mode>(["etcd", "BFT"])(
   { timeout: 600_000 },
   async (mode) => {
     const blocks = readBlocks(mode);
-    const parties = new Parties(join(scratch, mode), blocks);
+    const parties = new Parties(join(scratch, mode), blocks, await siteFor(mode));
     const [createKeys, createCluster, ...rest] = blocks;
     const deployment = rest.splice(0, mode === "etcd" ? 4 : 1);
     const [joinAndStart, vote, readHistory, ...later] = rest;
@@ -202,6 +220,8 @@ test.each<Mode>(["etcd", "BFT"])(
       "cluster deploy",
       ...servers,
     ]);
+    const typed = MACHINES.flatMap((name) => parties.machine(name).typed);
+    expect(typed).toHaveLength(mode === "etcd" ? 19 : 14);
 
     for (const name of FOUNDERS) await parties.until(name, "status", "4 of 4 trustees are online");
     await parties.play(vote);
@@ -227,7 +247,7 @@ test.each<Mode>(["etcd", "BFT"])(
     await parties.play(approve, { names: ["cleo"] });
     await parties.until("anna", "trustee list", "frida");
     if (mode === "etcd") {
-      moveEtcdSecrets(parties, ".", "prod");
+      moveSecrets(parties, ".", "prod");
       await letFridaJoin();
     }
     expect(parties.commandsOf("frida")).toEqual(["trustee create", "trustee join", "node"]);

@@ -47,6 +47,7 @@ export async function writeClusterFile({ load }: Release, file: string): Promise
       etcdAuthorities: [Uint8Array.of(1, 2, 3)],
       submitterUrl: "https://submitter.example",
       ledgerSources: ["https://submitter.example"],
+      submitterAuthorities: [Uint8Array.of(4, 5, 6)],
     },
     members: [{ ...trustee, address: "/dns4/node.example/tcp/4001", box }],
   });

@@ -110,7 +110,7 @@ const byExpiry = (a: X509Certificate, b: X509Certificate): number =>
 /**
  * Parses a PEM file's certificates. Damaged ones are skipped, because the handshake reports them.
  */
-function certificatesIn(pem: Uint8Array = new Uint8Array()): X509Certificate[] {
+export function certificatesIn(pem: Uint8Array = new Uint8Array()): X509Certificate[] {
   const blocks = Buffer.from(pem).toString().match(PEM_CERTIFICATE) ?? [];
   return blocks.flatMap((block) => {
     try {
@@ -131,10 +131,9 @@ function causeOf(problem: string): string | null {
 }
 
 /**
- * Connects to an etcd member, and returns its certificate followed by the issuing CAs'
- * certificates.
+ * Connects to a server, and returns its certificate followed by the issuing CAs' certificates.
  */
-async function shownAt(url: URL, security: ServerSecurity, signal: AbortSignal) {
+export async function shownAt(url: URL, security: ServerSecurity, signal: AbortSignal) {
   const { rootCertificate, certificateChain, privateKey } = security;
   const [ca, cert, key] = [rootCertificate, certificateChain, privateKey].map(
     (pem) => pem && Buffer.from(pem),

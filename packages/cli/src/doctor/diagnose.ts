@@ -28,8 +28,10 @@ import { checkEtcdMembers, findMemberFaults } from "./etcd-look.ts";
 import { checkHeads } from "./rpc/heads.ts";
 import { lookAtNode } from "./node-look.ts";
 import { checkPlainText } from "./plain-text.ts";
+import { checkProviders } from "./rpc/providers.ts";
 import { askRpcCalls } from "./rpc/rpc-calls.ts";
 import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
+import { checkSubmitterCertificate } from "./submitter-certificate.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
 /** The sources of a process's settings: a file, `--set` flags and the environment. */
@@ -79,6 +81,7 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
         lookAtProcess(settings, clock),
       )),
       ...(await checkCertificates(settings.etcd, clock.nowMs())),
+      ...(await checkSubmitterCertificate(settings, clock.nowMs())),
     ];
   } catch (error) {
     if (!(error instanceof SettingFileError)) throw error;
@@ -105,7 +108,7 @@ export async function withRpcChecks(
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {
   const looks = [lookAtParts(settings, clock), checkHeads("chain", settings.chain, clock)];
-  return (await Promise.all(looks)).flat();
+  return [...(await Promise.all(looks)).flat(), checkProviders(settings.chain)];
 }
 
 async function lookAtParts(settings: NodeSettings | SubmitterSettings, clock: Clock) {

@@ -134,10 +134,9 @@ describe("in etcd mode", () => {
   it("--no-ledger holds for later runs, until --ledger", async () => {
     expect((await deploy("--no-ledger")).stdout).toMatch(/^ledger +skipped/m);
     expect((await deploy()).stdout).toMatch(/^ledger +skipped/m);
-    const urls = ["--submitter-url", "http://one.example:7600,https://two.example"];
+    const urls = ["--submitter-url", "https://one.example:7600,https://two.example"];
     const { stdout, stderr } = await deploy("--ledger", ...urls);
     expect(stdout).toMatch(/^ledger +done/m);
-    expect(stderr).toContain("http://one.example:7600 is plain HTTP");
     expect(stderr).toContain("give --submitter-listen 0.0.0.0:7600");
     expect(stdout).toContain("add --node-urls");
     expect(stderr).toContain("Add --pay-with FILE");
@@ -188,13 +187,13 @@ describe("in etcd mode", () => {
       ).servers;
       return [submitterUrl, ...ledgerSources];
     };
-    const [api, files] = ["http://one.example:7600", "http://one.example:7601"];
+    const [api, files] = ["https://one.example:7600", "https://one.example:7601"];
     expect(await deploy("--ledger-url", files)).toEqual(
       failure(2, "needs the setting ledger.port"),
     );
     await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
     // Without URLs of its own, the ledger follows the API.
-    const [standby, standbyFiles] = ["http://two.example:7600", "http://two.example:7601"];
+    const [standby, standbyFiles] = ["https://two.example:7600", "https://two.example:7601"];
     expect(await published("--submitter-url", standby)).toEqual([standby, standby]);
     expect(await published("--submitter-url", `${api},${standby}`)).toEqual([api, api, standby]);
     expect(await published("--ledger-url", files)).toEqual([api, files]);
@@ -213,7 +212,7 @@ describe("in etcd mode", () => {
   });
 
   it("a repeat changes nothing, and needs neither the CAs nor the root password", async () => {
-    for (const name of ["etcd-authorities", "etcd-root.password"])
+    for (const name of ["etcd-authorities", "etcd-root.password", "submitter-authority"])
       await rename(at("prod", name), at(name));
     const before = await filesIn(at("prod"));
     expect(await done("cluster", "deploy", at("prod"), ...payWith())).toContain("is unchanged");
@@ -298,7 +297,13 @@ describe("after a kill", () => {
     const host = "127.0.0.1";
     await create("kills/prod", "--trustees", "3", "--etcd", members.urlOf(host));
     const before = await sentByPayer();
-    const url = ["--submitter-url", "https://submitter.example"];
+    const port = await freePort();
+    const url = [
+      "--submitter-url",
+      `https://127.0.0.1:${port}`,
+      "--submitter-listen",
+      `0.0.0.0:${port}`,
+    ];
     const argv = ["cluster", "deploy", at("kills/prod"), ...payWith(), ...url];
     const first = await repeatKilled(argv);
     expect(first.kills).toBeGreaterThan(5);

@@ -16,7 +16,7 @@ import { publishClusterFile } from "../join/publish.ts";
 import { ensureContract } from "./contract.ts";
 import { openEtcdDeployment } from "./deployment.ts";
 import { ensureCharter, ensureUsers } from "./etcd-data.ts";
-import { ensureCertificates, nameMembers, readMembers, writeMemberConfigs } from "./etcd-files.ts";
+import { checkMembers, ensureCertificates, nameMembers, writeMemberConfigs } from "./etcd-files.ts";
 import { checkPayingAccount } from "./paying-account.ts";
 import { isWaiting, outcomesOf, type Step, stepLine } from "./step.ts";
 import {
@@ -29,6 +29,8 @@ import {
   publicUrlsFrom,
   submitterUrlsOf,
 } from "./submitter.ts";
+import { SUBMITTER_AUTHORITY } from "./submitter-certificate.ts";
+import { checkTransport, ensureHttps } from "./submitter-tls.ts";
 
 const INPUTS = {
   directory: DIRECTORY,
@@ -43,7 +45,7 @@ const INPUTS = {
   ),
   listen: flag(
     "--submitter-listen <host:port>",
-    "etcd mode: where the submitter listens (default: as configured, on 127.0.0.1)",
+    "etcd mode: where the submitter listens (default: as configured, on 127.0.0.1). Beyond loopback it serves HTTPS",
     listenAddressFrom,
   ),
   ledgerUrls: flag(
@@ -80,10 +82,13 @@ export const deployCluster = command({
   examples: [
     "quorate cluster deploy prod --pay-with funded.key",
     "quorate cluster deploy prod --pay-with funded.key \\",
-    "  --submitter-url https://submitter.example --submitter-listen 127.0.0.1:7600",
+    "  --submitter-url https://operator.example:7600 --submitter-listen 0.0.0.0:7600",
+    "quorate cluster deploy prod --pay-with funded.key \\",
+    "  --submitter-url https://proxy.example --submitter-listen 127.0.0.1:7600      behind your TLS proxy",
   ],
   notes: `If it must wait for etcd or for funds, it says what to do and exits with 1. Run it again to continue.
-It remembers all flags except --pay-with. Repeating it is harmless.`,
+It remembers all flags except --pay-with. Repeating it is harmless, and renews the certificates that are due.
+It refuses an http:// URL beyond loopback, unless QUORATE_PLAIN_HOSTS lists the host.`,
   run,
 });
 
@@ -128,7 +133,7 @@ async function* stepsOf(inputs: Inputs, out: Output): AsyncGenerator<Step> {
   const cluster = await open();
   const hasEtcd = !("nodeId" in cluster.settings);
   refuseOtherContract(directory, cluster);
-  if (hasEtcd) await checkEtcdMode(inputs);
+  if (hasEtcd) await checkEtcdMode(inputs, out);
   else refuseEtcdFlags(inputs);
   const privateKey = payWith === undefined ? null : await loadKeyFile(payWith);
 
@@ -142,9 +147,10 @@ async function* etcdSteps(inputs: Inputs, out: Output): AsyncGenerator<Step> {
   if (inputs.etcdHosts !== undefined) await nameMembers(await open(), inputs.etcdHosts);
   yield await placeSubmitter(await open(), inputs, out);
   yield await ensureLedger(await open(), inputs);
-  yield await ensureCertificates(await open(), out);
+  yield await ensureHttps(await open(), inputs, out);
+  yield await ensureCertificates(await open());
   yield await writeMemberConfigs(await open(), inputs.quotaBytes);
-  const users = await ensureUsers(await open(), out);
+  const users = await ensureUsers(await open());
   yield users;
   if (isWaiting(users)) return yield outcomesOf("charter").waiting("it needs etcd's users");
   // etcd has run now, so its members' files must no longer found a cluster.
@@ -154,11 +160,12 @@ async function* etcdSteps(inputs: Inputs, out: Output): AsyncGenerator<Step> {
 }
 
 /** Finds bad input before anything is paid or written. */
-async function checkEtcdMode(inputs: Inputs): Promise<void> {
+async function checkEtcdMode(inputs: Inputs, out: Output): Promise<void> {
   const cluster = await openEtcdDeployment(inputs.directory);
   refuseUnfitNames(cluster.charter.trustees.map(({ nodeId }) => nodeId));
-  readMembers(cluster, inputs.etcdHosts);
+  checkMembers(cluster, inputs.etcdHosts);
   checkChoices(cluster, inputs);
+  checkTransport(cluster, inputs, out);
 }
 
 function refuseEtcdFlags(inputs: Inputs): void {
@@ -184,7 +191,7 @@ function whatToDo({ directory, payWith }: Inputs, waits: readonly Step[]): strin
 }
 
 function nextSteps(directory: string, clusterFile: string, hasSubmitter: boolean): string {
-  const offline = [ROOT_PASSWORD_FILE, AUTHORITIES]
+  const offline = [ROOT_PASSWORD_FILE, AUTHORITIES, SUBMITTER_AUTHORITY]
     .map((name) => join(directory, name))
     .filter((path) => existsSync(path));
   const submitterFile = shellWord(join(directory, "submitter", "submitter.json"));
@@ -196,6 +203,6 @@ function nextSteps(directory: string, clusterFile: string, hasSubmitter: boolean
       : []),
     `- Send ${clusterFile} to each trustee. Tell it the fingerprint by another channel, such as a call.`,
     `- Each trustee runs: ${COMMAND} trustee join cluster.json --dir ITS_DIRECTORY --fingerprint FINGERPRINT --rpc ITS_ENDPOINTS`,
-    ...(offline.length > 0 ? [`- Keep ${offline.join(" and ")} offline.`] : []),
+    ...(offline.length > 0 ? [`- Move to offline storage: ${offline.join(", ")}`] : []),
   ].join("\n");
 }

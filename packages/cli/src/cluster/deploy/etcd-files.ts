@@ -3,11 +3,10 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { plainTextRefusal } from "@quorate/ports";
 import { replaceFile } from "@quorate/settings";
-import { isLoopback } from "../../doctor/network.ts";
 import { usageError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
-import type { Output } from "../../shell/terminal.ts";
 import { updateConfig } from "../create/cluster-directory.ts";
 import { AUTHORITIES, MEMBERS, writeCertificates } from "../create/etcd-credentials.ts";
 import type { EtcdDeployment } from "./deployment.ts";
@@ -34,6 +33,18 @@ export function readMembers(
   throw usageError(`etcd's URLs can't be used, because ${members.error}. Give others with --etcd`);
 }
 
+/** @throws CliError unless members can run at these URLs, and passwords may be sent to them */
+export function checkMembers(
+  cluster: EtcdDeployment,
+  hosts: readonly string[] = cluster.settings.etcd.hosts,
+): void {
+  readMembers(cluster, hosts);
+  for (const url of hosts) {
+    const refusal = plainTextRefusal("etcd's passwords", url, process.env);
+    if (refusal !== null) throw usageError(`${refusal}. Give etcd's URLs with --etcd`);
+  }
+}
+
 /** Replaces `etcd.hosts` in all configurations. */
 export async function nameMembers({ configs }: EtcdDeployment, hosts: readonly string[]) {
   for (const file of configs.values()) await updateConfig(file, "etcd", { hosts });
@@ -43,17 +54,11 @@ export const folderOf = ({ directory }: EtcdDeployment, member: Member): string 
   join(directory, MEMBERS, member.host);
 
 /** Issues the missing certificates, unless etcd has no TLS or the CAs are not in the directory. */
-export async function ensureCertificates(cluster: EtcdDeployment, out: Output): Promise<Step> {
+export async function ensureCertificates(cluster: EtcdDeployment): Promise<Step> {
   const { done, skipped } = outcomesOf("certificates");
   const { directory, settings } = cluster;
   const members = readMembers(cluster);
-  if (members.some(({ hasTls }) => !hasTls)) {
-    if (members.some(({ host }) => !isLoopback(host)))
-      out.warn(
-        "etcd is reached by plain HTTP, so anyone on the network can read its passwords and write to its peer port. For a real cluster, give https:// URLs with --etcd",
-      );
-    return skipped("etcd's URLs begin with http://");
-  }
+  if (members.some(({ hasTls }) => !hasTls)) return skipped("etcd's URLs begin with http://");
   const { caFile, certFile, userName } = settings.etcd;
   const isSetUp = (caFile ?? certFile ?? userName) !== undefined || cluster.mayBeInUse;
   if (isSetUp && !existsSync(join(directory, AUTHORITIES)))

@@ -6,7 +6,6 @@ import { withoutBrackets } from "@quorate/ports";
 import { schemaState } from "@quorate/store-postgres";
 import { InvalidArgumentError } from "commander";
 import { probe } from "../../doctor/check.ts";
-import { isLoopback } from "../../doctor/network.ts";
 import { poolOf } from "../../doctor/submitter-look.ts";
 import { usageError } from "../../shell/failure.ts";
 import { httpUrls } from "../../shell/options.ts";
@@ -88,7 +87,7 @@ export async function placeSubmitter(
   out: Output,
 ): Promise<Step> {
   const { done } = outcomesOf("submitter");
-  const { host, port } = choices.listen ?? cluster.settings.api;
+  const { host, port } = listenAddressOf(cluster, choices);
   const urls = submitterUrlsOf(cluster, choices);
   const [url] = urls;
   // The sources move first, because those that differ from the API's URL count as chosen.
@@ -107,17 +106,28 @@ export async function placeSubmitter(
     return done(listens);
   }
   for (const file of cluster.nodeFiles) await updateConfig(file, "submitter", { url });
-  for (const plain of urls.filter(isPlainHttp))
-    out.warn(
-      `${plain} is plain HTTP, so anyone on the network can read the nodes' tokens. Use a private network, or a TLS proxy: docs/operate/hosting.md#reverse-proxy`,
-    );
-  const given = new URL(url);
-  const needsProxy = isLoopback(host) && !isLoopback(given.hostname);
-  if (given.protocol === "http:" && (needsProxy || Number(given.port || 80) !== port))
-    out.warn(
-      `the submitter ${listens}, so nodes reach it at ${url} only through a proxy. If you have none, give --submitter-listen ${isLoopback(given.hostname) ? given.hostname : "0.0.0.0"}:${given.port || 80}`,
-    );
   return done(`${urls.join(", ")}, ${listens}`);
+}
+
+/**
+ * Where the submitter listens: from the flag, or else as its file says. The environment of this
+ * command does not count, because the submitter may run in another.
+ */
+export function listenAddressOf(cluster: EtcdDeployment, choices: SubmitterChoices): ListenAddress {
+  const { host, port } = {
+    ...cluster.settings.api,
+    ...Object(readConfig(cluster.submitterFile)["api"]),
+  };
+  return choices.listen ?? { host: String(host), port: Number(port) };
+}
+
+/** Every URL at which the nodes reach a submitter. The first is that of the first submitter's API. */
+export function servedUrlsOf(
+  cluster: EtcdDeployment,
+  choices: SubmitterChoices,
+): readonly string[] {
+  const sources = wantsLedger(cluster, choices) ? ledgerSourcesOf(cluster, choices) : [];
+  return [...new Set([...submitterUrlsOf(cluster, choices), ...sources])];
 }
 
 /** Turns the ledger on, or notes in the submitter's configuration that it is to stay off. */
@@ -190,9 +200,4 @@ function urlsInFirstNode(cluster: EtcdDeployment): Record<"apis" | "sources", re
   const urlsIn = (value: unknown): string[] =>
     [value].flat().filter((url) => typeof url === "string");
   return { apis: urlsIn(Object(submitter).url), sources: urlsIn(Object(ledger).sources) };
-}
-
-function isPlainHttp(url: string): boolean {
-  const { protocol, hostname } = new URL(url);
-  return protocol === "http:" && !isLoopback(hostname);
 }

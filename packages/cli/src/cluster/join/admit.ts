@@ -12,6 +12,7 @@ import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../access/card-file.ts";
 import { directoryOf, openClusterDirectory } from "../create/cluster-directory.ts";
+import { checkSubmitterUrl } from "../deploy/submitter-tls.ts";
 import { grantAccess } from "./grant-access.ts";
 import {
   CLUSTER_FILE,
@@ -85,6 +86,7 @@ async function admitAtOperator(
   const earlier = readEarlierFile(join(directory, CLUSTER_FILE), cluster.charter);
   refuseUsedAccount(card, [...cluster.charter.trustees, ...(earlier?.members ?? [])]);
   if (cluster.configs.has("submitter")) {
+    if (submitterUrl !== undefined) checkSubmitterUrl(directory, submitterUrl);
     await grantAccess(directory, cluster, cardFile, out);
     if ((submitterUrl ?? earlier?.servers?.submitterUrl ?? null) === null)
       out.warn("the file has no URL of the submitter: repeat this with --submitter-url");

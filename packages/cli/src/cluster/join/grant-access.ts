@@ -27,12 +27,12 @@ import {
   AUTHORITIES,
   CERTIFICATE_FILES,
   keepFile,
-  MEMBERS,
   newPassword,
   PASSWORD_FILE,
   ROOT_PASSWORD_FILE,
   writeCertificates,
 } from "../create/etcd-credentials.ts";
+import { refuseUnfitNames } from "../create/secure-etcd.ts";
 import { ADMITTED_CARD, keepAdmittedCard, SUBMITTER_TOKEN_FILE } from "./publish.ts";
 
 /**
@@ -50,8 +50,7 @@ export async function grantAccess(
   const { nodeId } = trustee;
   const { etcd, api } = cluster.settings;
   const folder = join(directory, nodeId);
-  if (["root", "submitter", AUTHORITIES, MEMBERS].includes(nodeId))
-    throw new CliError(`${nodeId} can't be a trustee's user name in etcd: choose another name`);
+  refuseUnfitNames([nodeId]);
   const charters = await withCluster(
     cluster.configs.get("submitter"),
     out,
@@ -96,7 +95,7 @@ export async function grantAccess(
     out.note(
       `${api.tokensFile} has the token of ${nodeId}. A running submitter reloads that file: copy it to each submitter that has its own copy`,
     );
-  warnOfLeavers(directory, charters, out);
+  noteLeavers(directory, charters, out);
 }
 
 function refuseUnlisted({ set }: ClusterConfig, { nodeId, peerId, evmAddress }: Trustee): void {
@@ -169,14 +168,11 @@ async function giveToken(tokensFile: string, folder: string, nodeId: string): Pr
   return true;
 }
 
-/**
- * A trustee that was replaced under another name keeps its credentials, which it needs while it
- * drains.
- */
-function warnOfLeavers(directory: string, { set, signed }: ClusterConfig, out: Output): void {
+/** A trustee that has left keeps its credentials while it drains, which a thief can use too. */
+function noteLeavers(directory: string, { set, signed }: ClusterConfig, out: Output): void {
   const previous = signed.at(-2)?.charter.trustees ?? [];
   for (const { nodeId } of previous.filter((trustee) => !set.byNodeId.has(trustee.nodeId)))
-    out.warn(
-      `${nodeId} has left the charter. Once it has drained, or at once if its keys were stolen, revoke its etcd user: ${COMMAND} cluster secure-etcd ${shellWord(directory)} --revoke ${nodeId}`,
+    out.note(
+      `${nodeId} has left the charter. The submitter ends its access once the old charter has closed. If its keys were stolen, revoke its etcd user now: ${COMMAND} cluster secure-etcd ${shellWord(directory)} --revoke ${nodeId}`,
     );
 }

@@ -6,6 +6,7 @@ import type { ClusterFile, ClusterMember } from "@quorate/files/internal";
 import { listenAddressFor } from "@quorate/ports";
 import { type PlannedFile, secretFile } from "@quorate/provision";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
+import { SUBMITTER_CA_FILE } from "../deploy/submitter-certificate.ts";
 import type { Credentials } from "./box.ts";
 import { SUBMITTER_TOKEN_FILE } from "./publish.ts";
 
@@ -99,8 +100,13 @@ function etcdSettings(
   const { etcdHosts, etcdAuthorities = [], submitterUrl, ledgerSources = [] } = file.servers ?? {};
   const { caFile, certFile, keyFile } = CERTIFICATE_FILES;
   const ledger = groupOf(existing["ledger"]);
-  const earlierSources = earlierFile?.servers?.ledgerSources ?? [];
+  // A node that was set up without a file may still list the submitter's URL from before its TLS.
+  const plainTwins = ledgerSources.map((url) => url.replace(/^https:/, "http:"));
+  const earlierSources = [...(earlierFile?.servers?.ledgerSources ?? []), ...plainTwins];
   const sources = updatedList(ledger["sources"], earlierSources, ledgerSources);
+  const { caFile: keptCaFile, ...submitter } = groupOf(existing["submitter"]);
+  const hadCa = hasSubmitterCa(earlierFile) && keptCaFile === SUBMITTER_CA_FILE;
+  const ownCaFile = hadCa ? undefined : keptCaFile;
   return {
     etcd: {
       ...groupOf(existing["etcd"]),
@@ -110,13 +116,22 @@ function etcdSettings(
       ...(credentials?.etcdPassword && { userName: member.nodeId, passwordFile: PASSWORD_FILE }),
     },
     submitter: {
-      ...groupOf(existing["submitter"]),
-      ...stated({ url: submitterUrl }),
+      ...submitter,
+      ...stated({
+        url: submitterUrl,
+        caFile: hasSubmitterCa(file) ? SUBMITTER_CA_FILE : ownCaFile,
+      }),
       tokenFile: SUBMITTER_TOKEN_FILE,
     },
     ledger: { ...ledger, sources },
   };
 }
+
+const hasSubmitterCa = (file: ClusterFile | null): boolean =>
+  (file?.servers?.submitterAuthorities ?? []).length > 0;
+
+const pemOf = (certificates: readonly Uint8Array[]): string =>
+  certificates.map((der) => new X509Certificate(der).toString().trim()).join("\n");
 
 /** The files that the configuration names, apart from those of `trustee create`. */
 export function companionFiles({ file, credentials }: Joining): readonly PlannedFile[] {
@@ -124,15 +139,13 @@ export function companionFiles({ file, credentials }: Joining): readonly Planned
     const charter = charterToJson({ charter: file.charter, signatures: [] });
     return [secretFile("charter.json", JSON.stringify(charter, null, 2))];
   }
-  const authorities = file.servers.etcdAuthorities.map((der) =>
-    new X509Certificate(der).toString(),
-  );
   const contents = {
-    [CERTIFICATE_FILES.caFile]: authorities.join("").trim(),
+    [CERTIFICATE_FILES.caFile]: pemOf(file.servers.etcdAuthorities),
     [CERTIFICATE_FILES.certFile]: credentials.etcdCertificate,
     [CERTIFICATE_FILES.keyFile]: credentials.etcdKey,
     [PASSWORD_FILE]: credentials.etcdPassword,
     [SUBMITTER_TOKEN_FILE]: credentials.submitterToken,
+    [SUBMITTER_CA_FILE]: pemOf(file.servers.submitterAuthorities),
   };
   return Object.entries(contents).flatMap(([path, text]) => (text ? secretFile(path, text) : []));
 }

@@ -21,6 +21,7 @@ import { readSavedText } from "../../shell/signed-files.ts";
 import { readCard } from "../access/card-file.ts";
 import { openClusterDirectory, readConfig } from "../create/cluster-directory.ts";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
+import { API_CA_FILE, certificateKindOf, submitterPath } from "../deploy/submitter-certificate.ts";
 import { type Credentials, sealCredentials } from "./box.ts";
 
 export const CLUSTER_FILE = "cluster.json";
@@ -77,7 +78,7 @@ export async function publishClusterFile(
     const box = earlier?.members.find((member) => member.nodeId === nodeId)?.box;
     return { ...memberOf(card), box: sealCredentials(credentials, publicKey, box) };
   });
-  const servers = serversOf(settings, options, earlier?.servers ?? null);
+  const servers = serversOf(directory, settings, options, earlier?.servers ?? null);
   return await writeClusterFile(path, { charter, chain, servers, members });
 }
 
@@ -165,6 +166,7 @@ export function chainOf(
 }
 
 function serversOf(
+  directory: string,
   { etcd, ledger }: SubmitterSettings,
   options: PublishOptions,
   earlier: ClusterServers | null,
@@ -173,18 +175,20 @@ function serversOf(
   const own = submitterUrl === null ? [] : [submitterUrl];
   const kept = earlier?.ledgerSources.flatMap((url) => (url === earlier.submitterUrl ? own : url));
   const sources = options.ledgerSources ?? (kept?.length ? kept : own);
+  const hasCa = certificateKindOf(directory) === "issued";
   return {
     // The origin omits a password in the URL.
     etcdHosts: etcd.hosts.map((host) => new URL(host).origin),
     etcdAuthorities: etcd.caFile === undefined ? [] : readCertificates(etcd.caFile),
     submitterUrl,
     ledgerSources: ledger.keyFile === undefined ? [] : sources,
+    submitterAuthorities: hasCa ? readCertificates(submitterPath(directory, API_CA_FILE)) : [],
   };
 }
 
 /** The certificates of a PEM file. Anything else in it, such as a private key, is left out. */
 function readCertificates(file: string): readonly Uint8Array[] {
-  const blocks = readSavedText("etcd's CA file", file).match(
+  const blocks = readSavedText("the CA file", file).match(
     /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g,
   );
   if (blocks === null) throw new CliError(`${file} holds no certificate: put the original back`);

@@ -5,12 +5,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openAuthority } from "@quorate/devkit";
 import { expect, onTestFinished, test } from "vitest";
-import { checkEtcdVersions, checkSqliteVersion, hasPermissionHoles } from "./known-faults.ts";
+import {
+  checkEtcdVersions,
+  checkSqliteVersion,
+  hasPermissionHoles,
+  ignoresRoles,
+} from "./known-faults.ts";
 
 test("each line of etcd has holes until its own mended release", () => {
   const faulty = ["3.4.45", "3.5.4", "3.5.33", "3.5.35", "3.6.9", "3.7.0", "3.7.4"];
   const mended = ["3.5.36", "3.5.100", "3.6.14", "3.7.5", "3.10.0", "4.0.0"];
   expect([...faulty, ...mended].filter(hasPermissionHoles)).toEqual(faulty);
+});
+
+test("each line of etcd ignores roles until its own fix", () => {
+  const faulty = ["3.3.27", "3.4.41", "3.5.27", "3.6.8"];
+  const fixed = ["3.4.42", "3.5.28", "3.6.9", "3.7.0"];
+  expect([...faulty, ...fixed].filter(ignoresRoles)).toEqual(faulty);
 });
 
 test("doctor names the members with holes, also where they demand a certificate", async () => {

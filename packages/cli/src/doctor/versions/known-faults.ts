@@ -9,15 +9,40 @@ import { check, type DoctorCheck, probe } from "../check.ts";
  * has no such release.
  */
 const ETCD_MENDED = ["3.5.36", "3.6.14", "3.7.5"] as const;
+/** For each minor version, the first release that enforces roles at all (CVE-2026-33343). */
+const ROLES_MENDED = ["3.4.42", "3.5.28", "3.6.9"] as const;
+export const ETCD_UPGRADE = `upgrade to ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
 const SQLITE_MENDED = "3.51.3";
 const TIMEOUT_MS = 3_000;
 
 const isBefore = (version: string, other: string): boolean =>
   version.localeCompare(other, "en", { numeric: true }) < 0;
 
-export function hasPermissionHoles(version: string): boolean {
+/** @param fixes the first fixed release of each minor version, in ascending order */
+function lacksFix(version: string, fixes: readonly [string, ...string[]]): boolean {
   const line = `${version.split(".", 2).join(".")}.`;
-  return isBefore(version, ETCD_MENDED.find((one) => one.startsWith(line)) ?? ETCD_MENDED[0]);
+  return isBefore(version, fixes.find((one) => one.startsWith(line)) ?? fixes[0]);
+}
+
+export const hasPermissionHoles = (version: string): boolean => lacksFix(version, ETCD_MENDED);
+
+/** Whether every user of this etcd can write every key. */
+export const ignoresRoles = (version: string): boolean => lacksFix(version, ROLES_MENDED);
+
+interface MemberVersion {
+  readonly host: string;
+  readonly version: string;
+}
+
+/** The versions of the members that answer. The `etcd` check reports the others. */
+export async function askEtcdVersions(etcd: NodeSettings["etcd"]): Promise<MemberVersion[]> {
+  const told = await Promise.all(
+    etcd.hosts.map(async (url) => {
+      const version = await probe((signal) => askVersion(url, etcd, signal), TIMEOUT_MS);
+      return version.ok ? [{ host: hostOf(url), version: version.value }] : [];
+    }),
+  );
+  return told.flat();
 }
 
 /**
@@ -25,22 +50,16 @@ export function hasPermissionHoles(version: string): boolean {
  * is open only while etcd is full, and so can't be probed.
  */
 export async function checkEtcdVersions(etcd: NodeSettings["etcd"]): Promise<DoctorCheck[]> {
-  const told = await Promise.all(
-    etcd.hosts.map(async (url) => {
-      const version = await probe((signal) => askVersion(url, etcd, signal), TIMEOUT_MS);
-      // Skip a member that does not answer. The `etcd` check reports it.
-      return version.ok ? [{ host: hostOf(url), version: version.value }] : [];
-    }),
-  );
-  const members = told.flat();
+  const members = await askEtcdVersions(etcd);
   if (members.length === 0) return [];
   const faulty = members.filter(({ version }) => hasPermissionHoles(version));
   const list = (some: typeof members): string =>
     some.map(({ host, version }) => `${host} runs ${version}`).join(", ");
   if (faulty.length === 0) return [check("etcd version", "ok", list(members))];
   const detail = `${list(faulty)}, in which a trustee can bypass its role's permissions`;
-  const advice = `upgrade to ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
-  return [check("etcd version", "warn", detail, advice)];
+  const isRefused = faulty.some(({ version }) => ignoresRoles(version));
+  const note = isRefused ? ". Beyond loopback, `cluster deploy` refuses such a release" : "";
+  return [check("etcd version", "warn", `${detail}${note}`, ETCD_UPGRADE)];
 }
 
 /** Reads an etcd member's version. */
