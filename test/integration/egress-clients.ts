@@ -2,6 +2,7 @@ import { createNodeClient } from "@quorate/api";
 import { lookAtChain } from "@quorate/chain-evm";
 import { ledgerAt } from "@quorate/ledger-io";
 import { SILENT } from "@quorate/ports";
+import { configureNode } from "@quorate/settings/internal/configure-node";
 import { createTracing, systemClock } from "@quorate/telemetry";
 import { describeError } from "../../packages/cli/src/shell/failure.ts";
 import { problemsOfSubmitter } from "../../packages/node/src/http/submitter-routes.ts";
@@ -9,15 +10,18 @@ import { problemsOfSubmitter } from "../../packages/node/src/http/submitter-rout
 // Makes one request with each outgoing HTTP client to each server in the arguments, and prints what the
 // clients report. It is a process of its own, because Node reads its proxy settings when it starts.
 
+const { AS_PROGRAM, KEY = "", TOKEN } = process.env;
+if (AS_PROGRAM === "1") configureNode();
+
 const clock = systemClock();
 const reports = [];
 for (const url of process.argv.slice(2)) {
   const [chain, ledger, api, submitter] = await Promise.all([
-    lookAtChain({ url: `${url}/chain`, timeoutMs: 20_000 }, { clock }).catch(describeError),
+    lookAtChain({ url: `${url}/${KEY}`, timeoutMs: 20_000 }, { clock }).catch(describeError),
     ledgerAt(`${url}/ledger`).read("checkpoint").catch(describeError),
-    createNodeClient({ url: `${url}/api` })
-      .status()
-      .catch(describeError),
+    Promise.try(() => createNodeClient({ url: `${url}/api`, token: TOKEN }).status()).catch(
+      describeError,
+    ),
     problemsOfSubmitter({ url: `${url}/submitter`, token: null }).then(([one]) => one.cause),
   ]);
   reports.push({ chain, ledger, api, submitter });

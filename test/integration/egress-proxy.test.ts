@@ -7,7 +7,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { openAuthority } from "@quorate/devkit";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { newDirectory } from "./world.ts";
 
 const CLIENTS = ["api", "chain", "ledger", "submitter", "traces"];
@@ -28,7 +28,7 @@ async function listen(server) {
 async function startServers(answer) {
   const callers = new Set<string>();
   const note = (scheme) => (request, response) => {
-    callers.add(`${scheme} ${request.url.split("/")[1]}`);
+    callers.add(`${scheme} ${request.url.split("/")[1] || "chain"}`);
     request.resume().on("end", () => answer(response));
   };
   const plain = await listen(http.createServer(note("http")));
@@ -80,6 +80,23 @@ test("with the switch every client goes through the proxy, over HTTP and HTTPS",
 test("every client reaches a host of NO_PROXY directly", async () => {
   const settings = { NODE_USE_ENV_PROXY: "1", WITH_TRACES: "1", NO_PROXY: "localhost,127.0.0.1" };
   expect(await run(settings)).toMatchObject({ direct: ALL, proxied: [] });
+});
+
+describe("the proxy gets no credential in plain text", () => {
+  // An endpoint's path counts as its key.
+  const settings = { NODE_USE_ENV_PROXY: "1", WITH_TRACES: "1", KEY: "chain", TOKEN: "s3cret" };
+
+  test("Quorate's programs call loopback directly", async () => {
+    expect(await run({ ...settings, AS_PROGRAM: "1" })).toMatchObject({ direct: ALL, proxied: [] });
+  });
+
+  test("in another program, the clients refuse and name NO_PROXY", async () => {
+    const { direct, proxied, reports } = await run(settings);
+    expect(direct).toEqual([]);
+    expect(proxied).toEqual(ALL.filter((one) => !["http api", "http chain"].includes(one)));
+    const advice = expect.stringContaining("add 127.0.0.1 to NO_PROXY");
+    expect(reports[0]).toMatchObject({ api: advice, chain: advice });
+  });
 });
 
 test("without the switch the proxy gets nothing, and each failure names the switch", async () => {

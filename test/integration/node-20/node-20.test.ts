@@ -42,7 +42,8 @@ const HARMLESS_NAMES: Readonly<Record<string, readonly string[]>> = {
   "client/index.js": ["AbortSignal.any", "navigator"],
   // This is a method of the request counter in viem.
   "consumer/kit.mjs": [".take"],
-  "relaunch.cjs": [],
+  // `configureNode` checks that it exists.
+  "relaunch.cjs": ["process.getBuiltinModule"],
   "bootstrap.mjs": [],
 };
 

@@ -1,7 +1,7 @@
-import http from "node:http";
 import { plainHostsOf, proxyEnvOf } from "@quorate/ports";
 
-const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
+// Only `http` understands the range. Callers of `fetch` refuse to send a credential to the proxy.
+const LOOPBACK = ["localhost", "127.0.0.1", "127.0.0.0-127.255.255.255", "0.0.0.0", "::1"];
 
 /**
  * Adds loopback and the hosts of QUORATE_PLAIN_HOSTS to the hosts that bypass an egress proxy. They
@@ -17,6 +17,12 @@ export function bypassProxyForPlainHosts(): void {
   );
   env["no_proxy"] = [...new Set([...given.split(","), ...hosts])].filter(Boolean).join(",");
   // `fetch` reads the variable for each request, but an agent only when it is created. The other
-  // options are those of Node's own agent.
-  http.globalAgent = new http.Agent({ keepAlive: true, timeout: 5_000, proxyEnv: env });
+  // options are those of Node's own agents.
+  const options = { keepAlive: true, timeout: 5_000, proxyEnv: env };
+  // Loaded only here, because offline commands load no HTTP client. A Node.js that lacks this
+  // function has no proxy support either.
+  const http = process.getBuiltinModule?.("node:http");
+  const https = process.getBuiltinModule?.("node:https");
+  if (http) http.globalAgent = new http.Agent(options);
+  if (https) https.globalAgent = new https.Agent(options);
 }
