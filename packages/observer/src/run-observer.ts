@@ -1,10 +1,10 @@
-import { countRpcCalls, requireHeadersFile } from "@quorate/chain-evm/internal";
+import { countRpcCalls, hasRpcHeaders, requireHeadersFile } from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { messageOf } from "@quorate/deposits/internal";
 import { createOpsServer } from "@quorate/http";
 import type { Clock, Logger } from "@quorate/ports";
 import { runTasks, type Task } from "@quorate/runtime/internal";
-import { type ObserverSettings, VERSION } from "@quorate/settings";
+import { type ObserverSettings, refuseExposures, VERSION } from "@quorate/settings";
 import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { ObserverError } from "./errors.ts";
@@ -55,6 +55,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
   const { logger, clock = systemClock() } = options;
   refuseTwins(routes);
   requireHeadersFile(routes[0].settings, { clock, logger });
+  for (const { settings } of routes) refuseExposures(settings, hasRpcHeaders);
   const metrics = new RouteMetrics(createMetrics());
   const flagsOf = ({ name }: RouteSettings): Pick<RunOptions, "fromBlock" | "liftEnd"> =>
     (options.route ?? name) === name ? options : {};

@@ -1,9 +1,9 @@
-import { countRpcCalls, requireHeadersFile } from "@quorate/chain-evm/internal";
+import { countRpcCalls, hasRpcHeaders, requireHeadersFile } from "@quorate/chain-evm/internal";
 import { nameOfRoute } from "@quorate/deposits/internal";
 import { createOpsServer } from "@quorate/http";
 import type { Logger } from "@quorate/ports";
 import { runTasks } from "@quorate/runtime/internal";
-import { VERSION } from "@quorate/settings";
+import { refuseExposures, VERSION } from "@quorate/settings";
 import type { RelaySettings } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { composeRelay } from "./compose.ts";
@@ -29,6 +29,7 @@ export async function runRelay(settings: RelaySettings, options: RelayOptions): 
   const metrics = createMetrics();
   const environment = { clock: systemClock(), logger, metrics };
   requireHeadersFile(settings, environment);
+  refuseExposures(settings, hasRpcHeaders);
   countRpcCalls({ source: settings.source, destination: settings.destination }, environment);
   const connections = composeRelay(settings, environment);
   const { route, topic, payer, health } = connections;

@@ -12,6 +12,8 @@ export interface Exposure {
   readonly message: string;
 }
 
+type Environment = Readonly<Record<string, string | undefined>>;
+
 /** Whether the RPC headers file has a header for an endpoint. */
 type HasHeaders = (url: string) => boolean;
 
@@ -27,10 +29,11 @@ interface CredentialUse {
  */
 export function findExposures(
   settings: ProcessSettings,
-  env: Readonly<Record<string, string | undefined>>,
+  env: Environment,
   hasHeaders: HasHeaders = () => false,
 ): Exposure[] {
-  return credentialUses(settings, hasHeaders).flatMap(({ setting, credential, urls }) => {
+  const uses = [...credentialUses(settings, hasHeaders), ...tracingUses(settings, env)];
+  return uses.flatMap(({ setting, credential, urls }) => {
     const hosts = new Set(urls.flatMap((url) => exposedHost(url, env) ?? []));
     return [...hosts].map((host) => ({
       host,
@@ -89,6 +92,14 @@ function credentialUses(settings: ProcessSettings, hasHeaders: HasHeaders): Cred
     ...signerUses("payerSigner", settings.payerSigner, hasHeaders),
     ...(tokenFile === undefined ? [] : tokenUses),
   ];
+}
+
+/** The OpenTelemetry SDK sends the headers of these variables, which usually hold an API key. */
+function tracingUses(settings: ProcessSettings, env: Environment): CredentialUse[] {
+  const url = "tracing" in settings ? settings.tracing.otlpUrl : undefined;
+  const headers = env["OTEL_EXPORTER_OTLP_TRACES_HEADERS"] || env["OTEL_EXPORTER_OTLP_HEADERS"];
+  if (url === undefined || !headers) return [];
+  return [{ setting: "tracing.otlpUrl", credential: "the collector's key", urls: [url] }];
 }
 
 function etcdUses({ hosts, userName, caFile, certFile }: NodeSettings["etcd"]): CredentialUse[] {

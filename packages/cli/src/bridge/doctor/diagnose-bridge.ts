@@ -28,11 +28,11 @@ async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly Do
     ...source.rpcUrls,
     ...(watch?.rpcUrls ?? []),
   ]);
+  const all = routes.map(({ settings }) => settings);
+  const lookAt = () => lookAtObserver(routes, clock);
   return [
     ok(`observer (${originOf(observerSchema, given)})`),
-    ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, () =>
-      lookAtObserver(routes, clock),
-    )),
+    ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, lookAt, all)),
   ];
 }
 

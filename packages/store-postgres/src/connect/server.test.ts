@@ -1,0 +1,37 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { connectionPlan } from "./server.ts";
+
+afterEach(() => void vi.unstubAllEnvs());
+
+/** How the plan protects the password. Nothing is dialled. */
+function tlsOf(rest: string, place?): string {
+  const { config, isTlsOptional } = connectionPlan({ url: `postgres://ann:secret@${rest}` }, place);
+  if (config.ssl === false) return "none";
+  if (isTlsOptional) return "optional";
+  return config.ssl.rejectUnauthorized === false ? "unverified" : "verified";
+}
+
+test.each([
+  ["db.example/main", "verified"],
+  ["db.example/main?sslmode=prefer", "verified"],
+  ["db.example/main?sslmode=allow", "verified"],
+  ["localhost/main?hostaddr=192.0.2.1", "verified"],
+  ["db.example/main?sslmode=require", "unverified"],
+  ["db.example/main?sslmode=disable", "none"],
+  ["127.0.0.1/main", "none"],
+  ["localhost/main?sslmode=prefer", "optional"],
+])("TLS for %s is %s", (rest, tls) => {
+  expect(tlsOf(rest)).toBe(tls);
+});
+
+test("a listed host has TLS only if the URL asks for it", () => {
+  vi.stubEnv("QUORATE_PLAIN_HOSTS", "db.example");
+  expect(tlsOf("db.example/main")).toBe("none");
+  expect(tlsOf("db.example/main?sslmode=verify-full")).toBe("verified");
+});
+
+test("a remote standby needs TLS although the first server is local", () => {
+  const rest = "127.0.0.1,db.example/main";
+  const { hosts } = connectionPlan({ url: `postgres://${rest}` });
+  expect(hosts.map((place) => tlsOf(rest, place))).toEqual(["none", "verified"]);
+});
