@@ -35,6 +35,10 @@ x-environment: &environment
   QUORATE_API_HOST: 0.0.0.0
   QUORATE_API_PORT: "8080"
   QUORATE_NODE: http://127.0.0.1:8080
+  # These services get credentials without TLS, on this machine's own networks. Add hosts in compose.env.
+  QUORATE_PLAIN_HOSTS: tcp://submitter,postgres,trustee-1,trustee-2,trustee-3,trustee-4,trustee-5,${QUORATE_PLAIN_HOSTS:-}
+  # `cluster create --compose` writes chain.quorum: 1 for Anvil. An older directory gets it by this variable.
+  QUORATE_CHAIN_QUORUM: ${QUORATE_CHAIN_QUORUM:-}
   QUORATE_TRACING_OTLP_URL: http://jaeger:4318
   # All of them: this is a rehearsal. See docs/operate/cluster.md#tracing.
   QUORATE_TRACING_SAMPLE_RATIO: ${TRACING_SAMPLE_RATIO:-1}
@@ -295,6 +299,7 @@ services:
       QUORATE_STATE_FILE: /data/relay.db
       QUORATE_API_HOST: 0.0.0.0
       QUORATE_API_PORT: "7901"
+      QUORATE_PLAIN_HOSTS: ${QUORATE_PLAIN_HOSTS:-}
     networks: [default, inner]
     ports: ["127.0.0.1:${RELAY_PORT:-7901}:7901"]
     volumes: ["relay:/data", "${RELAY_DIR:-./cluster/relay}:/run/secrets/own:ro"]

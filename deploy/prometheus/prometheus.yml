@@ -23,6 +23,9 @@ scrape_configs:
     file_sd_configs:
       - files: [targets/nodes.yml]
   - job_name: quorate-submitter
+    # For a submitter that serves HTTPS, as after `cluster deploy`. Copy the CA from a node's directory.
+    # scheme: https
+    # tls_config: { ca_file: submitter-ca.pem }
     file_sd_configs:
       - files: [targets/submitters.yml]
   - job_name: quorate-observer

@@ -20,6 +20,8 @@ services:
       QUORATE_NETWORK_LISTEN: ${GOSSIP_LISTEN:-/ip4/0.0.0.0/tcp/4001}
       QUORATE_API_HOST: 0.0.0.0
       QUORATE_API_PORT: "7701"
+      # Hosts that may get credentials without TLS, from .env. See docs/operate/hosting.md#plain-text.
+      QUORATE_PLAIN_HOSTS: ${QUORATE_PLAIN_HOSTS:-}
       # With `dns_opt`: one etcd member whose name does not resolve must not block the others.
       UV_THREADPOOL_SIZE: "16"
     dns_opt: ["timeout:1", "attempts:2"]
@@ -46,6 +48,7 @@ services:
     environment:
       QUORATE_CONFIG: /data/observer.json
       QUORATE_NODE_URL: http://node:7701
+      QUORATE_PLAIN_HOSTS: tcp://node,${QUORATE_PLAIN_HOSTS:-}
       QUORATE_API_HOST: 0.0.0.0
       QUORATE_API_PORT: "7801"
       UV_THREADPOOL_SIZE: "16"

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { freePort } from "@quorate/devkit";
 import { appCommand, startCluster, startLocalServers } from "@quorate/localcluster";
+import { plainHostsOf } from "@quorate/ports";
 import { VERSION } from "@quorate/settings";
 import { testClusterId } from "@quorate/testkit";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
@@ -52,6 +53,11 @@ async function render(values: object) {
   return parseAllDocuments(stdout).map((document) => document.toJS());
 }
 
+const objectOf = (objects, wanted: string, process: string) =>
+  objects.find(({ kind, metadata }) => kind === wanted && metadata.name === `frida-${process}`);
+const containerOf = (objects, process: string) =>
+  objectOf(objects, "StatefulSet", process).spec.template.spec.containers[0];
+
 describe("the chart", () => {
   test("has this release's version, and passes helm's lint", async () => {
     const chart = parse(readFileSync(join(CHART, "Chart.yaml"), "utf8"));
@@ -87,6 +93,7 @@ describe("the chart", () => {
   test.each([
     ["observer.secret", "wrong", { observer: { enabled: true, secret: "wrong-node" } }],
     ["node.gossip.port", "wrong", { node: { port: 4001 } }],
+    ["relay.https", "wrong", { relay: { enabled: true, https: true } }],
     ["the release's name", "1st", {}],
     [
       "node.gossip.loadBalancerSourceRanges",
@@ -137,11 +144,56 @@ describe("the chart", () => {
     const names = objects
       .filter(({ kind }) => kind === "StatefulSet")
       .flatMap(({ spec }) => spec.template.spec.containers[0].env.map(({ name }) => name))
-      .filter((name) => name !== "UV_THREADPOOL_SIZE");
+      .filter((name) => !["UV_THREADPOOL_SIZE", "QUORATE_PLAIN_HOSTS"].includes(name));
     const env = Object.fromEntries(names.map((name) => [name, "x"]));
     const { stderr } = await helm("template", "frida", { node: { env } });
     expect(names).toContain("QUORATE_CONSENSUS_DIRECTORY");
     expect(names.filter((name) => !stderr.includes(`/node/env/${name}'`))).toEqual([]);
+  });
+
+  test("lets its own Services get tokens in plain text, and the hosts that `env` adds", async () => {
+    const objects = await render({
+      order: "etcd",
+      observer: { enabled: true },
+      submitter: { enabled: true, env: { QUORATE_PLAIN_HOSTS: "tcp://db,signer" } },
+    });
+    const hostsOf = (process: string) => {
+      const { env } = containerOf(objects, process);
+      return plainHostsOf(Object.fromEntries(env.map(({ name, value }) => [name, value])));
+    };
+    expect(hostsOf("observer")).toEqual(["frida-node", "frida-submitter"]);
+    expect(hostsOf("submitter")).toEqual(["frida-node", "frida-submitter", "db", "signer"]);
+  });
+
+  test("trusts a sole provider only if chain.quorum says so", async () => {
+    const quorumsOf = async (values: object) => {
+      const on = { enabled: true };
+      const objects = await render({ order: "etcd", submitter: on, relay: on, ...values });
+      const isQuorum = ({ name }) => name === "QUORATE_CHAIN_QUORUM";
+      return ["node", "submitter", "relay"].map(
+        (process) => containerOf(objects, process).env.find(isQuorum)?.value,
+      );
+    };
+    expect(await quorumsOf({})).toEqual([undefined, undefined, undefined]);
+    expect(await quorumsOf({ chain: { quorum: 1 } })).toEqual(["1", "1", undefined]);
+  });
+
+  test("probes and scrapes a submitter with a certificate over TLS, and the node without", async () => {
+    const objects = await render({
+      order: "etcd",
+      submitter: { enabled: true, https: true },
+      monitoring: { monitors: true },
+    });
+    const { endpoints } = objects.find(({ kind }) => kind === "ServiceMonitor").spec;
+    const schemesOf = (process: string) => {
+      const { startupProbe, livenessProbe, readinessProbe } = containerOf(objects, process);
+      const [port] = objectOf(objects, "Service", process).spec.ports;
+      const { scheme = "http" } = endpoints.find((endpoint) => endpoint.port === port.name);
+      const probes = [startupProbe, livenessProbe, readinessProbe];
+      return [...probes.map(({ httpGet }) => httpGet.scheme), scheme];
+    };
+    expect(schemesOf("submitter")).toEqual(["HTTPS", "HTTPS", "HTTPS", "https"]);
+    expect(schemesOf("node")).toEqual(["HTTP", "HTTP", "HTTP", "http"]);
   });
 
   test.each([

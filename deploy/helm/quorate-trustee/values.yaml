@@ -16,6 +16,11 @@ image:
 # What the processes listen on: 0.0.0.0, or "::" in a cluster with IPv6.
 listenHost: 0.0.0.0
 
+chain:
+  # 1 trusts a sole provider in chain.rpcUrls, for the node and the submitter. Set it only for a
+  # chain node that you run. Default: as in their configurations.
+  quorum: null
+
 # Each process has a pod, a Secret and a volume of its own, so none can read another's keys.
 node:
   # The Secret with node.json and the files that it names. Default: RELEASE-node.
@@ -47,6 +52,7 @@ node:
     requests: { cpu: 500m, memory: 512Mi }
     limits: { memory: 512Mi }
   # Variables, such as QUORATE_LOG_LEVEL: debug. See docs/reference/settings.md.
+  # The chart adds the release's own Services to QUORATE_PLAIN_HOSTS.
   env: {}
   podAnnotations: {}
   nodeSelector: {}
@@ -72,6 +78,8 @@ submitter:
   enabled: false
   secret: ""
   port: 7600
+  # True if submitter.json has api.certFile, as after `cluster deploy`. Probes and scrapes then use TLS.
+  https: false
   volume: { size: 1Gi, accessMode: ReadWriteOncePod }
   resources:
     requests: { cpu: 500m, memory: 512Mi }

@@ -22,6 +22,19 @@ app.kubernetes.io/managed-by: {{ .root.Release.Service }}
 {{- end }}
 {{- end }}
 
+{{/* The scheme of a process's API, which is also the name of its Service's port. */}}
+{{- define "quorate.scheme" -}}
+{{ (get .root.Values .process).https | default false | ternary "https" "http" }}
+{{- end }}
+
+{{/* The release's own Services, and the hosts that the process's `env` adds. */}}
+{{- define "quorate.plainHosts" -}}
+{{- $added := get ((get .root.Values .process).env | default dict) "QUORATE_PLAIN_HOSTS" -}}
+tcp://{{ .root.Release.Name }}-node
+{{- if .root.Values.submitter.enabled }},tcp://{{ .root.Release.Name }}-submitter{{ end }}
+{{- with $added }},{{ . }}{{ end }}
+{{- end }}
+
 {{/* The variables that the chart decides. `env` can't replace them. */}}
 {{- define "quorate.variables" -}}
 {{- $values := .root.Values }}
@@ -43,6 +56,9 @@ QUORATE_CHARTERS_FILE: /data/charters.json
 {{- else }}
 QUORATE_STATE_FILE: /data/{{ .process }}.db
 {{- end }}
+{{- if and ($values.chain).quorum (has .process (list "node" "submitter")) }}
+QUORATE_CHAIN_QUORUM: {{ $values.chain.quorum | quote }}
+{{- end }}
 {{- if eq .process "observer" }}
 QUORATE_NODE_URL: http://{{ .root.Release.Name }}-node:{{ $values.node.port }}
 {{- end }}
@@ -52,6 +68,7 @@ QUORATE_NODE_URL: http://{{ .root.Release.Name }}-node:{{ $values.node.port }}
 {{- define "quorate.container" -}}
 {{- $own := get .root.Values .process }}
 {{- $variables := include "quorate.variables" . | fromYaml }}
+{{- $_ := set $variables "QUORATE_PLAIN_HOSTS" (include "quorate.plainHosts" .) }}
 {{- /* One server whose name does not resolve must not block the look-ups of the others. */}}
 {{- $defaults := dict "UV_THREADPOOL_SIZE" "16" -}}
 image: {{ include "quorate.image" .root | quote }}

@@ -13,18 +13,26 @@ spec:
   # The alerts and dashboards ask for the jobs quorate-node, quorate-observer and so on.
   jobLabel: app.kubernetes.io/name
   endpoints:
-    - port: http
+    {{- $hasHttps := and .Values.submitter.enabled .Values.submitter.https }}
+    {{- range $scheme := $hasHttps | default false | ternary (list "http" "https") (list "http") }}
+    - port: {{ $scheme }}
+      {{- if eq $scheme "https" }}
+      scheme: https
+      # The certificate does not name the pod's address. No token is sent, and metrics hold no secret.
+      tlsConfig: { insecureSkipVerify: true }
+      {{- end }}
       interval: 15s
       # A pod's address changes at each restart, and its name stays.
       relabelings:
         - { action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance }
         - action: replace
           targetLabel: quorate_cluster
-          replacement: {{ $monitoring.cluster | default (printf "%s/%s" .Release.Namespace .Release.Name) | quote }}
-        {{- if and (eq .Values.order "etcd") (not .Values.submitter.enabled) }}
+          replacement: {{ $monitoring.cluster | default (printf "%s/%s" $.Release.Namespace $.Release.Name) | quote }}
+        {{- if and (eq $.Values.order "etcd") (not $.Values.submitter.enabled) }}
         # Without this label, SubmissionsStuck would say that no submitter leads.
         - { action: replace, targetLabel: quorate_submitter, replacement: elsewhere }
         {{- end }}
+    {{- end }}
 {{- end }}
 {{- if $monitoring.alerts }}
 {{- $groups := list }}

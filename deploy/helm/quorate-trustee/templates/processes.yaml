@@ -8,6 +8,10 @@
 {{- $it := dict "root" $ "process" $process }}
 {{- $own := get $.Values $process }}
 {{- $name := printf "%s-%s" $.Release.Name $process }}
+{{- $scheme := include "quorate.scheme" $it }}
+{{- if and $own.https (ne $process "submitter") }}
+{{- fail (printf "%s.https: only the submitter serves HTTPS" $process) }}
+{{- end }}
 {{- $secret := $own.secret | default $name }}
 {{- if hasKey $secrets $secret }}
 {{- fail (printf "%s.secret: it would read the keys of the %s. Give it a Secret of its own" $process (get $secrets $secret)) }}
@@ -39,7 +43,7 @@ spec:
   # A process that is not ready says why, in its answers and its metrics.
   publishNotReadyAddresses: true
   ports:
-    - { name: http, port: {{ $own.port }}, targetPort: http }
+    - { name: {{ $scheme }}, port: {{ $own.port }}, targetPort: http }
 ---
 # Unlike a Deployment, it starts no second pod while the first may still run.
 apiVersion: apps/v1
@@ -107,19 +111,19 @@ spec:
             {{- end }}
           # Rebuilding the index of a long journal comes before the first answer.
           startupProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /health, port: http, scheme: {{ upper $scheme }} }
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 360
           # Never /ready: a restart does not help a process that waits for etcd or the other trustees.
           # Patient: a node that lacks CPU answers late, and a restart would add to its work.
           livenessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /health, port: http, scheme: {{ upper $scheme }} }
             periodSeconds: 60
             timeoutSeconds: 60
             failureThreshold: 10
           readinessProbe:
-            httpGet: { path: /ready, port: http }
+            httpGet: { path: /ready, port: http, scheme: {{ upper $scheme }} }
             periodSeconds: 10
             timeoutSeconds: 5
       volumes:
