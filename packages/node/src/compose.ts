@@ -9,6 +9,7 @@ import {
 } from "@quorate/chain-evm";
 import {
   countRpcCalls,
+  hasRpcHeaders,
   requireHeadersFile,
   stallGauges,
   StallMonitor,
@@ -46,6 +47,7 @@ import {
   evmKeySourceOf,
   type NodeSettings,
   readSeed,
+  refuseExposures,
   StartUp,
   weiOfGwei,
 } from "@quorate/settings";
@@ -105,6 +107,7 @@ export function composeNode(
   const metrics = createMetrics();
   const shared = { clock, logger, metrics, problems: new Problems({ clock, logger }) };
   requireHeadersFile(settings, shared);
+  refuseExposures(settings, hasRpcHeaders);
   countRpcCalls({ chain: settings.chain }, shared);
   const self = { clusterId, nodeId, version };
   const tracing = createTracing({

@@ -12,6 +12,7 @@ import {
 } from "@quorate/chain-evm";
 import {
   countRpcCalls,
+  hasRpcHeaders,
   requireHeadersFile,
   stallGauges,
   StallMonitor,
@@ -48,6 +49,7 @@ import {
   type App,
   createCharterFile,
   readSeed,
+  refuseExposures,
   StartUp,
   type SubmitterSettings,
   weiOfGwei,
@@ -171,6 +173,7 @@ async function compose(
   const problems = new Problems({ clock, logger });
   const shared = { clock, logger, metrics, problems };
   requireHeadersFile(settings, shared);
+  refuseExposures(settings, hasRpcHeaders);
   countRpcCalls({ chain: settings.chain }, shared);
   const self = { clusterId, version };
   const candidate = `${hostname()}/${process.pid}/${randomUUID()}`;

@@ -1,0 +1,52 @@
+import { SILENT } from "@quorate/ports";
+import { expect, test } from "vitest";
+import { composeNode } from "../../packages/node/src/compose.ts";
+import { runObserver } from "../../packages/observer/src/run-observer.ts";
+import { runRelay } from "../../packages/relay/src/run-relay.ts";
+import { loadSettings } from "../../packages/settings/src/load-settings.ts";
+import { observerSchema } from "../../packages/settings/src/observer/schema.ts";
+import { relaySchema } from "../../packages/settings/src/relay/schema.ts";
+import { nodeSchema, submitterSchema } from "../../packages/settings/src/schemas.ts";
+import { ADDRESS, fileOf, KEYLESS, NODE } from "../../packages/settings/src/testing/fixtures.ts";
+import { composeThreadedSubmitter } from "../../packages/submitter/src/compose.ts";
+
+// No key or token file exists, so even a process without the check would end before it dials.
+
+const rpcUrls = ["http://127.0.0.1:1"];
+const source = { rpcUrls, chainId: 1, address: ADDRESS, event: "A()", startBlock: 5 };
+const destination = { chainId: 2, consumer: ADDRESS };
+const options = { logger: SILENT, signal: AbortSignal.abort() };
+
+test.each([
+  ["node", "chain", nodeSchema, NODE, (settings) => composeNode(settings, "0")],
+  [
+    "submitter",
+    "chain",
+    submitterSchema,
+    { ...KEYLESS, keyFile: "submitter.key" },
+    (settings) => composeThreadedSubmitter(settings, "0", import.meta.filename),
+  ],
+  [
+    "observer",
+    "source",
+    observerSchema,
+    { source, destination },
+    (settings) => runObserver(settings, options),
+  ],
+  [
+    "relay",
+    "destination",
+    relaySchema,
+    { source, destination, payerKeyFile: "relay.key" },
+    (settings) => runRelay(settings, options),
+  ],
+])(
+  "the %s does not start if it would expose a key",
+  async (_name, group, schema, config, start) => {
+    const set = [`${group}.rpcUrls=http://far.invalid/key`];
+    const { value } = loadSettings({ schema, file: fileOf(config), env: {}, set });
+    await expect(Promise.try(start, value)).rejects.toThrow(
+      `${group}.rpcUrls: the endpoint's key would cross the network to far.invalid in plain text`,
+    );
+  },
+);
