@@ -39,7 +39,8 @@ export async function openMachine(scene: Scene, which: keyof typeof USERS) {
   await copyFile(join(ROOT, "deploy", "trustee", "rehearsal.yml"), override);
   const ports = { gossip: await freePort({ signal }), api: await freePort({ signal }) };
   const replacements = {
-    "https://one.example,https://two.example,https://three.example": "http://anvil:8545",
+    "https://one.example,https://two.example,https://three.example":
+      "http://anvil:8545 --own-endpoint",
     "quorate:local": `${name}:local`,
     "quorate-node": name,
     "-p 4001:": `-p ${ports.gossip}:`,

@@ -43,7 +43,10 @@ export function openHost(scene: Scene, which: "old" | "new") {
   const exports = systemdRecipe("Install").filter((line) => line.startsWith("export "));
   const attempt = (line: Line) => {
     const typed = line
-      .replace("https://one.example,https://two.example,https://three.example", "http://anvil:8545")
+      .replace(
+        "https://one.example,https://two.example,https://three.example",
+        "http://anvil:8545 --own-endpoint",
+      )
       .replace("RELEASE", "origin/HEAD");
     const words = ["exec", "-w", "/root", name, "bash", "-c", [...exports, typed].join("\n")];
     return run(engine.dockerProgram, words, { env: engine.env, signal, timeoutMs: COMMAND_MS });
