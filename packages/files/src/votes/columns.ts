@@ -6,6 +6,14 @@ export interface ColumnNames {
   readonly valueColumn?: string | undefined;
 }
 
+export interface CsvOptions extends ColumnNames {
+  /**
+   * If true, an ambiguous row such as `a,1,500` is split at every unquoted delimiter, and a pipe may
+   * end without a line end. All other checks still apply.
+   */
+  readonly asWritten?: boolean | undefined;
+}
+
 export interface Columns {
   readonly idAt: number;
   readonly valueAt: number;
@@ -15,11 +23,8 @@ export interface Columns {
 export interface Row {
   readonly line: number;
   readonly cells: Result<{ readonly id: string; readonly value: string }, string>;
-  /**
-   * True if the row can be read two ways, because a delimiter may be part of a cell, as in
-   * `a,1,500`. If `cells` is an error, this is its cause.
-   */
-  readonly isAmbiguous?: boolean;
+  /** True if the row ends in its id or value, without a closing quote that proves it complete. */
+  readonly endsBare?: boolean;
 }
 
 /**

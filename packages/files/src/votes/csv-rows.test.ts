@@ -54,8 +54,8 @@ it.each([
   'id,value,note\na,1,"Dear Sir,\nthanks, really"\n',
   'note,id,value\n"two\nlines",a,1\n',
   'id,note,value\na,"two\nlines, or so",1\n',
-  "id,value,fee\na,1,100\n",
-  "id,value,account,note\na,1,176,rent\n",
+  "id,value,fee\na,1,10\n",
+  "id,value,address\na,1,100 Main Street\n",
   "id;value;code\na;1;000\n",
   "id,value,code\na,0x1,000\n",
   'id,value,note\na,"1",500\n',
@@ -64,39 +64,50 @@ it.each([
   "id,first,last,value,memo\na,Jo,Doe,1,123456\n",
   'id,name,hours,value,note\na,"Doe, Jo",12,1,1500\n',
   "id, name, hours, value, note\na, Jo, 12, 1, 1500\n",
-  "id,value,fee\na,1,500.00\n",
 ])("%j is one vote", async (content) => {
   expect(await read(content)).toBe("a=1");
 });
 
-it("takes a row as written if the other rows have numbers in the next column too", async () => {
-  expect(await read("id,value,gebühr\na,1,500\nb,2000,15\n")).toBe("a=1,b=2000");
-});
-
 it.each([
-  "id,value,invoice\na,25,101\nb,40,102\n",
-  "id,value,invoice\na,25,001\nb,40,002\n",
-  "id,value,invoice,note\na,25,101,rent\nb,40,102,\n",
+  "id,value,invoice\na,25,1001\nb,40,1002\n",
   "value,id,year\n25,a,2026\n40,b,2026\n",
-  "id,first,last,value,invoice\na,Jo, Doe,25,7\nb,Al, Roe,40,8\n",
-])("%j is taken as written, because nothing else in it suggests a shift", async (content) => {
+  "id,first,last,value,invoice\na,Jo,Doe,25,7\nb,Al,Roe,40,8\n",
+])("%j has one reading", async (content) => {
   expect(await read(content)).toBe("a=25,b=40");
 });
 
-it.each([
-  "id,value,invoice\na,25,099\nb,40,100\nc,4000,101\n",
-  "id,value,net\na,25,500.00\nb,40,250.00\nc,4000,9.50\n",
-  "id,value,invoice,status\na,25,101,200\nb,40,102,200\nc,4000,103,503\n",
-])("%j is taken as written, because its last row speaks for the others", async (content) => {
-  expect(await read(content)).toBe("a=25,b=40,c=4000");
-});
-
-it("finds a round number behind many right rows that look alike", async () => {
-  const rows = Array.from({ length: 50 }, (_, at) => `a${at},25,101\n`).join("");
-  expect(await read(`id,value,fee\n${rows}b,1,000\n`)).toMatch(/^line 52: "1,000"/);
-});
+it.each(["id,value\na,1\nb,250", "value,id\n1,a\n250,b"])(
+  "%j may be cut off in a pipe, and is whole in a file",
+  async (content) => {
+    expect(await read(content, { isPipe: true })).toMatch(/^line 3: the pipe ends .*--as-written/);
+    expect(await read(content, { isPipe: true, asWritten: true })).toBe("a=1,b=250");
+    expect(await read(content)).toBe("a=1,b=250");
+  },
+);
 
 it.each([
+  "id,value\na,250\n",
+  "id,value\ra,250\r",
+  "id,value\na,250\n ",
+  'id,value\na,"250"',
+  "id,value,note\na,250,ren",
+  '{"id":"a","value":250}',
+])("the pipe %j proves that its last vote is whole", async (content) => {
+  expect(await read(content, { isPipe: true })).toBe("a=250");
+});
+
+it.each([
+  ["id,value,fee\npay-1,900,2\npay-2,1,500\n", "pay-1=900,pay-2=1", [3]],
+  ["id,value,gebühr\na,1,500\nb,2000,15\n", "a=1,b=2000", [2]],
+  ["id,value,invoice\na,25,101\nb,40,102\n", "a=25,b=40", [2, 3]],
+  ["id,value,account,note\na,1,176,rent\n", "a=1", [2]],
+  ["id,value,net\na,25,500.00\nb,4000,9.50\n", "a=25,b=4000", [2]],
+  ["id,value,note\na,1,500 EUR\nb,2,500€\n", "a=1,b=2", [2, 3]],
+  ["id,value,fee,tax\na,1,50,000\n", "a=1", [2]],
+  ["id,gross,value,fee\na,$1,500,1200\n", "a=500", [2]],
+  ['id,value,fee,n\na,1,500,"1"\n', "a=1", [2]],
+  ["id,first,last,value,invoice\na,Jo, Doe,25,7\n", "a=25", [2]],
+  ["id,name,hours,value,fee\na,Al,8,90,5\nb,Doe,Jo,12,15\n", "a=90,b=12", [3]],
   ["id,value,date,note\na,1,250,2026-01-02\nb,2,250,2026-01-02\n", "a=1,b=2", [2, 3]],
   ["id,value,currency\na,2,500\nb,9,050\nc,2,050\n", "a=2,b=9,c=2", [2, 3, 4]],
   ["id,value,currency\na,1,101\nb,1,102\n", "a=1,b=1", [2, 3]],
@@ -116,7 +127,6 @@ it.each([
       lines.map((line) => expect.stringMatching(`^line ${line}: ".*" may be one .*--as-written`)),
     );
     expect(await read(content, { asWritten: true })).toBe(votes);
-    expect((await readFile(content, { asWritten: true })).value.ambiguousLines).toEqual(lines);
   },
 );
 

@@ -2,7 +2,13 @@ import { pipeline } from "node:stream";
 import { err, ok, parseTxId, parseValueInput } from "@quorate/core";
 import { CsvError, parse as createParser, type Info } from "csv-parse";
 import { parse } from "csv-parse/sync";
-import { type ColumnNames, findColumns, type Row, wantedColumns } from "./columns.ts";
+import {
+  type ColumnNames,
+  type CsvOptions,
+  findColumns,
+  type Row,
+  wantedColumns,
+} from "./columns.ts";
 import { type Header, ShiftedCells } from "./shifted-cells.ts";
 import { InputError, ROW_CHARS_MAX } from "./stream.ts";
 
@@ -20,9 +26,9 @@ const FENCE_PROBLEM = "it is a Markdown code fence: remove the fences above and 
 export async function* csvRows(
   head: readonly string[],
   tail: AsyncIterable<string>,
-  names: ColumnNames,
+  options: CsvOptions,
 ): AsyncGenerator<Row> {
-  const header = findHeader(head, names);
+  const header = findHeader(head, options);
   for (const [at, title] of head.slice(0, header.line - 1).entries())
     if (looksLikeVote(title, header))
       yield {
@@ -57,8 +63,10 @@ export async function* csvRows(
       if (problem !== null) parser.push({ line, cells: err(problem) });
       else if (isData(cells, header)) {
         const picked = pickCells(cells, header);
-        const isAmbiguous = picked.ok && shifted.add(line, cells, raw);
-        parser.push({ line, cells: picked, isAmbiguous });
+        const doubt = picked.ok && !options.asWritten ? shifted.add(line, cells, raw) : null;
+        const endsInVote = cells.length - 1 === Math.max(header.idAt, header.valueAt);
+        const endsBare = endsInVote && !raw.trimEnd().endsWith('"');
+        parser.push({ line, cells: doubt === null ? picked : err(doubt), endsBare });
       }
       return null;
     },

@@ -9,7 +9,7 @@ import {
   type Value,
   type ValueBits,
 } from "@quorate/core";
-import { type ColumnNames, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
+import { type CsvOptions, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
 import { csvRows } from "./csv-rows.ts";
 import { jsonRows } from "./json-rows.ts";
 import { type Bytes, InputError, linesOf } from "./stream.ts";
@@ -29,20 +29,12 @@ export interface VoteFile {
   readonly votes: readonly FileVote[];
   /** The number of rows that repeat an earlier id with the same value. */
   readonly duplicates: number;
-  /**
-   * The line numbers of ambiguous rows, such as `a,1,500`, that were accepted with every unquoted
-   * delimiter as a column break. Absent if there are none.
-   */
-  readonly ambiguousLines?: readonly number[];
 }
 
-interface ReadOptions extends ColumnNames {
+interface ReadOptions extends CsvOptions {
   readonly valueBits: ValueBits;
-  /**
-   * If true, an ambiguous row such as `a,1,500` is split at every unquoted delimiter instead of
-   * being refused. All other checks still apply.
-   */
-  readonly asWritten?: boolean | undefined;
+  /** If true, the bytes come from a program, so a last row without a line end may be cut off. */
+  readonly isPipe?: boolean;
 }
 
 /** Maximum votes in a file. All stay in memory, so that exactly the validated votes are cast. */
@@ -50,6 +42,8 @@ const VOTES_MAX = 1_000_000;
 /** The header must be within this many lines of the top. */
 const HEAD_LINES = 100;
 const BLANK_OR_COMMENT = /^\s*(?:$|\/\/|#)/;
+const CUT_OFF =
+  "the pipe ends without a line end, so its writer may have died inside this row, and 250 may be the start of 250000. End the last row with a line end. If the row is complete, give --as-written";
 
 /** Ways in which spreadsheets mangle numbers, each with its advice. The first match is used. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
@@ -74,23 +68,15 @@ export async function readVotes(
 ): Promise<Result<VoteFile, readonly string[]>> {
   const votes = new Map<TxId, FileVote>();
   const problems: string[] = [];
-  const ambiguous = new Set<number>();
   let badRows = 0;
   let duplicates = 0;
   try {
     for await (const row of rowsOf(bytes, options)) {
       const vote = checkRow(row, options.valueBits, votes);
       if (!vote.ok) {
-        // Ambiguity errors come after the last row, so this row's vote has already been validated
-        // and stored.
-        const isOnlyAmbiguous = !row.cells.ok && row.isAmbiguous === true;
-        if (isOnlyAmbiguous && options.asWritten) ambiguous.add(row.line);
-        else if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
+        if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
       } else if (votes.has(vote.value.txId)) duplicates++;
-      else {
-        votes.set(vote.value.txId, vote.value);
-        if (row.isAmbiguous) ambiguous.add(row.line);
-      }
+      else votes.set(vote.value.txId, vote.value);
       if (votes.size > VOTES_MAX)
         throw new InputError(`it has more than ${VOTES_MAX} votes: split it`);
     }
@@ -102,13 +88,15 @@ export async function readVotes(
   if (problems.length > 0) return err(problems);
   if (votes.size === 0) return err(["it holds no votes"]);
   const sorted = [...votes.values()].sort((a, b) => (a.txId < b.txId ? -1 : 1));
-  const ambiguousLines = [...ambiguous].sort((a, b) => a - b);
-  return ok({ votes: sorted, duplicates, ...(ambiguousLines.length > 0 && { ambiguousLines }) });
+  return ok({ votes: sorted, duplicates });
 }
 
 /** Detects CSV or JSON Lines from the content, because standard input has no file name. */
-async function* rowsOf(bytes: Bytes, names: ColumnNames): AsyncGenerator<Row> {
-  const lines = linesOf(bytes);
+async function* rowsOf(bytes: Bytes, options: ReadOptions): AsyncGenerator<Row> {
+  let mayBeCut = false;
+  const lines = linesOf(bytes, () => {
+    mayBeCut = options.isPipe === true && options.asWritten !== true;
+  });
   try {
     const head: string[] = [];
     while (head.length < HEAD_LINES) {
@@ -126,7 +114,9 @@ async function* rowsOf(bytes: Bytes, names: ColumnNames): AsyncGenerator<Row> {
       .find((text) => !BLANK_OR_COMMENT.test(text))
       ?.trimStart()
       .startsWith("{");
-    yield* isJson ? jsonRows(head, lines, names) : csvRows(head, lines, names);
+    let last: Row | undefined;
+    for await (last of (isJson ? jsonRows : csvRows)(head, lines, options)) yield last;
+    if (mayBeCut && last?.endsBare) yield { line: last.line, cells: err(CUT_OFF) };
   } finally {
     await lines.return(undefined);
   }

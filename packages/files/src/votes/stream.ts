@@ -1,4 +1,4 @@
-import { createReadStream } from "node:fs";
+import { createReadStream, fstatSync, statSync } from "node:fs";
 import { whyUnreadable } from "@quorate/core";
 import { encodingOf } from "../read-file.ts";
 
@@ -26,8 +26,25 @@ export async function* streamInput(path: string): Bytes {
   }
 }
 
-/** Streams the lines of UTF-8 or UTF-16 text with any line ends. @throws InputError */
-export async function* linesOf(bytes: Bytes): AsyncGenerator<string> {
+/**
+ * Whether the input comes from another program, which may die in the middle of a line. A path can
+ * name a pipe too, as in `<(command)`, and standard input can be a file.
+ */
+export function isPipe(path: string): boolean {
+  try {
+    return !(path === "-" ? fstatSync(0) : statSync(path)).isFile();
+  } catch {
+    // Reading the input reports the cause.
+    return true;
+  }
+}
+
+/**
+ * Streams the lines of UTF-8 or UTF-16 text with any line ends.
+ * @param onOpenEnd called if the last line has text, but no line end
+ * @throws InputError
+ */
+export async function* linesOf(bytes: Bytes, onOpenEnd: () => void): AsyncGenerator<string> {
   let rest = "";
   let count = 0;
   for await (const text of textOf(bytes)) {
@@ -45,6 +62,7 @@ export async function* linesOf(bytes: Bytes): AsyncGenerator<string> {
         `line ${count + 1}: it is longer than ${ROW_CHARS_MAX} characters; write one vote on each line`,
       );
   }
+  if (rest.trim() !== "" && !rest.endsWith("\r")) onOpenEnd();
   if (rest !== "") yield rest.replace(/\r$/, "");
 }
 

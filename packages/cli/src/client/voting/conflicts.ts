@@ -1,8 +1,8 @@
 import type { NodeClient, NodeStatus, TransactionView } from "@quorate/api";
 import { formatValue } from "@quorate/core";
-import { CliError } from "../../shell/failure.ts";
+import { requireConsent } from "../../shell/consent.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { lookUp } from "./look-up.ts";
+import { type Archived, lookUpEach } from "./look-up.ts";
 import { listSome, progressOf } from "./progress.ts";
 
 interface Ballot {
@@ -16,10 +16,10 @@ export interface Conflict {
   readonly line: number | undefined;
   /** The node would refuse this vote, so it can do no harm. */
   readonly refused: boolean;
+  /** Another value is on its way to the chain, or there already, so this vote can't stop it. */
+  readonly late?: true;
   readonly message: string;
 }
-
-const READS_AT_ONCE = 16;
 
 /** Compares intended votes with the votes that the node has recorded so far. Casts nothing. */
 export async function findConflicts(
@@ -30,21 +30,20 @@ export async function findConflicts(
   const status = await client.status();
   const progress = progressOf(out);
   const conflicts: Conflict[] = [];
-  for (let from = 0; from < ballots.length; from += READS_AT_ONCE) {
-    const some = ballots.slice(from, from + READS_AT_ONCE);
-    const found = await Promise.all(some.map((ballot) => conflictOf(client, ballot, status)));
-    conflicts.push(...found.filter((conflict) => conflict !== null));
-    progress(`compared ${from + some.length} of ${ballots.length} with the recorded votes`);
+  let compared = 0;
+  for await (const { vote, tx } of lookUpEach(client, ballots)) {
+    const conflict = conflictOf(vote, tx, status);
+    if (conflict !== null) conflicts.push(conflict);
+    progress(`compared ${++compared} of ${ballots.length} with the recorded votes`);
   }
   return conflicts;
 }
 
-async function conflictOf(
-  client: NodeClient,
+function conflictOf(
   { txId, value, line }: Ballot,
+  tx: TransactionView | Archived | null,
   status: NodeStatus,
-): Promise<Conflict | null> {
-  const tx = await lookUp(client, txId);
+): Conflict | null {
   if (tx === null) return null;
   const wanted = value.toString();
   if (tx.status === "ARCHIVED" || tx.archived)
@@ -58,7 +57,15 @@ async function conflictOf(
     return { txId, line, refused: true, message };
   }
   const message = describeDissent(tx, wanted, status);
-  return message === null ? null : { txId, line, refused: false, message };
+  if (message === null) return null;
+  const late = tx.status === "SUBMITTED" || tx.status === "CONFIRMED";
+  return { txId, line, refused: false, ...(late && { late }), message };
+}
+
+/** The message for an id whose result is not the value that the user has voted. */
+export function outvoted(txId: string, voted: bigint | string, result: string | null): string {
+  const winner = result === null ? "a value that this node does not know" : formatValue(result);
+  return `${txId} is confirmed with ${winner}, and not with this vote's ${formatValue(voted)}`;
 }
 
 /** The message for an id that is archived without the value that the user wants to vote. */
@@ -92,13 +99,21 @@ function describeDissent(tx: TransactionView, value: string, status: NodeStatus)
   return `${fact} gets ${nodeId} banned if their number reaches ${threshold}`;
 }
 
-/** Shows the conflicts, if there are any, and asks once. @throws CliError unless the answer is yes */
-export async function confirmConflicts(conflicts: readonly Conflict[], out: Output): Promise<void> {
+/**
+ * Shows the conflicts, if there are any, and asks once.
+ *
+ * Without a terminal only late votes are refused. Dissent on an open id is cast as ordered: it is how
+ * an honest trustee stops a wrong value, and one faulty trustee that votes first must not be able to
+ * silence every script.
+ * @throws CliError unless the votes may be cast
+ */
+export async function confirmConflicts(found: readonly Conflict[], out: Output): Promise<void> {
+  const conflicts = out.isInteractive === true ? found : found.filter(({ late }) => late);
   if (conflicts.length === 0) return;
   // The list is truncated, so sort votes that risk a ban before those that are harmlessly refused.
-  out.warn(listSome(conflicts.toSorted((a, b) => Number(a.refused) - Number(b.refused))));
-  if (!(await out.confirm("A vote can't be taken back. Vote anyway?")))
-    throw new CliError("no vote was cast");
+  const risk = listSome(conflicts.toSorted((a, b) => Number(a.refused) - Number(b.refused)));
+  const question = "A vote can't be taken back. Vote anyway?";
+  await requireConsent({ risk, question, undone: "no vote was cast", flag: "--yes" }, out);
 }
 
 /** Prints the result of `--dry-run`. */

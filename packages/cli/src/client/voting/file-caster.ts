@@ -4,8 +4,8 @@ import { LIMITS } from "@quorate/core";
 import type { FileVote } from "@quorate/files/votes";
 import { formatDuration } from "@quorate/settings/duration";
 import { CliError } from "../../shell/failure.ts";
-import { usedBefore } from "./conflicts.ts";
-import { lookUp } from "./look-up.ts";
+import { outvoted, usedBefore } from "./conflicts.ts";
+import { lookUp, lookUpEach } from "./look-up.ts";
 
 /**
  * Maximum number of undecided ids at once. This is about half of the ids that one trustee may have
@@ -36,6 +36,8 @@ export interface CasterOptions {
   readonly timeoutMs: number;
   /** Lets an overloaded node queue ("park") the votes instead of refusing them. */
   readonly park?: boolean | undefined;
+  /** If true, a vote counts as confirmed only once `awaitResults` has seen its value win. */
+  readonly wait?: boolean | undefined;
   readonly onProgress: (text: string) => void;
   readonly signal: AbortSignal;
 }
@@ -59,6 +61,8 @@ export class FileCaster {
   readonly #unrecorded = new Set<FileVote>();
   readonly #undecided = new Set<FileVote>();
   readonly #unconfirmed = new Set<FileVote>();
+  /** With `wait`: votes on confirmed ids. A receipt does not say which value has won. */
+  readonly #uncompared = new Set<FileVote>();
   #confirmed = 0;
   /** Index of the first unsent vote. */
   #next = 0;
@@ -85,7 +89,7 @@ export class FileCaster {
    */
   get counts(): Record<"recorded" | "decided" | "confirmed" | "failed" | "remaining", number> {
     const confirmed = this.#confirmed;
-    const decided = confirmed + this.#unconfirmed.size;
+    const decided = confirmed + this.#uncompared.size + this.#unconfirmed.size;
     const recorded = decided + this.#undecided.size;
     const failed = this.failures.length;
     return {
@@ -118,10 +122,10 @@ export class FileCaster {
     );
   }
 
-  /** Resolves when each id is confirmed or has failed. */
+  /** Resolves when each id is confirmed with its vote's value, or has failed. */
   async awaitResults(): Promise<void> {
     await this.#repeat(
-      () => this.#undecided.size + this.#unconfirmed.size === 0,
+      () => this.#undecided.size + this.#unconfirmed.size + this.#uncompared.size === 0,
       async () => {
         for (const batch of batchesOf(this.#undecided)) await this.#send(batch);
         for (const batch of batchesOf(this.#unconfirmed)) {
@@ -129,8 +133,20 @@ export class FileCaster {
           // Results reach the chain roughly in order, so the later ones need no request yet.
           if (batch.every((vote) => this.#unconfirmed.has(vote))) break;
         }
+        await this.#compareResults();
       },
     );
+  }
+
+  async #compareResults(): Promise<void> {
+    const { signal, onProgress } = this.#options;
+    for await (const { vote, tx } of lookUpEach(this.#client, [...this.#uncompared])) {
+      signal.throwIfAborted();
+      const result = tx?.value ?? null;
+      if (result === vote.value.toString()) this.#confirm(vote);
+      else this.#fail(vote, "OUTVOTED", outvoted(vote.txId, vote.value, result));
+      onProgress(this.#describeCounts());
+    }
   }
 
   async #repeat(isDone: () => boolean, round: () => Promise<void>): Promise<void> {
@@ -212,7 +228,12 @@ export class FileCaster {
     if (status === null || status === "COLLECTING") return this.#move(vote, this.#undecided);
     this.#window = WINDOW;
     this.#abortsInARow = 0;
-    if (status !== "CONFIRMED") return this.#move(vote, this.#unconfirmed);
+    if (status !== "CONFIRMED") this.#move(vote, this.#unconfirmed);
+    else if (this.#options.wait) this.#move(vote, this.#uncompared);
+    else this.#confirm(vote);
+  }
+
+  #confirm(vote: FileVote): void {
     this.#move(vote, null);
     this.#confirmed++;
   }
@@ -248,7 +269,7 @@ export class FileCaster {
    * stays ordered oldest first.
    */
   #move(vote: FileVote, to: Set<FileVote> | null): void {
-    for (const stage of [this.#unrecorded, this.#undecided, this.#unconfirmed])
+    for (const stage of [this.#unrecorded, this.#undecided, this.#unconfirmed, this.#uncompared])
       if (stage !== to) stage.delete(vote);
     to?.add(vote);
   }

@@ -17,18 +17,24 @@ export interface Archived {
   readonly value: string | null;
 }
 
-const ATTEMPTS_MAX = 10;
+const BUSY_MS_DEFAULT = 10_000;
+/** How many ids are looked up at once. */
+const READS_AT_ONCE = 16;
 
 /**
  * Retries a read that a busy node refuses. A long series of reads can hit the token's rate limit.
  */
-export async function readPatiently<T>(read: () => Promise<T>): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
+export async function readPatiently<T>(
+  read: () => Promise<T>,
+  timeoutMs = BUSY_MS_DEFAULT,
+): Promise<T> {
+  const deadlineMs = performance.now() + timeoutMs;
+  for (;;) {
     try {
       return await read();
     } catch (error) {
       const isBusy = error instanceof ApiError && error.retryable && error.code !== "UNREACHABLE";
-      if (!isBusy || attempt === ATTEMPTS_MAX) throw error;
+      if (!isBusy || performance.now() >= deadlineMs) throw error;
       await sleep(RETRY_AFTER_SECONDS * 1_000);
     }
   }
@@ -46,6 +52,19 @@ export async function lookUp(
     const outcome = parseArchivedOutcome(error.message);
     const hasValue = outcome !== null && outcome.kind !== "ABORT";
     return { status: "ARCHIVED", value: hasValue ? outcome.value.toString() : null };
+  }
+}
+
+/** Looks up the id of each vote, a few at a time, and yields them in their order. */
+export async function* lookUpEach<Vote extends { readonly txId: string }>(
+  client: NodeClient,
+  votes: readonly Vote[],
+): AsyncGenerator<{ readonly vote: Vote; readonly tx: TransactionView | Archived | null }> {
+  for (let from = 0; from < votes.length; from += READS_AT_ONCE) {
+    const some = votes.slice(from, from + READS_AT_ONCE);
+    yield* await Promise.all(
+      some.map(async (vote) => ({ vote, tx: await lookUp(client, vote.txId) })),
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 import type { NodeClient, NodeStatus } from "@quorate/api";
 import { formatValue, valueBitsOf } from "@quorate/core";
-import { streamInput, type FileVote, readVotes } from "@quorate/files/votes";
+import { type FileVote, isPipe, readVotes, streamInput } from "@quorate/files/votes";
 import { formatDuration } from "@quorate/settings/duration";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, describeError, exitCodeIf, usageError } from "../../shell/failure.ts";
@@ -19,8 +19,7 @@ export interface FileOptions {
   readonly dryRun: true | undefined;
   readonly wait: true | undefined;
   readonly park: true | undefined;
-  /** Whether to ask the user before casting votes that conflict with recorded ones. */
-  readonly asks: boolean;
+  readonly yes: true | undefined;
   readonly timeoutMs: number;
 }
 
@@ -31,8 +30,6 @@ type NodeReport = FileCaster["counts"] & {
   readonly stopped: string | null;
   readonly failures: readonly RowFailure[];
 };
-
-const LINES_NAMED_MAX = 10;
 
 export const nameOfInput = (path: string): string => (path === "-" ? "standard input" : path);
 
@@ -47,11 +44,11 @@ export async function voteFile(
   const read = await readVotes(streamInput(options.file), {
     ...options,
     valueBits: valueBitsOf(status),
+    isPipe: isPipe(options.file),
   });
   if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));
-  const { votes, duplicates, ambiguousLines } = read.value;
+  const { votes, duplicates } = read.value;
   out.note(`${name} is valid; votes: ${votes.length}, repeated rows: ${duplicates}`);
-  if (ambiguousLines !== undefined) out.warn(describeAmbiguous(ambiguousLines));
 
   if (options.dryRun) {
     const conflicts = await findConflicts(client, votes, out);
@@ -64,7 +61,10 @@ export async function voteFile(
     answerDryRun(votes.length, conflicts, out, { duplicates, rows });
     return exitCodeIf(conflicts.length === 0);
   }
-  if (options.asks) await confirmConflicts(await findConflicts(client, votes, out), out);
+  // A large file is cast in step with the other trustees. In a script, its comparison could make
+  // this trustee miss the deadline unnoticed.
+  const compares = !options.yes && (out.isInteractive === true || votes.length <= WINDOW);
+  if (compares) await confirmConflicts(await findConflicts(client, votes, out), out);
   if (votes.length > WINDOW && clients.length < status.threshold)
     out.note(
       `A file of this size is cast in step with the other trustees: ${status.threshold} of them must start casting it within the deadline of ${formatDuration(status.rules.deadlineMs)}.`,
@@ -88,12 +88,6 @@ export async function voteFile(
   );
 }
 
-function describeAmbiguous(lines: readonly number[]): string {
-  const named = `${lines.length === 1 ? "line" : "lines"} ${lines.slice(0, LINES_NAMED_MAX).join(", ")}`;
-  const more = lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : "";
-  return `rows that could be read two ways, like 1,500 as two cells or one, are taken as written: ${named}${more}. If a row is right, put its value in quotes`;
-}
-
 /** Casts the votes through one node. Never rejects: the report says how far the run got. */
 async function castThrough(
   client: NodeClient,
@@ -105,7 +99,7 @@ async function castThrough(
   let stopped: string | null = null;
   const progress = progressOf(out);
   const onProgress = (text: string): void => progress(`${nodeId}: ${text}`);
-  const caster = new FileCaster(client, votes, { timeoutMs, park, signal, onProgress });
+  const caster = new FileCaster(client, votes, { timeoutMs, park, wait, signal, onProgress });
   try {
     const status = await readPatiently(() => client.status({ signal }));
     nodeId = status.nodeId;

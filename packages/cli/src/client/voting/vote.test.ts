@@ -1,7 +1,14 @@
 import { writeFileSync } from "node:fs";
 import { json } from "node:stream/consumers";
 import { expect, it } from "vitest";
-import { failure, quorate, serve, useScratch } from "../../testing/fixtures.ts";
+import {
+  failure,
+  quorate,
+  quorateProgram,
+  runProcess,
+  serve,
+  useScratch,
+} from "../../testing/fixtures.ts";
 
 const scratch = useScratch();
 
@@ -12,7 +19,7 @@ it("a vote is retried while the node is overloaded, and the command says so", as
     if (asked++ > 0) response.end(JSON.stringify(taken));
     else response.writeHead(503).end('{"error":{"code":"OVERLOADED"}}');
   });
-  expect(await quorate("vote", "tx", "7", "--node", url)).toMatchObject({
+  expect(await quorate("vote", "tx", "7", "--yes", "--node", url)).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("RECORDED"),
     stderr: expect.stringContaining("OVERLOADED; retrying for up to 120 s"),
@@ -25,7 +32,7 @@ it("with --park, a timeout says that the vote may still be cast", async () => {
     const results = headers.prefer === "respond-async" ? [{ httpStatus: 202, ...parked }] : [];
     response.writeHead(200, { "retry-after": 5 }).end(JSON.stringify({ nodeId: "n", results }));
   });
-  const said = await quorate("vote", "tx", "7", "--park", "--timeout", "3", "--node", url);
+  const said = await quorate("vote", "tx", "7", "--yes", "--park", "--timeout", "3", "--node", url);
   expect(said).toEqual(failure(1, "may still be cast"));
 });
 
@@ -62,27 +69,82 @@ it("no wide value is sent to a node of release 0.1.0, which tells no valueBits",
   expect([...paths]).toEqual(["/v1/status"]);
 });
 
-it.each([{ flags: [] }, { flags: ["--dry-run"] }])(
-  "vote --file $flags names the rows that could be read two ways",
-  async ({ flags }) => {
-    const url = await serve(({ url: path }, response) => {
-      if (path === "/v1/status") response.end(JSON.stringify(STATUS));
-      else response.writeHead(404).end('{"error":{"code":"NOT_FOUND"}}');
-    });
-    const file = scratch("votes.csv");
-    const warningsOn = async (rows) => {
-      writeFileSync(file, `id,value,fee\n${rows}`);
-      const { stderr } = await quorate("vote", "--file", file, "--node", url, "--json", ...flags);
-      return stderr.split("\n").filter((line) => line.startsWith("warning:"));
-    };
-    expect(await warningsOn('a,4000,101\nb,"25",102\n')).toEqual([]);
-    expect(await warningsOn("a,25,101\nb,4000,102\nc,40,103\n")).toEqual([
-      expect.stringMatching(/two ways.* as written: lines 2, 4\./),
-    ]);
-    const many = Array.from({ length: 12 }, (_, at) => `a${at},25,101\n`).join("");
-    expect(await warningsOn(many)).toEqual([expect.stringContaining("10, 11 and 2 more.")]);
-  },
-);
+const VIEW = {
+  settled: true,
+  final: false,
+  archived: false,
+  unanimous: true,
+  epoch: 1,
+  reason: null,
+  openedAt: null,
+  deadlineAt: null,
+  chain: null,
+  offenders: [],
+  absent: null,
+  violations: [],
+  votes: [{ nodeId: "other", value: "42", issuedAt: new Date(0).toISOString() }],
+};
+
+/** A node at which the id "late" is confirmed with 42, and "open" has one vote for 42. */
+async function serveDecided() {
+  const posted: unknown[] = [];
+  const url = await serve(async (request, response) => {
+    const answer = (body) => response.end(JSON.stringify(body));
+    if (request.url === "/v1/status") return answer(STATUS);
+    const statusOf = (txId) => (txId === "late" ? "CONFIRMED" : "COLLECTING");
+    if (request.method === "GET") {
+      const txId = request.url.includes("late") ? "late" : "open";
+      const value = txId === "late" ? "42" : null;
+      return answer({ ...VIEW, txId, status: statusOf(txId), value });
+    }
+    const body = await json(request);
+    posted.push(body);
+    const receipt = (vote) => ({ ...vote, outcome: "RECORDED", status: statusOf(vote.txId) });
+    if (body.votes === undefined) return answer({ nodeId: "n", ...receipt(body) });
+    const results = body.votes.map((vote) => ({ httpStatus: 200, ...receipt(vote) }));
+    return answer({ nodeId: "n", results });
+  });
+  const vote = (...words) => quorate("vote", ...words, "--node", url);
+  const voteFile = (rows, ...words) => {
+    writeFileSync(scratch("votes.csv"), `id,value\n${rows}`);
+    return vote("--file", scratch("votes.csv"), ...words);
+  };
+  return { url, posted, vote, voteFile };
+}
+
+it("a script casts its dissent on an open id, and needs --yes against a result", async () => {
+  const { posted, vote, voteFile } = await serveDecided();
+  const refusal = failure(1, "give --yes");
+  expect(await vote("late", "41")).toEqual(refusal);
+  expect(await voteFile("open,42\nlate,41")).toEqual(refusal);
+  expect(posted).toEqual([]);
+  expect((await vote("open", "41")).code).toBe(0);
+  expect((await vote("late", "41", "--yes")).code).toBe(0);
+  expect(posted).toHaveLength(2);
+});
+
+it("--wait succeeds only if the vote's own value is confirmed", async () => {
+  const { vote, voteFile } = await serveDecided();
+  const lost = expect.stringContaining("late is confirmed with 42, and not with this vote's 41");
+  expect((await vote("late", "0x2a", "--wait")).code).toBe(0);
+  expect(await vote("late", "41", "--wait", "--yes")).toMatchObject({ code: 1, stderr: lost });
+  expect(await voteFile("late,42", "--wait")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("1 confirmed, 0 failed"),
+  });
+  expect(await voteFile("late,41", "--wait", "--yes")).toMatchObject({ code: 1, stdout: lost });
+});
+
+it("standard input without a last line end is refused from a pipe, and cast from a file", async () => {
+  const { url, posted } = await serveDecided();
+  const file = scratch("votes.csv");
+  writeFileSync(file, "id,value\nopen,250");
+  const inShell = (line) =>
+    runProcess(["sh", "-c", line, file, ...quorateProgram(), "vote", "-f", "-", "--node", url]);
+  expect(await inShell('cat "$0" | "$@"')).toEqual(failure(2, "line 2: the pipe ends"));
+  expect(posted).toEqual([]);
+  expect((await inShell('"$@" < "$0"')).code).toBe(0);
+});
 
 it("vote --file casts an ambiguous row only with --as-written", async () => {
   const posted: unknown[] = [];
@@ -97,7 +159,7 @@ it("vote --file casts an ambiguous row only with --as-written", async () => {
   expect(await vote("--file", file)).toEqual(failure(2, 'line 2: "2,500" may be one number'));
   expect(await vote("a", "2", "--as-written")).toEqual(failure(2, "--as-written needs --file"));
   expect(posted).toEqual([]);
-  expect((await vote("--file", file, "--as-written")).stderr).toContain("as written: line 2.");
+  await vote("--file", file, "--as-written", "--yes");
   expect(posted).toEqual([{ votes: [{ txId: "a", value: "2" }] }]);
 });
 
@@ -105,7 +167,7 @@ it("a vote on an aborted id is called recorded, because it can still get its tru
   const url = await serve((_request, response) =>
     response.writeHead(409).end('{"error":{"code":"TX_ABORTED"}}'),
   );
-  const said = await quorate("vote", "tx", "7", "--node", url);
+  const said = await quorate("vote", "tx", "7", "--yes", "--node", url);
   expect(said).toEqual(failure(1, "the vote is recorded"));
   expect(said.stderr).not.toContain("refused");
 });

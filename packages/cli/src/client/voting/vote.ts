@@ -32,8 +32,14 @@ import { httpUrl } from "../../shell/options.ts";
 import { receiptLine } from "../render/receipts.ts";
 import { isLone, missingVotes, paintStatus, renderTransaction } from "../render/transaction.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { answerDryRun, confirmConflicts, findConflicts } from "./conflicts.ts";
-import { firstAnswering } from "./look-up.ts";
+import {
+  answerDryRun,
+  type Conflict,
+  confirmConflicts,
+  findConflicts,
+  outvoted,
+} from "./conflicts.ts";
+import { firstAnswering, readPatiently } from "./look-up.ts";
 import { nameOfInput, voteFile } from "./vote-file.ts";
 
 const LONG_POLL_MS = 10_000;
@@ -57,16 +63,19 @@ const INPUTS = {
   ),
   asWritten: toggle(
     "--as-written",
-    "with --file: read a row such as a,1,500 as three cells; check with --dry-run first",
+    "with --file: read a row such as a,1,500 as three cells, and take a pipe without a last line end; check with --dry-run first",
   ),
   hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
   algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),
   dryRun: toggle("--dry-run", "check, compare with the recorded votes, and cast nothing"),
-  yes: toggle("-y, --yes", "do not ask before a vote against other trustees"),
+  yes: toggle("-y, --yes", "vote against other trustees without being asked or refused"),
   node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
   all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
   park: toggle("--park", "let an overloaded node keep the vote; it may be cast after a timeout"),
-  wait: toggle("-w, --wait", "follow each transaction to its end; exit code 1 if one is aborted"),
+  wait: toggle(
+    "-w, --wait",
+    "follow each transaction to its end; exit code 1 if it is aborted, or another value wins",
+  ),
   timeout: flagOr(
     120,
     "-t, --timeout <duration>",
@@ -96,11 +105,10 @@ A vote can't be changed, and one against the deciding majority gets the trustee 
 To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote.`,
   run: async (given, out) => {
     checkFlags(given);
-    const { file, yes, timeout } = given;
-    const asks = out.isInteractive === true && !yes;
-    if (file === undefined) return await voteOnce(given, asks, out);
+    const { file, timeout } = given;
+    if (file === undefined) return await voteOnce(given, out);
     const timeoutMs = Math.round(timeout * 1_000);
-    return await voteFile(clientsOf(given), { ...given, file, asks, timeoutMs }, out);
+    return await voteFile(clientsOf(given), { ...given, file, timeoutMs }, out);
   },
 });
 
@@ -125,7 +133,7 @@ function clientsOf({ all, node }: Given): NodeClient[] {
   throw new CliError(`no local cluster is found; set QUORATE_CLUSTER_DIR, or: ${COMMAND} dev up`);
 }
 
-async function voteOnce(given: Given, asks: boolean, out: Output): Promise<number> {
+async function voteOnce(given: Given, out: Output): Promise<number> {
   if (given.tx === undefined) throw usageError("missing required argument 'tx', or --file");
   const text = await valueTextOf(given, out);
   const { txId, value } = checkVote(given.tx, text);
@@ -141,9 +149,10 @@ async function voteOnce(given: Given, asks: boolean, out: Output): Promise<numbe
       );
   }
   const ballot = { txId, value: value.toString() };
-  if (given.dryRun || asks) {
-    const { client } = await firstAnswering(clients);
-    const conflicts = await findConflicts(client, [{ txId, value }], out);
+  if (given.dryRun || !given.yes) {
+    const compare = async (): Promise<Conflict[]> =>
+      await findConflicts((await firstAnswering(clients)).client, [{ txId, value }], out);
+    const conflicts = await readPatiently(compare, given.timeout * 1_000);
     if (given.dryRun) {
       answerDryRun(1, conflicts, out, ballot);
       return exitCodeIf(conflicts.length === 0);
@@ -205,6 +214,8 @@ async function castAndFollow(
     onSlow: (why) => out.note(`${txId}: ${why}`),
   });
   out.answer({ ...answer, transaction: end }, renderTransaction(end, out.dataStyle));
+  if (end.status === "CONFIRMED" && end.value !== ballot.value)
+    throw new CliError(outvoted(txId, ballot.value, end.value));
   return exitCodeIf(end.status === "CONFIRMED");
 }
 

@@ -39,7 +39,7 @@ test("a bad last row keeps the first from being cast", async () => {
 
 test("one trustee's file is pending for the others, and confirms when all repeat it", async () => {
   const rows = Array.from({ length: 260 }, (_, i) => `pay-${i};${25n * 10n ** 18n + BigInt(i)}`);
-  const file = save(["ID;Value", ...rows].join("\r\n"));
+  const file = save(["ID;Value", ...rows, ""].join("\r\n"));
   const piped = ["sh", "-c", 'cat "$0" | "$@"', file, ...quorateProgram()];
   expect(await runProcess([...piped, "vote", "--file", "-", ...at(1)])).toMatchObject({
     code: 0,
