@@ -7,7 +7,16 @@ import {
   submitterClientOfNode,
 } from "../../shell/clients.ts";
 import { choice, command, flag, type ValuesOf } from "../../shell/command.ts";
-import { CliError, codeOf, messageOf, OutputError, usageError } from "../../shell/failure.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import {
+  CliError,
+  codeOf,
+  EXIT,
+  exitCodeIf,
+  messageOf,
+  OutputError,
+  usageError,
+} from "../../shell/failure.ts";
 import { NODE, SUBMITTER, wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { FORMATS, type ResultRow, rowOf } from "./formats.ts";
@@ -16,6 +25,7 @@ import {
   isSubmitterCursor,
   resultsAtSubmitter,
   resultsInLedger,
+  type Waiting,
 } from "./sources.ts";
 
 /** The default `--limit` with `--json`, because the whole document is built in memory. */
@@ -40,6 +50,7 @@ const exportResults = command({
   ],
   notes: `It reads a node's ledger, or the submitter's history, and trusts that process.
 If the ledger is off, it reads the submitter that the node's configuration names.
+At the submitter it ends before the first result that is not final. Exit code 1 if that one is quarantined.
 To keep an application up to date, use "quorate outcomes", which also lists aborts.
 Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
   run: async (given, out) => {
@@ -54,9 +65,16 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
     let cursor = given.after ?? null;
     let count = 0;
     let hasMore = false;
+    let waitsFor: Waiting | undefined;
+    const onWaiting = (waiting: Waiting): void => {
+      waitsFor = waiting;
+      out.note(
+        `the export ends before ${waiting.txId}, which is not final yet (${waiting.state}). Repeat it later. If that result is stuck, see: ${COMMAND} submissions show ${waiting.txId}`,
+      );
+    };
     try {
-      for await (const result of await resultsFrom(given, out)) {
-        if (out.isClosed?.()) return;
+      for await (const result of await resultsFrom(given, onWaiting, out)) {
+        if (out.isClosed?.()) return EXIT.ok;
         hasMore = count === limit;
         if (hasMore) break;
         if (count++ === 0) writeHeader();
@@ -72,10 +90,11 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
       throw error;
     }
     if (count === 0) writeHeader();
-    out.answer({ results, hasMore, cursor }, null);
-    if (out.json) return;
+    out.answer({ results, hasMore, cursor, waitsFor }, null);
     const next = `${hasMore ? "there are more" : "for later ones"}: --after ${cursor}`;
-    out.note(`results: ${count}${cursor === null ? "" : `; ${next}`}`);
+    if (!out.json) out.note(`results: ${count}${cursor === null ? "" : `; ${next}`}`);
+    // A quarantined result holds back all later ones until an operator acts.
+    return exitCodeIf(waitsFor?.state !== "QUARANTINED");
   },
 });
 
@@ -83,13 +102,14 @@ export const COMMANDS = { export: exportResults };
 
 async function resultsFrom(
   { node, submitter, after }: ValuesOf<typeof INPUTS>,
+  onWaiting: (waiting: Waiting) => void,
   out: Output,
 ): Promise<AsyncIterable<FinalResult>> {
   if (node !== undefined && submitter !== undefined)
     throw usageError("give --node or --submitter, not both");
   const asksSubmitter =
     submitter !== undefined || (node === undefined && configuredKind() === "submitter");
-  if (asksSubmitter) return resultsAtSubmitter(submitterClientFrom(submitter), after, out.warn);
+  if (asksSubmitter) return resultsAtSubmitter(submitterClientFrom(submitter), after, onWaiting);
   const { url } = nodeClientFrom(node);
   const ledger = ledgerAt(`${url}/ledger`);
   // Only the ledger can continue from its own cursor. It also reports any other failure to read.
@@ -107,5 +127,5 @@ async function resultsFrom(
   out.warn(
     `the ledger is off on this node, so the results come from the submitter at ${hostOf(fallback.url)}`,
   );
-  return resultsAtSubmitter(fallback, after, out.warn);
+  return resultsAtSubmitter(fallback, after, onWaiting);
 }

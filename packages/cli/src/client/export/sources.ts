@@ -18,6 +18,13 @@ export interface FinalResult {
   readonly cursor: string;
 }
 
+/** The result before which an export has ended, because it is not final yet. */
+export interface Waiting {
+  readonly txId: string;
+  /** The state of its submission. */
+  readonly state: string;
+}
+
 /** The submitter's maximum page size. */
 const SUBMITTER_PAGE = 500;
 const WRONG_CURSOR =
@@ -62,17 +69,19 @@ export async function* resultsInLedger(
 
 export const isSubmitterCursor = (cursor: string): boolean => cursor.startsWith("s");
 
-/** Yields the submitter's final results in the order in which they were queued. */
+/**
+ * Yields the submitter's final results in the order in which they were queued. It ends before the
+ * first result that is not final yet, because a cursor beyond that result would skip it for ever.
+ */
 export async function* resultsAtSubmitter(
   client: SubmitterClient,
   after: string | undefined,
-  warn: (text: string) => void,
+  onWaiting: (waiting: Waiting) => void,
 ): AsyncGenerator<FinalResult> {
   const cursor = /^(\d{0,18})-(\d{1,3})$/.exec(after?.replace(/^s/, "") ?? "-0");
   if (cursor === null) throw usageError(WRONG_CURSOR);
   let from: string | null = cursor[1] ?? "";
   let skipped = Number(cursor[2]);
-  let hasWarned = false;
   while (from !== null) {
     // List submissions in all states, so that a row keeps its position in the page, and a cursor
     // stays valid, when an earlier row becomes final.
@@ -83,15 +92,9 @@ export async function* resultsAtSubmitter(
     const page = await readPatiently(() => client.list(query));
     for (const [i, { txId, value, state, txHash }] of page.submissions.entries()) {
       if (i < skipped || state === "ABORTED") continue;
-      if (state === "FINALIZED") {
-        const result = { txId, value: unwrap(parseWideValue(value)), chainTx: txHash };
-        yield { ...result, cursor: `s${from}-${i + 1}` };
-      } else if (!hasWarned) {
-        hasWarned = true;
-        warn(
-          `${txId} is not final yet. It and others like it are left out, and a later export with --after skips them too`,
-        );
-      }
+      if (state !== "FINALIZED") return onWaiting({ txId, state });
+      const result = { txId, value: unwrap(parseWideValue(value)), chainTx: txHash };
+      yield { ...result, cursor: `s${from}-${i + 1}` };
     }
     from = page.next;
     skipped = 0;
