@@ -1,9 +1,9 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { readFile, rename } from "node:fs/promises";
+import { readdir, readFile, rename } from "node:fs/promises";
 import { createServer } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { askRpc } from "@quorate/devkit";
 import { appCommand } from "@quorate/localcluster";
@@ -52,40 +52,40 @@ for (const order of ["etcd", "trustees"])
     expect((await quorate(`tx old ${node}`)).stdout).toContain("CONFIRMED");
   });
 
-test(
-  "a refused --keep loses nothing, and dev up without it says what it deletes",
-  SLOW,
-  async () => {
-    const { quorate, up } = await inNewDirectory();
-    const flags = "--order=trustees --trustees=1 --threshold=1";
-    const first = await up(flags);
-    expect(first.stderr).toContain("starting a new cluster");
-    // The chain is saved even so.
-    process.kill(first.supervisorPid, "SIGKILL");
-    const saved = async () =>
-      JSON.parse(await readFile(join(first.directory, "chain.json"), "utf8"));
-    await expect.poll(saved, { timeout: 20_000 }).toHaveProperty("blocks");
-    await quorate("dev down");
+test("a refused --keep loses nothing, and only dev clean deletes a cluster", SLOW, async () => {
+  const { quorate, up } = await inNewDirectory();
+  const flags = "--order=trustees --trustees=1 --threshold=1";
+  const first = await up(flags);
+  expect(first.stderr).toContain("starting a new cluster");
+  // The chain is saved even so.
+  process.kill(first.supervisorPid, "SIGKILL");
+  const saved = async () => JSON.parse(await readFile(join(first.directory, "chain.json"), "utf8"));
+  await expect.poll(saved, { timeout: 20_000 }).toHaveProperty("blocks");
+  await quorate("dev down");
 
-    await expect(up("--keep --order=etcd")).rejects.toThrow("made with --order trustees, not etcd");
-    const { port } = new URL(first.chain.rpcUrl);
-    const other = createServer().listen(Number(port), "127.0.0.1");
-    await once(other, "listening");
-    await expect(up("--keep").finally(() => other.close())).rejects.toThrow(`in use: ${port}`);
-    for (const name of ["chain.json", "../state.json", "cluster/trustee-1/node.key"]) {
-      const file = join(first.directory, name);
-      await rename(file, `${file}.away`);
-      await expect(up("--keep")).rejects.toThrow(file);
-      await rename(`${file}.away`, file);
-    }
-    expect(await up(`--keep ${flags}`)).toMatchObject({ resumed: true, chain: first.chain });
-    await quorate("dev down");
+  await expect(up("--keep --order=etcd")).rejects.toThrow("made with --order trustees, not etcd");
+  const { port } = new URL(first.chain.rpcUrl);
+  const other = createServer().listen(Number(port), "127.0.0.1");
+  await once(other, "listening");
+  await expect(up("--keep").finally(() => other.close())).rejects.toThrow(`in use: ${port}`);
+  for (const name of ["chain.json", "../state.json", "cluster/trustee-1/node.key"]) {
+    const file = join(first.directory, name);
+    await rename(file, `${file}.away`);
+    await expect(up("--keep")).rejects.toThrow(file);
+    await rename(`${file}.away`, file);
+  }
+  expect(await up(`--keep ${flags}`)).toMatchObject({ resumed: true, chain: first.chain });
+  await quorate("dev down");
 
-    const second = await up(flags);
-    expect(second.stderr).toMatch(/starting a new cluster: the last cluster .* is deleted.*--keep/);
-    expect([second.resumed, existsSync(first.directory)]).toEqual([false, false]);
-  },
-);
+  const second = await up(flags);
+  expect(second.stderr).toMatch(/starting a new cluster.*--keep.*dev clean/);
+  expect([second.resumed, existsSync(first.directory)]).toEqual([false, true]);
+  // The commands find the new cluster's token, although the old cluster's files are still there.
+  await quorate("vote tx-1 1 --all");
+  await quorate("dev down");
+  await quorate("dev clean");
+  expect(await readdir(dirname(first.directory))).toEqual([]);
+});
 
 test("dev up sets the rules, and refuses impossible ones at once", SLOW, async () => {
   const { quorate, up } = await inNewDirectory();

@@ -58,7 +58,7 @@ describe("quorate dev", () => {
     await expect.poll(told, { timeout: 30_000 }).toMatchObject({ complete: true, receipts });
 
     const config = `--config=${summary.directory}/cluster/trustee-2/node.json`;
-    const { fingerprint } = JSON.parse(await done("trustee", "threshold", "3", config, "--json"));
+    const { fingerprint } = JSON.parse(await done("trustee", "renew", config, "--json"));
     expect(await done("dev", "approve", fingerprint)).toContain("in force since block");
 
     expect(JSON.parse(await done("dev", "status", "--json"))).toMatchObject({

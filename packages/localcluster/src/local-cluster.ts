@@ -88,12 +88,14 @@ export type Settings = Readonly<Record<string, unknown>>;
 interface GivenChain {
   readonly place: ClusterRequest["chain"];
   readonly feeCapGwei?: number | undefined;
-  /** Funds the payers and the trustees, and deploys the contract. */
+  /** Deploys the contract. Unless `fund` does, it funds the payers and the trustees. */
   deploy(
     first: Charter,
     payers: readonly EvmAddress[],
     options: AbortOptions,
   ): Promise<Deployment & { readonly factory?: EvmAddress }>;
+  /** Sends ether to the cluster's accounts. It is called only once their keys are on disk. */
+  fund?(accounts: readonly EvmAddress[]): Promise<void>;
 }
 
 export interface StartClusterParameters {
@@ -221,6 +223,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
       /\/(node|submitter)\.json$/.test(file.path) ? withSettings(file, [{ chain: moved }]) : file,
     );
   await writeCluster({ files: filesOf(files, apis, placeOf) }, directory, { signal });
+  await chain.fund?.([...payers, ...plan.charter.signers]);
   onProgress?.(
     `contract ${recorder.address} deployed${hasEtcd ? ", first charter written to etcd" : ""}`,
   );

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { hostOf, signingDigest } from "@quorate/core";
 import { askRpc, isEtcdHealthy } from "@quorate/devkit";
-import { argument, command, flag, flagOr, group, toggle } from "../shell/command.ts";
+import { argument, command, flag, group, toggle } from "../shell/command.ts";
 import { COMMAND } from "../shell/command-name.ts";
 import { type Action, order } from "./dev/control.ts";
 import { endsWithin, isAlive, signalProcess } from "./dev/process-ref.ts";
@@ -10,14 +10,14 @@ import { type DevComponent, isNamed, readState, runningState } from "./dev/state
 import { dirFlag } from "./dev/summary.ts";
 import { canDial } from "../doctor/network.ts";
 import { CliError, exitCodeIf, usageError } from "../shell/failure.ts";
-import { DEV_DIRECTORY_DEFAULT, ORDER } from "../shell/options.ts";
+import { ORDER } from "../shell/options.ts";
 import { table } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
 import { runAttached } from "../shell/app.ts";
+import { clean, DIR } from "./dev/dev-clean.ts";
 import { ETCD, up } from "./dev/dev-up.ts";
 import { askHealth } from "../doctor/healthcheck.ts";
 
-const DIR = flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "the directory given to `dev up`");
 /** Time for the supervisor to stop, in ms. Slightly more than its own `STOP_BUDGET_MS`. */
 const STOP_TIMEOUT_MS = 35_000;
 const KILL_TIMEOUT_MS = 5_000;
@@ -57,10 +57,7 @@ const down = command({
       { directory, stopped, killed },
       stopped ? `stopped the cluster in ${directory}` : otherwise,
     );
-    if (stopped)
-      out.note(
-        `a plain dev up deletes it; resume it with: ${COMMAND} dev up --keep ${dirFlag(dir)}`.trimEnd(),
-      );
+    if (stopped) out.note(`resume it with: ${COMMAND} dev up --keep ${dirFlag(dir)}`.trimEnd());
   },
 });
 
@@ -189,7 +186,10 @@ silent, split. Exit code 0 only if each ended as expected.`,
     (await import("./demo/run-demo.ts")).runDemo({ ...options, json: out.json }, out),
 });
 
-export const COMMANDS = { dev: group({ up, down, status, stop, restart, approve, attack }), demo };
+export const COMMANDS = {
+  dev: group({ up, down, clean, status, stop, restart, approve, attack }),
+  demo,
+};
 
 const noCluster = (directory: string) =>
   new CliError(`no cluster runs in ${directory}; start one with: ${COMMAND} dev up`);

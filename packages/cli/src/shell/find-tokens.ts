@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { isRecord } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import { localOrigin } from "@quorate/ports";
@@ -36,13 +36,20 @@ export function ownTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
  * working directory, and the directory of `dev up`.
  */
 export function clusterConfigs(kind: ApiKind, env: Env): readonly string[] {
-  const runs = attempt(() => readdirSync(DEV_DIRECTORY_DEFAULT)) ?? [];
-  const dev = runs.map((run) => join(DEV_DIRECTORY_DEFAULT, run, "cluster"));
-  return [env["QUORATE_CLUSTER_DIR"] ?? [], ".", dev].flat().flatMap((directory) => {
-    const names = attempt(() => readdirSync(directory)) ?? [];
-    if (!names.includes("charter.json")) return [];
-    return names.map((name) => join(directory, name, `${kind}.json`));
-  });
+  return [env["QUORATE_CLUSTER_DIR"] ?? [], ".", lastDevCluster() ?? []]
+    .flat()
+    .flatMap((directory) => {
+      const names = attempt(() => readdirSync(directory)) ?? [];
+      if (!names.includes("charter.json")) return [];
+      return names.map((name) => join(directory, name, `${kind}.json`));
+    });
+}
+
+/** The last cluster of `dev up`. Earlier ones lie beside it, with the same ports and other tokens. */
+function lastDevCluster(): string | null {
+  const state = readJson(join(DEV_DIRECTORY_DEFAULT, "state.json"));
+  const run: unknown = state.ok ? Object(state.value).summary?.directory : undefined;
+  return typeof run === "string" ? join(DEV_DIRECTORY_DEFAULT, basename(run), "cluster") : null;
 }
 
 /** The tokens beside `clusterConfigs`. */

@@ -1,13 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, open, readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { appCommand } from "@quorate/localcluster/apps";
 import { CliError } from "../../shell/failure.ts";
 import type { Terminal } from "../../shell/terminal.ts";
 import type { DevSummary } from "./summary.ts";
 import type { SuperviseOptions } from "./supervise.ts";
 import { flagOf } from "./last-run.ts";
+import { supervisorLogOf } from "./runs.ts";
 
 /**
  * Starts the supervisor as a detached process, and waits for its summary. No timeout is needed
@@ -19,7 +19,7 @@ export async function startDetached(
   terminal: Terminal,
 ) {
   await mkdir(options.dir, { recursive: true });
-  const logFile = join(options.dir, "supervisor.log");
+  const logFile = supervisorLogOf(options.dir);
   await using log = await open(logFile, "w", 0o600);
   const choices = { ...options.shape, ...options.rules, ...placeFlags };
   const flags = Object.entries(choices)

@@ -8,13 +8,13 @@ import {
   type ClusterShape,
   findResumable,
   requireSamePlace,
-  runsIn,
   shapeOf,
   unsavedSeconds,
 } from "./last-run.ts";
 import { openOwnChain, PAID } from "./own-chain.ts";
 import { ensureServersOf } from "./playground.ts";
 import { ANY_PORTS, choosePorts } from "./ports.ts";
+import { requireOwnDirectory, runsIn } from "./runs.ts";
 import { runningState } from "./state.ts";
 import { type DevSummary, dirFlag, renderSummary } from "./summary.ts";
 import { supervise } from "./supervise.ts";
@@ -76,7 +76,7 @@ export const up = command({
       "the submitter's API port; node i uses base+i, and base+100+i for its API; 0 picks free ports (default: 7600 if free)",
       (text) => (text === "0" ? ANY_PORTS : basePortFrom(text)),
     ),
-    keep: toggle("--keep", "resume the last cluster with its chain; without this it is deleted"),
+    keep: toggle("--keep", "resume the last cluster with its chain, and start no new one"),
     detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
     dir: flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "where data, keys and logs go"),
     typed: TYPED,
@@ -86,7 +86,7 @@ export const up = command({
     "quorate dev up",
     "quorate dev up --keep",
     "quorate dev up --order trustees",
-    "quorate dev up --value-bits 256",
+    "quorate dev up --value-bits 64",
     "quorate dev up --rpc http://127.0.0.1:8545 --base-port 8600",
     "quorate dev up --deadline-ms 1h",
     "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
@@ -106,6 +106,7 @@ export const up = command({
       throw new CliError(
         `a cluster runs in ${dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down ${dirFlag(dir)}`.trimEnd(),
       );
+    await requireOwnDirectory(dir);
     const last = keep ? await findResumable(dir) : null;
     if (last !== null) requireSamePlace(last, given);
     const { trustees, threshold, etcd, order, valueBits } = given;
@@ -117,8 +118,8 @@ export const up = command({
       ...rulesProblems({ ...DEFAULT_RULES, ...rules }),
     ];
     if (problems.length > 0) throw usageErrors(problems);
-    // Do these steps before the last cluster is deleted, so that a failure loses nothing, and
-    // before detaching, so that the user sees their progress.
+    // Do these steps before the state file is replaced, so that the last cluster can be resumed
+    // after a failure, and before detaching, so that the user sees their progress.
     const ports = await choosePorts(last === null ? basePort : ANY_PORTS, shape.trustees);
     const chain =
       last === null && rpc !== undefined
@@ -153,9 +154,10 @@ export const up = command({
 
 async function anewNotice(dir: string, keep: boolean): Promise<string> {
   if (keep) return `starting a new cluster: ${dir} has no cluster to resume`;
-  if ((await runsIn(dir)).length === 0)
+  const earlier = (await runsIn(dir)).length;
+  if (earlier === 0)
     return "starting a new cluster, with new keys and a new contract; next time, --keep resumes this cluster";
-  return `starting a new cluster: the last cluster in ${dir} is deleted, with its Anvil's chain; use --keep to resume a cluster`;
+  return `starting a new cluster, because --keep is not given. The files of earlier clusters (${earlier}) stay in ${dir} until: ${COMMAND} dev clean ${dirFlag(dir)}`.trimEnd();
 }
 
 async function resumeNotice(last: DevSummary): Promise<string> {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdir, readdir, rm, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { precharterMessage, type ValueBits, valueBitsOf } from "@quorate/core";
 import { listenProblem } from "@quorate/devkit";
@@ -8,19 +8,16 @@ import { portsFrom } from "@quorate/provision";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { requireContract } from "./own-chain.ts";
 import { ANY_PORTS } from "./ports.ts";
+import { chainFileOf, runsIn } from "./runs.ts";
 import { readState } from "./state.ts";
 import type { DevSummary } from "./summary.ts";
 
-// The directory of `dev up` holds the state file and one run. A run is a folder with a cluster's
-// files and its servers' data.
-
-const RUN_PREFIX = "run-";
 /**
  * Maximum gap, in ms, between the saved chain and Anvil's last log line after a clean stop. Anvil
  * logs a block every second, and saves the chain just before it exits.
  */
 const SAVE_DELAY_MS_MAX = 1_000;
-const BEGIN_ANEW = "Without --keep, dev up deletes this cluster and starts a new one";
+const BEGIN_ANEW = "Without --keep, dev up starts a new cluster";
 
 /** The flags of `dev up` that can't change when a cluster is resumed. */
 export interface ClusterShape {
@@ -34,38 +31,15 @@ export interface ClusterShape {
 /** Converts a field name to its flag, such as `valueBits` to `--value-bits`. */
 export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
-export const chainFileOf = (run: string): string => join(run, "chain.json");
 export const portOf = (url: string): number => Number(new URL(url).port);
-
-export async function runsIn(directory: string): Promise<string[]> {
-  const entries = existsSync(directory) ? await readdir(directory) : [];
-  return entries.filter((name) => name.startsWith(RUN_PREFIX));
-}
-
-/** Removes earlier runs and creates a new run's folder, so that no stale data is reused. */
-export async function beginRun(directory: string): Promise<string> {
-  await mkdir(directory, { recursive: true });
-  const isOurs = (name: string): boolean =>
-    name.startsWith(RUN_PREFIX) || name.startsWith("state.json") || name === "supervisor.log";
-  const foreign = (await readdir(directory)).find((name) => !isOurs(name));
-  if (foreign !== undefined && (await readState(directory)) === null)
-    throw new CliError(
-      `${directory} holds something else (${foreign}); choose another directory with --dir`,
-    );
-  for (const name of await runsIn(directory))
-    await rm(join(directory, name), { recursive: true, force: true });
-  const run = join(directory, `${RUN_PREFIX}${Date.now()}-${process.pid}`);
-  await mkdir(run);
-  return run;
-}
 
 /**
  * The cluster that last ran in the directory. Null if none has ever become ready there.
  * @throws CliError if there is one, and it can't be resumed now. Nothing is changed then.
  */
 export async function findResumable(directory: string): Promise<DevSummary | null> {
-  if ((await runsIn(directory)).length === 0) return null;
   const state = await readState(directory);
+  if (state === null && (await runsIn(directory)).length === 0) return null;
   if (state === null) throw missing(join(directory, "state.json"));
   // Only the pre-charter release wrote "version". Later releases write "format", or no marker.
   if ("version" in state) throw new CliError(`${precharterMessage(directory)}. ${BEGIN_ANEW}`);

@@ -24,6 +24,8 @@ export type OwnChain = NonNullable<StartClusterParameters["chain"]>;
 /** The key that pays for the recorder's deployment, and how the cluster's accounts get ether. */
 interface Funding {
   readonly privateKey: string;
+  /** @throws CliError if the key can't pay for this many accounts */
+  readonly requireBalance?: (accounts: number) => Promise<void>;
   readonly fund: (accounts: readonly EvmAddress[]) => Promise<void>;
 }
 
@@ -33,7 +35,7 @@ interface Funding {
 const CREATED_WEI = 10n ** 21n;
 /**
  * The amount that `--pay-with` sends to each account. It is small, because it is the user's own
- * ether, and is lost when the cluster's keys are deleted.
+ * ether.
  */
 export const PAID = { wei: 5n * 10n ** 16n, text: "0.05 ether" };
 
@@ -65,9 +67,10 @@ export async function openOwnChain(
   return {
     place: { ...place, rpcUrls },
     feeCapGwei,
+    fund: funding.fund,
     deploy: async (first, payers, options) => {
       terminal.note(`chain ${chainId}: finality ${place.finality} (${why.join(", ")})`);
-      await funding.fund([...payers, ...first.signers]);
+      await funding.requireBalance?.(payers.length + first.signers.length);
       const payer = { rpcUrls, chainId, privateKey: funding.privateKey };
       const deployed = await deployRecorder(payer, { first }, toolDependencies(), options);
       return { ...deployed, blockNumber: deployed.made?.blockNumber ?? 0n };
@@ -90,14 +93,17 @@ async function createdEther(node: DevNode, chain: string): Promise<Funding> {
 
 async function paidEther(rpcUrl: string, keyFile: string, terminal: Terminal): Promise<Funding> {
   const privateKey = await loadKeyFile(keyFile);
+  const needed = (accounts: number): string => `${PAID.text} for each of ${accounts} accounts`;
+  const requireBalance = async (accounts: number): Promise<void> => {
+    const wallet = await openWallet({ rpcUrl, privateKey });
+    if ((await wallet.balanceWei()) <= PAID.wei * BigInt(accounts))
+      throw new CliError(
+        `the key in ${keyFile} can't pay ${needed(accounts)}, and the contract. Nothing was sent: fund ${wallet.address}, or ask for fewer --trustees`,
+      );
+  };
   const fund = async (accounts: readonly EvmAddress[]): Promise<void> => {
     const wallet = await openWallet({ rpcUrl, privateKey });
-    const needed = `${PAID.text} for each of ${accounts.length} accounts`;
-    if ((await wallet.balanceWei()) <= PAID.wei * BigInt(accounts.length))
-      throw new CliError(
-        `the key in ${keyFile} can't pay ${needed}, and the contract. Nothing was sent: fund ${wallet.address}, or ask for fewer --trustees`,
-      );
-    terminal.note(`sending ${needed}; a dev up without --keep deletes their keys`);
+    terminal.note(`sending ${needed(accounts.length)}`);
     for (const to of accounts)
       await wallet
         .transact({ to: `0x${to.slice(2)}`, data: "0x", value: PAID.wei })
@@ -108,7 +114,7 @@ async function paidEther(rpcUrl: string, keyFile: string, terminal: Terminal): P
           throw new CliError(`the key in ${keyFile} could not fund ${to}: ${why}`, { cause });
         });
   };
-  return { privateKey, fund };
+  return { privateKey, requireBalance, fund };
 }
 
 /**

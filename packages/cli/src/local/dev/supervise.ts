@@ -7,12 +7,13 @@ import { CliError } from "../../shell/failure.ts";
 import { interruptible } from "../../shell/signals.ts";
 import type { Terminal } from "../../shell/terminal.ts";
 import { takeOrders } from "./control.ts";
-import { beginRun, type ClusterShape, chainFileOf, portOf } from "./last-run.ts";
+import { type ClusterShape, portOf } from "./last-run.ts";
 import type { OwnChain } from "./own-chain.ts";
 import { withPlayground } from "./playground.ts";
 import type { ChosenPorts } from "./ports.ts";
 import { processRef } from "./process-ref.ts";
 import { type RunningCluster, resumeCluster } from "./resume.ts";
+import { beginRun, chainFileOf, linkAsCurrent } from "./runs.ts";
 import { type DevComponent, type DevState, isNamed, writeState } from "./state.ts";
 import { type DevSummary, summaryOf } from "./summary.ts";
 
@@ -57,6 +58,7 @@ export function supervise(
     let state: DevState = { phase: "starting", supervisor, components: [] };
     const update = (now: Partial<DevState>) => writeState(dir, (state = { ...state, ...now }));
     await update(last === null ? {} : { summary: last });
+    await linkAsCurrent(dir, directory);
     const place = {
       directory,
       etcdMembers: shape.order === "etcd" ? shape.etcd : 0,
