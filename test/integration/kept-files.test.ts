@@ -40,7 +40,7 @@ const pathOf = (of, name = "") => join(dirname(of.configFile), name);
 
 async function certify(txId) {
   await createNodeClient(node).vote(txId, "7");
-  await soon(async () => JSON.stringify(await certifiedEntries(node.url)), 60_000).toContain(txId);
+  await soon(async () => JSON.stringify(await certifiedEntries(node)), 60_000).toContain(txId);
 }
 
 /** Stops a node, and puts its folder back when the result is disposed. */
@@ -131,7 +131,7 @@ for (const [how, damage] of DAMAGES)
       await node.start();
       await expectOldVoteKept(node);
       await certify(`after-${how}`);
-      expect(await quorate(["audit", node.url])).toMatch(/^PASS/);
+      expect(await quorate(["audit", "--config", node.configFile])).toMatch(/^PASS/);
     });
   });
 

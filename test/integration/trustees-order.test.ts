@@ -121,6 +121,7 @@ test("a newcomer is admitted by the usual commands, replays the log, and serves 
   const audit = [
     "audit",
     frida.url,
+    `--token-file=${home("frida", "read.token")}`,
     "--charter",
     home("charter.json"),
     "--rpc",

@@ -41,11 +41,14 @@ async function forge({ set, nodes, recorder }, rpcUrl, value) {
   return String(await jsonRpc(rpcUrl, "eth_sendTransaction", [call]));
 }
 
-async function audit(url, rpcUrl) {
+async function audit({ configFile }, rpcUrl) {
   const data = [];
   const style = { bold: String, dim: String, good: String, bad: String, warn: String };
   const terminal = { data: (text) => data.push(text), note: () => {}, style, dataStyle: style };
-  return { code: await run(["audit", url, "--rpc", rpcUrl], terminal), said: data.join("") };
+  return {
+    code: await run(["audit", "--config", configFile, "--rpc", rpcUrl], terminal),
+    said: data.join(""),
+  };
 }
 
 test.each([
@@ -80,7 +83,7 @@ test.each([
     await jsonRpc(rpcUrl, "evm_mine", []);
     const signer = `signed by trustee-1 \\(${cluster.set.signers[0]}\\)`;
     const said = expect.stringMatching(new RegExp(`^FAIL.*${key} of ${txHash}, ${signer}`, "i"));
-    await soon(() => audit(node.url, rpcUrl), 60_000).toEqual({ code: 1, said });
+    await soon(() => audit(node, rpcUrl), 60_000).toEqual({ code: 1, said });
 
     const config = ["--config", node.configFile, "--json"];
     const { records } = JSON.parse(await quorate(["records", "list", ...config]));

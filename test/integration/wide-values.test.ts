@@ -103,7 +103,7 @@ for (const order of ["etcd", "trustees"])
     expect(await quorate(["deliver", path("hash.json"), "--config", first.configFile])).toMatch(
       /^0 recorded .* there already/,
     );
-    await soon(() => quorate(["audit", first.url, ...pinned, "--rpc", rpcUrl])).toMatch(
+    await soon(() => quorate(["audit", "--config", first.configFile, "--rpc", rpcUrl])).toMatch(
       /^PASS.* final.*decided ids +3/s,
     );
 

@@ -35,8 +35,9 @@ test.each(genuine)(
   "$verdict.value.type gets its old verdict, however it was saved",
   async ({ text, verdict }) => {
     for (const [how, save] of Object.entries(JSON_SAVINGS)) {
-      const { files } = JSON.parse((await verify(save(text), "--json")).text);
-      expect(files, how).toMatchObject([{ ok: true, pinned: false, ...verdict.value }]);
+      const pins = verdict.value.sets.map(({ fingerprint }) => `--set-fingerprint=${fingerprint}`);
+      const { files } = JSON.parse((await verify(save(text), ...pins, "--json")).text);
+      expect(files, how).toMatchObject([{ ok: true, pinned: true, ...verdict.value }]);
     }
   },
 );

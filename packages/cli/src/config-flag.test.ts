@@ -33,7 +33,14 @@ async function configure(more = {}) {
   writeFileSync(at("vote.token"), tokens.node.token, { mode: 0o600 });
   writeFileSync(at("other.token"), tokens.submitter.token, { mode: 0o600 });
   const api = { port: Number(new URL(node).port) };
-  const config = { nodeId: "anna", api, submitter: { url, tokenFile: "other.token" }, ...more };
+  const charter = `0x${"ab".repeat(32)}`;
+  const config = {
+    nodeId: "anna",
+    charter,
+    api,
+    submitter: { url, tokenFile: "other.token" },
+    ...more,
+  };
   writeFileSync(at("anna.json"), JSON.stringify(config));
   return asked;
 }
@@ -52,8 +59,8 @@ test.each([
   ["bans", "node"],
   ["receipts", "node"],
   ["evidence list", "node"],
-  ["export", "node without its token"],
-  ["audit", "node without its token"],
+  ["export", "node"],
+  ["audit", "node"],
   ["submissions list", "submitter"],
   ["certificate tx-1", "submitter"],
 ])("%s --config asks the %s", async (line, whom) => {

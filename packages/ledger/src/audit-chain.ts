@@ -44,6 +44,23 @@ export class RecentRecordError extends Error {
 }
 
 /**
+ * Records on the chain have no decision, and only gaps excuse them. The writer declares a gap without
+ * proof, so the audit can't tell a lost decision from a forged record.
+ */
+export class UnacceptedGapError extends Error {
+  override readonly name = "UnacceptedGapError";
+  readonly gaps: readonly string[];
+
+  constructor(gaps: readonly string[]) {
+    const flags = gaps.map((gap) => `--accept-gap ${gap}`).join(" ");
+    super(
+      `the contract has records without a decision. A gap in the ledger may have lost their decisions, or they may be forged. If the trustees confirm the outage and these records, give ${flags}`,
+    );
+    this.gaps = gaps;
+  }
+}
+
+/**
  * Compares the contract's events with the ledger, in both directions. The chain advances while the
  * ledger is read, so a record that is newer than `before` needs no decision yet.
  * @param before the chain's newest block before the checkpoint was read
@@ -64,7 +81,10 @@ export async function auditChain(
   }: Replayed,
   chain: ContractEvents,
   before: { readonly chainId: number; readonly block: bigint; readonly timeMs: number },
-  options: AbortOptions & { readonly recordsThrough?: bigint | undefined },
+  options: AbortOptions & {
+    readonly recordsThrough?: bigint | undefined;
+    readonly acceptedGaps?: readonly string[] | undefined;
+  },
 ): Promise<void> {
   const { shard, charters, charterSeqs } = fold.state;
   if (before.chainId !== shard.chainId)
@@ -127,9 +147,19 @@ export async function auditChain(
   if (laterAnchor && !isCopy) throw wrong(laterAnchor, end);
   for (const later of [laterAnchor, laterCharter]) if (later) remark(later);
   const through = options.recordsThrough ?? before.block;
-  const { finding, remarks } = await judgeUnexplained(
+  const { acceptedGaps = [] } = options;
+  const { finding, remarks, unacceptedGaps } = await judgeUnexplained(
     unexplained,
-    { fold, certifiedMs, excusedPeriods, isCopy, finalBlock, through, nowMs: before.timeMs },
+    {
+      fold,
+      certifiedMs,
+      excusedPeriods,
+      acceptedGaps,
+      isCopy,
+      finalBlock,
+      through,
+      nowMs: before.timeMs,
+    },
     chain,
     options,
   );
@@ -156,6 +186,7 @@ export async function auditChain(
     if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
   if (laterCharter && !isCopy) throw new Error(laterCharter);
   if (finding?.verdict === "UNFINISHED") throw new RecentRecordError(finding.message, through);
+  if (unacceptedGaps.length > 0) throw new UnacceptedGapError(unacceptedGaps);
   for (const [txId] of votes) {
     if (delivered.get(txId) === undefined) continue;
     const has = outcomes.get(txId) ? "an abort" : "no decision";

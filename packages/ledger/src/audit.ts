@@ -15,7 +15,7 @@ import {
 import { newerCharterError } from "@quorate/core/internal";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
 import { type Policy, verifyCheckpoint } from "@quorate/tlog";
-import { auditChain, RecentRecordError } from "./audit-chain.ts";
+import { auditChain, RecentRecordError, UnacceptedGapError } from "./audit-chain.ts";
 import { type Period, periodsOfGaps } from "./unexplained/gaps.ts";
 import {
   type AnchorEntry,
@@ -63,6 +63,8 @@ export interface AuditOptions extends AbortOptions {
    * when the audit begins.
    */
   readonly recordsThrough?: bigint | undefined;
+  /** Gaps, as YEAR/ENTRY, that the auditor accepts as the cause of records without a decision. */
+  readonly acceptedGaps?: readonly string[] | undefined;
   readonly onProgress?: (entries: number, total: number) => void;
 }
 
@@ -100,6 +102,8 @@ export interface AuditReport {
    * because a recent record has no decision yet.
    */
   readonly retryThrough?: string;
+  /** Set only if the verdict is UNFINISHED because these gaps are not among `acceptedGaps`. */
+  readonly unacceptedGaps?: readonly string[];
   /**
    * Irregularities that the ledger itself declares, such as gaps, and anything that this audit
    * could not verify.
@@ -156,6 +160,7 @@ export async function auditWithIndex(
     ids: index.outcomes.size,
     ...(run.resumedAfter > 0 && { resumedAfter: run.resumedAfter }),
     ...(error instanceof RecentRecordError && { retryThrough: String(error.throughBlock) }),
+    ...(error instanceof UnacceptedGapError && { unacceptedGaps: error.gaps }),
     remarks: [...run.remarks.kinds.keys()],
   };
   return { report, progress: error === null ? run.progress : null };
@@ -355,7 +360,7 @@ class Audit {
   #verifyFirstCharter(at: At): void {
     const { charter } = this.fold.state.shard;
     if (charter === (this.#options.charter ?? charter)) return;
-    const message = `its first charter is ${charter}, and you named another`;
+    const message = `its first charter is ${charter}, and you trust another`;
     throw new LedgerError({ invariant: "RULES", message }, at);
   }
 
@@ -427,7 +432,7 @@ class Audit {
    * @returns the median of the cosigners' timestamps, in ms
    */
   #verifySignatures(note: string, at: LedgerError["at"]): number {
-    const { policy, charter } = this.#options;
+    const { policy } = this.#options;
     const origin = originOf(this.fold.state.shard);
     const verifyBy = (rules: Policy | null, whose: string) => {
       const verified = rules && verifyCheckpoint(note, rules, this.fold.crypto.verify);
@@ -443,8 +448,6 @@ class Audit {
       key: { ...key, name: key.name.replace(/(?<=\/ledger\/)\d{4}$/, origin.slice(-4)) },
     }));
     if (policy && logs) verifyBy({ ...policy, logs }, "your policy");
-    else if (charter === undefined)
-      this.remarks.add("you named no policy and no charter, so any cluster's ledger would pass");
     const times = signers.flatMap(({ timeSeconds }) => timeSeconds ?? []).map(Number);
     return 1_000 * medianOf(times);
   }
@@ -468,7 +471,8 @@ class Audit {
    */
   async #excusedPeriods(certifiedMs: number): Promise<readonly Period[]> {
     const gaps = "gap" in this.entries ? await periodsOfGaps(this.#shards, certifiedMs) : [];
-    return gaps.map(({ fromMs, untilMs }) => ({
+    return gaps.map(({ gap, fromMs, untilMs }) => ({
+      gap,
       fromMs: fromMs - CLOCKS_APART_MS,
       untilMs: untilMs + FINALITY_MS,
     }));

@@ -535,7 +535,7 @@ describe("the audit", () => {
     const DAY = 86_400_000;
     const keyOf = (day) => recordKeyOf(set.clusterId, txIdOf(`unexplained-${day}`));
     /** @param history "gap", or the days of four trustees' votes @param days of the records */
-    const reportOn = async (history, days, reason = "lost") => {
+    const reportOn = async (history, days, reason = "lost", accept = () => []) => {
       const { store, copy, offer } = await begin();
       offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
       for (const [n, step] of history.entries()) {
@@ -557,7 +557,9 @@ describe("the audit", () => {
         },
         originOf: async (_, { block }) => ({ timeMs: Number(block) * DAY, signers: [] }),
       };
-      const { verdict, problem, remarks } = (await audit(store, { chain }, cluster)).report;
+      const acceptedGaps = accept((await audit(store, { chain }, cluster)).report.unacceptedGaps);
+      const { report } = await audit(store, { chain, acceptedGaps }, cluster);
+      const { verdict, problem, remarks } = report;
       const lineOf = (day) => [problem, ...remarks].find((text) => text?.includes(keyOf(day)));
       expect(
         days.filter((day) => !lineOf(day)),
@@ -574,7 +576,16 @@ describe("the audit", () => {
     ])("excuses only the records until day 22, %s", async (_, history) => {
       const days = [9, 10, 15, 22, 23, 300];
       expect(await reportOn(history, days)).toEqual({ verdict: "FAIL", excused: [10, 15, 22] });
-      expect(await reportOn(history, [15])).toEqual({ verdict: "PASS", excused: [15] });
+      expect(await reportOn(history, [15])).toEqual({ verdict: "UNFINISHED", excused: [15] });
+    });
+
+    test("lets a record pass only if the auditor accepts that record's gap", async () => {
+      const history = [on(10), "gap", on(20), on(30), "gap", on(40)];
+      const verdictOn = async (days, accept) =>
+        (await reportOn(history, days, "lost", accept)).verdict;
+      expect(await verdictOn([], () => [])).toBe("PASS");
+      expect(await verdictOn([15, 35], (gaps) => gaps)).toBe("PASS");
+      expect(await verdictOn([15, 35], (gaps) => gaps.slice(1))).toBe("UNFINISHED");
     });
 
     test("excuses nothing if the writer has lost nothing, as after a trustee's flood", async () => {

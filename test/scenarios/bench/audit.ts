@@ -78,10 +78,8 @@ export const scenario: Scenario = {
       { transactions: ids, frameVotes, signerOf: createVoteSigner, store },
       crypto,
     );
-    const endpoint = await serveEvents(
-      (await LedgerCopy.load(store, crypto)).fold.state.shard,
-      ids,
-    );
+    const { shard } = (await LedgerCopy.load(store, crypto)).fold.state;
+    const endpoint = await serveEvents(shard, ids);
     context.atEnd(endpoint.stop);
 
     const problems: string[] = [];
@@ -92,7 +90,7 @@ export const scenario: Scenario = {
       // It rejects unless the verdict is PASS.
       const { stdout, stderr } = await promisify(execFile)(
         process.execPath,
-        [...command, ...flags],
+        [...command, "--charter", shard.charter, ...flags],
         {
           signal: context.signal,
         },

@@ -2,7 +2,7 @@ import { mkdir, rm, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { RpcFailure } from "@quorate/chain-evm/internal";
-import { formatValue, parseBytes32 } from "@quorate/core";
+import { type Bytes32, formatValue, parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
 import { parseSavedJson } from "@quorate/files";
@@ -18,11 +18,13 @@ import { auditIntoCopy, createLedgerDirectory, ledgerAt, openAuditIndex } from "
 import type { LedgerFiles } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
-import { argument, command, flag, toggle } from "../shell/command.ts";
+import { argument, command, flag, repeated, toggle } from "../shell/command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../shell/failure.ts";
+import { namedConfig } from "../shell/find-tokens.ts";
 import { table } from "../shell/table.ts";
 import { readCharterFile, readSavedText } from "../shell/signed-files.ts";
 import type { Output } from "../shell/terminal.ts";
+import { charterServedAt, namedCharter } from "../shell/trusted-charters.ts";
 
 const EXIT_CODES = { PASS: 0, FAIL: 1, UNFINISHED: 2 } as const;
 const PROGRESS_MS = 2_000;
@@ -47,12 +49,19 @@ const auditCommand = command({
       "--policy <file>",
       "file of the keys whose signatures you trust, in the format c2sp.org/tlog-policy",
     ),
-    charter: flag("--charter <hash or file>", "the cluster's first charter, which you trust"),
+    charter: flag(
+      "--charter <hash or file>",
+      "the cluster's first charter, which you trust (default: that of your configuration)",
+    ),
     rpc: flag(
       "--rpc <url>",
       "an EVM endpoint: check that the ledger and the contract's events match each other",
     ),
     fromBlock: flag("--from-block <number>", "a block at or before the contract's deployment"),
+    acceptGap: repeated(
+      "--accept-gap <year/entry>",
+      "with --rpc: let the records pass whose decisions this gap may have lost; may be given several times",
+    ),
     since: flag("--since <url or dir>", "a copy that has passed before: the ledger must extend it"),
     copy: flag("--copy <dir>", "keep the files in this new folder if the ledger passes"),
     resume: flag(
@@ -72,9 +81,10 @@ const auditCommand = command({
     "quorate audit --proof tx-1.proof --policy ledger.policy",
     "quorate audit --self-test",
   ],
-  notes: `It replays every entry, and trusts no server. Without --policy or --charter it can't tell whose
-ledger it is. --resume trusts the index in its folder, so never give it another person's copy. It
-begins a copy if the folder is new. --self-test without a ledger uses a sample.
+  notes: `It replays every entry, and trusts no server. It needs --charter or --policy, or takes the charter
+from --config, QUORATE_CONFIG or your own configuration of that URL. --resume trusts the index in its
+folder, so never give it another person's copy. It begins a copy if the folder is new. --self-test
+without a ledger uses a sample.
 Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
   run: async (values, out) => {
     const { source: named, config, ...rest } = values;
@@ -95,16 +105,20 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
       throw usageError(
         "--resume compares with its folder and extends it: leave out --since and --copy",
       );
+    const acceptedGaps = values.acceptGap;
+    if (!acceptedGaps.every((gap) => /^\d{4}\/\d+$/.test(gap)))
+      throw usageError("--accept-gap takes a shard and an entry as the audit prints them: 2027/15");
     const files = await open(source).catch(unfinished);
+    const charter = options.charter ?? (options.policy ? undefined : ownCharter(source, out));
     let toldMs = performance.now();
     const onProgress = (done: number, total: number): void => {
       if (done % 256 > 0 || performance.now() - toldMs < PROGRESS_MS) return;
       toldMs = performance.now();
       out.note(`${done} of ${total} entries replayed`);
     };
-    const isCopy = !isUrl(source);
+    const asked = { ...options, charter, acceptedGaps, onProgress, isCopy: !isUrl(source) };
     const attempt = (recordsThrough?: bigint): Promise<AuditReport> =>
-      runAudit(files, values, { ...options, onProgress, isCopy, recordsThrough }).catch(unfinished);
+      runAudit(files, values, { ...asked, recordsThrough }).catch(unfinished);
     let report = await attempt();
     if (report.retryThrough !== undefined) {
       out.note(
@@ -122,6 +136,18 @@ export const COMMANDS = { audit: auditCommand };
 
 const isUrl = (source: string): boolean => /^https?:\/\//.test(source);
 
+/** @throws CliError if none of the user's configurations names the ledger's charter */
+function ownCharter(source: string, out: Output): Bytes32 {
+  const served = isUrl(source) && namedConfig() === null && charterServedAt(source, process.env);
+  const found = served || namedCharter(process.env);
+  if (found === null)
+    throw usageError(
+      "nothing is audited: anyone can make a valid ledger with keys of their own. Name the cluster's first charter with --charter HASH or --charter FILE, from a trustee whom you trust",
+    );
+  out.note(`trusting the charter in ${found.configFile}`);
+  return found.fingerprint;
+}
+
 async function open(source: string): Promise<LedgerFiles> {
   if (isUrl(source)) return await findLedger(source);
   if ((await stat(source).catch(() => null))?.isDirectory()) return createLedgerDirectory(source);
@@ -133,11 +159,12 @@ async function open(source: string): Promise<LedgerFiles> {
  * below a path.
  */
 async function findLedger(url: string): Promise<LedgerFiles> {
-  const named = ledgerAt(url);
+  const access = (await import("../shell/clients.ts")).ledgerAccessTo(url);
+  const named = ledgerAt(url, access);
   const isThere = async (files: LedgerFiles): Promise<boolean> =>
     (await files.read("checkpoint").catch(() => null)) !== null;
   if (named.name.endsWith("/ledger") || (await isThere(named))) return named;
-  const below = ledgerAt(`${named.name}/ledger`);
+  const below = ledgerAt(`${named.name}/ledger`, access);
   return (await isThere(below)) ? below : named;
 }
 
@@ -194,7 +221,9 @@ async function runAudit(
 
 function render(report: AuditReport, { dataStyle: style }: Output): string {
   const { verdict, problem, receipt, checkpoint, charter, entries, ids, remarks } = report;
-  if (verdict === "UNFINISHED") return `${style.warn("NOT FINISHED")}: ${problem}`;
+  const notes = remarks.map((remark) => `  ${style.warn("note")}           ${remark}`);
+  if (verdict === "UNFINISHED")
+    return [`${style.warn("NOT FINISHED")}: ${problem}`, ...notes].join("\n");
   if (verdict === "FAIL")
     return `${style.bad("FAIL")} (${receipt?.context.violatedInvariant}): ${problem}`;
   const counts = Object.entries(entries).map(([type, count]) => `${count} ${type}`);
@@ -207,7 +236,7 @@ function render(report: AuditReport, { dataStyle: style }: Output): string {
     `  entries        ${counts.join(", ")}`,
     `  decided ids    ${ids}`,
     ...(report.resumedAfter ? [`  resumed after  ${report.resumedAfter} entries`] : []),
-    ...remarks.map((remark) => `  ${style.warn("note")}           ${remark}`),
+    ...notes,
   ].join("\n");
 }
 

@@ -7,6 +7,7 @@ import {
   type SubmitterClient,
 } from "@quorate/api";
 import { roleOfToken } from "@quorate/http/api-tokens";
+import type { LedgerAccess } from "@quorate/ledger-io";
 import { readSecret } from "@quorate/settings/setting-file";
 import { CliError, usageError } from "./failure.ts";
 import {
@@ -18,6 +19,7 @@ import {
   submitterOfNode,
   urlIn,
 } from "./find-tokens.ts";
+import { trustFor } from "./find-trust.ts";
 import { type ApiKind, apiUrlFrom, type Env } from "./options.ts";
 
 const ROLES = { node: "vote", submitter: "operate" } as const;
@@ -120,6 +122,20 @@ export function accessTo(kind: ApiKind, flag: string | undefined, env: Env): Api
   const found = [...own, ...clusterTokens(kind, env)].find((one) => isSameUrl(one.url, url));
   const beside = fitting(found?.file);
   return { url, token: roleOfToken(beside ?? "") === found?.role ? beside : undefined };
+}
+
+/**
+ * The token and the CA for the ledger at `url`, which may be a node's or a submitter's.
+ * @throws CliError if the token file is unusable
+ */
+export function ledgerAccessTo(url: string): LedgerAccess {
+  const env = environment();
+  const server = url.replace(/(\/ledger(\/checkpoint)?)?\/?$/, "");
+  return {
+    token: accessTo("node", server, env).token ?? accessTo("submitter", server, env).token,
+    tls: trustFor(url, env),
+    remedy: "Give --token-file with a read token of that server",
+  };
 }
 
 function isSameUrl(one: string, other: string): boolean {

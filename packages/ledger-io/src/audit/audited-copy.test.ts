@@ -154,7 +154,7 @@ test("a history that extends an earlier copy, but not the index, fails", async (
 test("the first charter and the manifest are verified again", async () => {
   const files = await (await begin()).certify();
   await resume(files);
-  expect((await resume(files, { charter: "0x00" })).problem).toMatch(/you named another/);
+  expect((await resume(files, { charter: "0x00" })).problem).toMatch(/you trust another/);
   const forged = utf8(`${readFileSync(join(directory, MANIFEST), "utf8")} `);
   const read = async (path) => (path === MANIFEST ? forged : files.read(path));
   expect((await resume({ name: "it", read })).problem).toMatch(/manifest does not follow/);

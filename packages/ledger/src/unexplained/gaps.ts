@@ -4,13 +4,16 @@
 import type { NodeId } from "@quorate/core";
 import type { Shard } from "../shard.ts";
 
-/** A time range, in ms since the Unix epoch. */
+/** The time range of a gap, in ms since the Unix epoch. */
 export interface Period {
+  /** The entry that marks the gap, as YEAR/ENTRY. */
+  readonly gap: string;
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 interface OpenGap {
+  readonly gap: string;
   readonly fromMs: number;
   /** The time of each trustee's last vote before the gap. */
   readonly before: ReadonlyMap<NodeId, number>;
@@ -43,14 +46,14 @@ export async function periodsOfGaps(
   const lastVotes = new Map<NodeId, number>();
   /** Gaps whose end is not known yet, keyed by the number of entries before the gap. */
   const open = new Map<number, OpenGap>();
-  const close = (position: number, { fromMs }: OpenGap, atMs: number): void => {
-    periods.push({ fromMs, untilMs: Math.max(fromMs, atMs) });
+  const close = (position: number, { gap, fromMs }: OpenGap, atMs: number): void => {
+    periods.push({ gap, fromMs, untilMs: Math.max(fromMs, atMs) });
     open.delete(position);
   };
   let threshold = 1;
   let position = -1;
   for (const shard of shards)
-    for await (const { entry } of shard.entries(0)) {
+    for await (const { entry, index } of shard.entries(0)) {
       const { claim, placed } = entry;
       position++;
       if (claim.type === "charter") threshold = claim.charter.charter.threshold;
@@ -59,7 +62,8 @@ export async function periodsOfGaps(
         // A gap with no earlier votes has no lower bound: a ledger that was enabled late lacks all
         // earlier history.
         const fromMs = medianOf(recent, "lower") ?? Number.NEGATIVE_INFINITY;
-        open.set(position, { fromMs, before: new Map(lastVotes), after: new Map() });
+        const gap = `${shard.head.year}/${index}`;
+        open.set(position, { gap, fromMs, before: new Map(lastVotes), after: new Map() });
       } else if (claim.type === "anchor" || claim.type === "shard") {
         for (const [at, gap] of open)
           if (claim.type === "shard" || claim.size > at) close(at, gap, claim.timeMs);

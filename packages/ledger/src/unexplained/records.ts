@@ -15,6 +15,8 @@ export interface Circumstances {
    * have lost it. They extend beyond the gaps themselves.
    */
   readonly excusedPeriods: () => Promise<readonly Period[]>;
+  /** The gaps that the auditor accepts as the cause of missing decisions. */
+  readonly acceptedGaps: readonly string[];
   readonly isCopy: boolean;
   /** The block of the newest record that the ledger lists as final. */
   readonly finalBlock: bigint;
@@ -31,6 +33,13 @@ export interface Circumstances {
 interface Finding {
   readonly verdict: "PASS" | "FAIL" | "UNFINISHED";
   readonly message: string;
+}
+
+interface Judgement {
+  readonly finding: Finding | null;
+  readonly remarks: readonly string[];
+  /** The gaps that alone excuse a record, and that the auditor has not accepted. */
+  readonly unacceptedGaps: readonly string[];
 }
 
 type Origin = Awaited<ReturnType<NonNullable<ContractEvents["originOf"]>>> | undefined;
@@ -58,8 +67,8 @@ export async function judgeUnexplained(
   circumstances: Circumstances,
   chain: ContractEvents,
   options: AbortOptions,
-): Promise<{ readonly finding: Finding | null; readonly remarks: readonly string[] }> {
-  const { fold, finalBlock, through } = circumstances;
+): Promise<Judgement> {
+  const { fold, finalBlock, through, acceptedGaps } = circumstances;
   const origins = new Map<RecordedEvent, Origin>();
   const originOf: OriginOf = async (record) => {
     if (!origins.has(record))
@@ -69,34 +78,37 @@ export async function judgeUnexplained(
   const isDue = ({ block }: RecordedEvent): boolean => block <= through || block < finalBlock;
   const due = records.filter(isDue);
   const periods = due.length === 0 ? [] : await circumstances.excusedPeriods();
-  const excused = await madeWithin(periods, due, originOf);
+  const isAccepted = ({ gap }: Period): boolean => acceptedGaps.includes(gap);
+  const acceptedFirst = periods.toSorted((a, b) => Number(isAccepted(b)) - Number(isAccepted(a)));
+  const excused = await madeWithin(acceptedFirst, due, originOf);
   const remarks = Array.from(
     excused,
-    (record) => `no decision explains ${nameOf(record)}: a gap may have lost it`,
+    ([record, gap]) => `no decision explains ${nameOf(record)}: a gap may have lost it (${gap})`,
   );
+  const unacceptedGaps = [...new Set(excused.values()).difference(new Set(acceptedGaps))];
   const [oldest, ...others] = records.filter((record) => !excused.has(record));
-  if (oldest === undefined) return { finding: null, remarks };
+  if (oldest === undefined) return { finding: null, remarks, unacceptedGaps };
   const finding = isDue(oldest)
     ? judgeOldest(oldest, await originOf(oldest), circumstances)
     : passesAsLater(oldest);
-  if (finding.verdict === "PASS") return { finding, remarks };
+  if (finding.verdict === "PASS") return { finding, remarks, unacceptedGaps };
   for (const [i, record] of others.entries()) {
     const signers = i < SIGNERS_READ_MAX ? `, ${signedBy(await originOf(record), fold)}` : "";
     const excuse = isDue(record) ? "" : ": it is so new that a later checkpoint may have one";
     remarks.push(`no decision explains ${nameOf(record)}${signers}${excuse}`);
   }
-  return { finding, remarks };
+  return { finding, remarks, unacceptedGaps };
 }
 
 /**
- * The records that were made within any of the periods. Uses binary search, because a gap may have
- * lost a million decisions.
+ * The records that were made within any of the periods, each with the first such period's gap. Uses
+ * binary search, because a gap may have lost a million decisions.
  */
 async function madeWithin(
   periods: readonly Period[],
   records: readonly RecordedEvent[],
   originOf: OriginOf,
-): Promise<ReadonlySet<RecordedEvent>> {
+): Promise<ReadonlyMap<RecordedEvent, string>> {
   /**
    * Counts the records made up to `timeMs`.
    * @param unknown whether to treat a record as later or earlier if the chain reader gives no time
@@ -114,11 +126,11 @@ async function madeWithin(
     }
     return low;
   };
-  const within = new Set<RecordedEvent>();
-  for (const { fromMs, untilMs } of periods) {
+  const within = new Map<RecordedEvent, string>();
+  for (const { gap, fromMs, untilMs } of periods) {
     const first = await countUpTo(fromMs, "later");
     for (const record of records.slice(first, await countUpTo(untilMs, "earlier")))
-      within.add(record);
+      if (!within.has(record)) within.set(record, gap);
   }
   return within;
 }

@@ -13,6 +13,7 @@ import { argument, command, flag, repeated } from "../../shell/command.ts";
 import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
 import type { Style } from "../../shell/terminal.ts";
+import { localCharter, namedCharter } from "../../shell/trusted-charters.ts";
 
 export type FileVerdict =
   | ({
@@ -33,6 +34,8 @@ export type FileVerdict =
        * Set if a newer release exported the file. It could not be checked, and may well be valid.
        */
       readonly newer?: true;
+      /** Set if the file is consistent, but the user has not said which charters are real. */
+      readonly untrusted?: true;
     };
 
 /** The exit code for a file that could not be checked, as for an unfinished `quorate audit`. */
@@ -47,6 +50,10 @@ export const verifyFiles = command({
       "--charter <hash or file>",
       "a charter that you trust: its fingerprint, or charter.json; may be given several times",
     ),
+    config: flag(
+      "-c, --config <file>",
+      "instead of --charter: trust the charters of this configuration [QUORATE_CONFIG]",
+    ),
     setFingerprint: repeated(
       "--set-fingerprint <hex>",
       "a pre-charter trustee set that you trust; may be given several times",
@@ -57,26 +64,52 @@ export const verifyFiles = command({
     ),
   },
   examples: [
-    "quorate evidence verify tx-1.evidence.json",
+    "quorate evidence verify tx-1.evidence.json --config anna/node.json",
     "quorate evidence verify *.evidence.json --charter my-cluster/charter.json",
     "quorate evidence verify old.evidence.json --cluster old-cluster/cluster.json",
-    "quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'",
+    "quorate evidence verify tx-1.evidence.json --charter charter.json --json | jq -r '.files[0].finding'",
   ],
-  notes: `The charter inside a file may be forged. Without --charter, the output gives the charter
-fingerprint under which the evidence is valid; with --charter every charter of the file must be one that you
-named. Exit code 0: every file is good, 1: one is not, 2: one needs a newer release.`,
+  notes: `The charter inside a file may be forged, so a file is good only if you trust each of its charters.
+Without --charter, those are the charters of your configuration, or else of the local cluster.
+Exit code 0: every file is good, 1: one is not, 2: one needs --charter or a newer release.`,
   run: async ({ files, charter, setFingerprint, cluster }, out) => {
     const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];
-    const pins = named.length === 0 ? null : new Set(named);
-    const verdicts = files.map((file) => judgeFile(file, pins));
+    const own = named.length === 0 ? await ownCharters() : null;
+    const verdicts = files.map((file) =>
+      own === null ? judgeFile(file, new Set(named)) : requireTrust(judgeFile(file, null), own),
+    );
     const ok = verdicts.every((verdict) => verdict.ok);
     const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
     out.answer({ ok, files: verdicts }, sentences.join("\n"));
-    const isAnyBad = verdicts.some((verdict) => !verdict.ok && !verdict.newer);
+    const isAnyBad = verdicts.some((verdict) => !verdict.ok && !isUnchecked(verdict));
     if (!ok && !isAnyBad) return EXIT_NOT_CHECKED;
     return exitCodeIf(ok);
   },
 });
+
+const isUnchecked = (verdict: FileVerdict): boolean =>
+  !verdict.ok && (verdict.newer === true || verdict.untrusted === true);
+
+/** The fingerprints of the charters that the user's own process starts from, or has verified. */
+async function ownCharters(): Promise<ReadonlySet<string>> {
+  const first = namedCharter(process.env) ?? (await localCharter(process.env));
+  if (first === null) return new Set();
+  const { createCharterFile } = await import("@quorate/settings");
+  const { charters } = await createCharterFile(first.chartersFile).load();
+  return new Set([first.fingerprint, ...charters.map(({ charter }) => charter.fingerprint)]);
+}
+
+/** A charter that the user has not named is no sign of forgery: it may be another cluster's. */
+function requireTrust(verdict: FileVerdict, trusted: ReadonlySet<string>): FileVerdict {
+  if (!verdict.ok) return verdict;
+  const unknown = verdict.sets.find(({ fingerprint }) => !trusted.has(fingerprint));
+  if (unknown === undefined) return { ...verdict, pinned: true };
+  const [basis, flags] = verdict.precharter
+    ? ["trustee set", "--cluster FILE"]
+    : ["charter", "--charter HASH or --charter FILE"];
+  const problem = `anyone can make such a file with keys of their own, and its ${basis} of epoch ${unknown.epoch} is not one that you trust. Get that ${basis} from a trustee whom you trust, and give ${flags}`;
+  return { file: verdict.file, ok: false, problem, untrusted: true };
+}
 
 /** The fingerprints of the charters that the user trusts, from `--charter`. */
 async function charterPins(charter: readonly string[]): Promise<readonly string[]> {
@@ -152,7 +185,7 @@ export function judgeBytes(
 
 /** Formats one file's verdict as a sentence. */
 export function sentenceOf(verdict: FileVerdict, style: Style): string {
-  if (!verdict.ok && verdict.newer)
+  if (!verdict.ok && isUnchecked(verdict))
     return `${verdict.file}: ${style.warn("NOT CHECKED")}: ${verdict.problem}`;
   if (!verdict.ok) return `${verdict.file}: ${style.bad("NOT GOOD")}: ${verdict.problem}`;
   const { file, grade, finding, pinned, sets } = verdict;

@@ -49,6 +49,8 @@ async function evidenceId(trustee: string, type: string): Promise<string> {
 const banOf = (nodeId: string) =>
   expect.poll(async () => (await api(2).bans()).bans.find((ban) => ban.nodeId === nodeId), SLOWLY);
 
+const pin = () => ["--charter", join(scratch, "cluster", "charter.json")];
+
 it("a silence is shown with its evidence, which verifies offline as an opinion", async () => {
   traitor = await startMisbehavingPeer(cluster, node(4).nodeId);
   for (const number of [1, 2, 3]) await api(number).vote("tx-s", "7");
@@ -57,7 +59,7 @@ it("a silence is shown with its evidence, which verifies offline as an opinion",
   const id = await evidenceId("trustee-5", "SILENT_FAILURE");
   const out = join(scratch, "silence.json");
   await done("evidence", "export", id, ...at(2), "--out", out);
-  const verified = await offline("evidence", "verify", out, "--json");
+  const verified = await offline("evidence", "verify", out, ...pin(), "--json");
   expect(verified.code, verified.stdout).toBe(0);
   const files = [{ id, grade: "OPINION", exportedBy: { nodeId: "trustee-2" } }];
   expect(JSON.parse(verified.stdout)).toMatchObject({ files });
@@ -72,8 +74,7 @@ it("a double vote is exported, verifies with no network under the cluster's own 
   expect(shown).toContain("trustee-4 signed two votes for tx-d in epoch 1: 1 and 2.");
   const out = join(scratch, "double.json");
   await done("evidence", "export", id, ...at(1), "--out", out);
-  const pin = ["--charter", join(scratch, "cluster", "charter.json")];
-  const verified = await offline("evidence", "verify", out, ...pin);
+  const verified = await offline("evidence", "verify", out, ...pin());
   expect(verified.code, verified.stdout).toBe(0);
   expect(verified.stdout).toMatch(
     /GOOD, PROOF: trustee-4 signed two votes for tx-d in epoch 1: 1 and 2; under .*you named\.\n$/,
@@ -83,7 +84,7 @@ it("a double vote is exported, verifies with no network under the cluster's own 
   const changed = join(scratch, "changed.json");
   bytes.writeUInt8((bytes[bytes.length >> 1] ?? 0) ^ 1, bytes.length >> 1);
   await writeFile(changed, bytes);
-  const refused = await offline("evidence", "verify", out, changed);
+  const refused = await offline("evidence", "verify", out, changed, ...pin());
   expect(refused.code).toBe(1);
   expect(refused.stdout).toMatch(/double\.json: GOOD.*\n.*changed\.json: NOT GOOD: .*\n$/);
 

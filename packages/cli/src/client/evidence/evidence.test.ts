@@ -31,6 +31,8 @@ const BAD = GOOD.replace("node-003 signed two", "node-002 signed two");
 const FINDING = "node-003 signed two votes for tx-1 in epoch 1: 1 and 2";
 const FINGERPRINT = set.fingerprint;
 
+const TRUST = `--charter=${FINGERPRINT}`;
+
 const at = useScratch();
 
 beforeAll(async () => {
@@ -51,11 +53,6 @@ describe("quorate evidence verify", () => {
   };
 
   it.each([
-    [
-      [],
-      0,
-      `GOOD, PROOF: ${FINDING}; provided that the charter is real: that of epoch 1 has the fingerprint ${FINGERPRINT}.`,
-    ],
     [[FINGERPRINT], 0, PINNED],
     [["charter.json"], 0, PINNED],
     [[NONE, FINGERPRINT], 0, PINNED],
@@ -67,6 +64,17 @@ describe("quorate evidence verify", () => {
       stdout: `${at("good.json")}: ${said}`,
       stderr: "",
     });
+  });
+
+  it("passes no file without a trusted charter, and takes one from a configuration", async () => {
+    const unchecked = { code: 2, stdout: expect.stringMatching(/NOT CHECKED: .*--charter/) };
+    expect(await under([])).toMatchObject(unchecked);
+    const underConfig = async (charter: string) => {
+      await writeFile(at("anna.json"), JSON.stringify({ charter }));
+      return await quorate("evidence", "verify", at("good.json"), "--config", at("anna.json"));
+    };
+    expect(await underConfig(NONE)).toMatchObject(unchecked);
+    expect((await underConfig(FINGERPRINT)).stdout).toContain(PINNED);
   });
 
   it.each([
@@ -99,17 +107,22 @@ describe("quorate evidence verify", () => {
       "charter.json":
         "NOT GOOD: the file must have the format quorate-evidence/2, but has quorate-charter/1",
     });
-    const { code, stdout } = await quorate("evidence", "verify", ...said.map(([name]) => at(name)));
+    const { code, stdout } = await quorate(
+      "evidence",
+      "verify",
+      ...said.map(([name]) => at(name)),
+      TRUST,
+    );
     expect(code).toBe(1);
     expect(stdout.split("\n")).toEqual(said.map(([, line]) => expect.stringContaining(line)));
   });
 
   it("prints one JSON document with --json", async () => {
     const files = [at("good.json"), at("bad.json")];
-    const { code, stdout } = await quorate("evidence", "verify", ...files, "--json");
+    const { code, stdout } = await quorate("evidence", "verify", ...files, TRUST, "--json");
     expect(code).toBe(1);
     const sets = [{ epoch: 1, fingerprint: FINGERPRINT }];
-    const good = { ok: true, pinned: false, id: ID, grade: "PROOF", finding: `${FINDING}.`, sets };
+    const good = { ok: true, pinned: true, id: ID, grade: "PROOF", finding: `${FINDING}.`, sets };
     const bad = { file: at("bad.json"), ok: false };
     expect(JSON.parse(stdout)).toMatchObject({ ok: false, files: [good, bad] });
   });
@@ -126,7 +139,13 @@ describe("quorate evidence verify", () => {
     // From source, where each module is a file that the hook sees.
     const main = ["--conditions=@quorate/source", `${import.meta.dirname}/../../main.ts`];
     const hooked = [process.execPath, "--import", at("hooks.mjs"), ...main];
-    const { code, stderr } = await runProcess([...hooked, "evidence", "verify", at("good.json")]);
+    const { code, stderr } = await runProcess([
+      ...hooked,
+      "evidence",
+      "verify",
+      at("good.json"),
+      TRUST,
+    ]);
     expect(code).toBe(0);
     // The start-up step of every command imports node:net only to set a default timeout.
     const isStartUp = (line: string) => /^loaded node:net by .*\/configure-node\.ts$/.test(line);

@@ -1,8 +1,9 @@
+import { writeFileSync } from "node:fs";
 import { recoverSigner } from "@quorate/chain-evm";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { readVotes } from "@quorate/files/votes";
-import { sampleLedger } from "@quorate/ledger";
-import { expect, test } from "vitest";
+import { audit, sampleLedger } from "@quorate/ledger";
+import { expect, onTestFinished, test, vi } from "vitest";
 import {
   done,
   failure,
@@ -10,14 +11,18 @@ import {
   quorateProgram,
   runProcess,
   serve,
+  useScratch,
 } from "../../testing/fixtures.ts";
 import { FORMATS } from "./formats.ts";
 
 const IDS = Array.from({ length: 7 }, (_, i) => `sample-${i}`);
+const crypto = { verify: verifyEd25519, recover: recoverSigner };
 const ledger = await sampleLedger(
   { transactions: IDS.length, frameVotes: 3, signerOf: createVoteSigner },
-  { verify: verifyEd25519, recover: recoverSigner },
+  crypto,
 );
+const CHARTER = (await audit(ledger, {}, crypto)).report.charter;
+const at = useScratch();
 
 /** A node's ledger, as a proxy serves it below a path. */
 async function serveNode(): Promise<string> {
@@ -29,9 +34,9 @@ async function serveNode(): Promise<string> {
   return `${origin}/quorate`;
 }
 
-/** Three pages. Every tenth result is aborted, and number 3 is still on its way. */
-function serveSubmitter(): Promise<string> {
-  const stateOf = (i) => (i === 3 ? "INCLUDED" : i % 10 === 0 ? "ABORTED" : "FINALIZED");
+/** Three pages. Every tenth result is aborted, and number 603 is in the given state. */
+function serveSubmitter(state = "FINALIZED"): Promise<string> {
+  const stateOf = (i) => (i === 603 ? state : i % 10 === 0 ? "ABORTED" : "FINALIZED");
   const empty = { nonce: null, txHash: null, blockNumber: null, reason: null, finalizedAt: null };
   const rest = { key: "", epoch: 1, decisionRevision: "1", tries: 0, confirmedAt: null };
   const times = { queuedAt: new Date(0).toISOString(), archivedAt: null };
@@ -69,12 +74,23 @@ test.each([1, 2, 3, 7, 100])("pages of %d hold each result of a ledger once", as
   expect(await idsInPages(`--node=${await serveNode()}`, limit)).toEqual(IDS);
 });
 
-test("pages hold each final result of a submitter once, and an unfinished one is named", async () => {
+test("pages hold each final result of a submitter once", async () => {
   const source = `--submitter=${await serveSubmitter()}`;
-  const final = [...Array(1_100).keys()].filter((i) => i !== 3 && i % 10 !== 0);
+  const final = [...Array(1_100).keys()].filter((i) => i % 10 !== 0);
   for (const limit of [300, 449])
     expect(await idsInPages(source, limit)).toEqual(final.map((i) => `tx-${i}`));
-  expect((await quorate("export", source)).stderr).toContain("tx-3 is not final yet");
+});
+
+test.each([
+  ["INCLUDED", 0],
+  ["QUARANTINED", 1],
+])("an export ends before a result that is %s, and its cursor leads to it", async (state, code) => {
+  const first = await quorate("export", "--json", `--submitter=${await serveSubmitter(state)}`);
+  expect(first).toMatchObject({ code, stderr: expect.stringContaining("ends before tx-603") });
+  const { results, cursor, waitsFor } = JSON.parse(first.stdout);
+  expect([results.at(-1).id, waitsFor]).toEqual(["tx-602", { txId: "tx-603", state }]);
+  const rest = ["--json", `--submitter=${await serveSubmitter()}`, `--after=${cursor}`];
+  expect(JSON.parse(await done("export", ...rest)).results[0].id).toBe("tx-603");
 });
 
 test("CSV has a header, and its end says how to go on", async () => {
@@ -107,8 +123,25 @@ test("a wrong cursor or a missing ledger gives an error and no rows", async () =
 });
 
 test.each(["", "/", "/ledger"])("audit finds the ledger at /quorate%s", async (end) => {
-  const { stdout } = await quorate("audit", `${await serveNode()}${end}`, "--json");
+  const { stdout } = await quorate(
+    "audit",
+    `${await serveNode()}${end}`,
+    "--json",
+    `--charter=${CHARTER}`,
+  );
   expect(JSON.parse(stdout)).toMatchObject({ verdict: "PASS" });
+});
+
+test("audit passes only against a charter that the user trusts", async () => {
+  const url = await serveNode();
+  expect(await quorate("audit", url)).toEqual(failure(2, "--charter HASH"));
+  const codeUnder = async (charter) => {
+    writeFileSync(at("anna.json"), JSON.stringify({ charter }));
+    vi.stubEnv("QUORATE_CONFIG", at("anna.json"));
+    return (await quorate("audit", url)).code;
+  };
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect([await codeUnder(CHARTER), await codeUnder(`0x${"ab".repeat(32)}`)]).toEqual([0, 1]);
 });
 
 test("an export to a full disk fails, and names no cursor", async () => {

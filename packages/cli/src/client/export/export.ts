@@ -2,6 +2,7 @@ import { hostOf } from "@quorate/core";
 import { ledgerAt } from "@quorate/ledger-io";
 import {
   configuredKind,
+  ledgerAccessTo,
   nodeClientFrom,
   submitterClientFrom,
   submitterClientOfNode,
@@ -111,7 +112,7 @@ async function resultsFrom(
     submitter !== undefined || (node === undefined && configuredKind() === "submitter");
   if (asksSubmitter) return resultsAtSubmitter(submitterClientFrom(submitter), after, onWaiting);
   const { url } = nodeClientFrom(node);
-  const ledger = ledgerAt(`${url}/ledger`);
+  const ledger = ledgerAt(`${url}/ledger`, ledgerAccessTo(url));
   // Only the ledger can continue from its own cursor. It also reports any other failure to read.
   const needsLedger = after !== undefined && !isSubmitterCursor(after);
   const failure = needsLedger
