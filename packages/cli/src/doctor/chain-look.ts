@@ -10,10 +10,11 @@ import {
   unasked,
   verdicts,
 } from "./check.ts";
-import { DEVELOPMENT_CHAINS } from "../shell/chains.ts";
 
 /** A sender's chain settings, and the clients with which the checks query that chain. */
 export interface ChainWorld {
+  /** On a development chain, shallow finality and frequent polling do no harm. */
+  readonly isDevelopment: boolean;
   readonly finality: FinalityMode;
   readonly pollMs: number;
   /** Maximum number of results in one batch. */
@@ -188,7 +189,8 @@ async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck
 }
 
 /** Checks the `chain.finality` setting against the block that the chain itself calls finalized. */
-async function checkFinality({ chain, finality, head, reports, clock, ask }: Look) {
+async function checkFinality(look: Look) {
+  const { chain, finality, head, reports, clock, ask } = look;
   const { ok, warn, fail, skip } = verdicts("finality");
   if (head === null) return skip(NO_ENDPOINT);
   const final = newestOf(reports.map(({ finalized }) => finalized));
@@ -204,8 +206,7 @@ async function checkFinality({ chain, finality, head, reports, clock, ask }: Loo
   const detail = `${setting}: block ${final.number}, ${head.number - final.number} behind the head`;
   const ownFinal = await ask((signal) => chain.finalizedHead({ kind: "finalized" }, { signal }));
   const own = ownFinal.ok ? ownFinal.value : null;
-  const isPublic = !DEVELOPMENT_CHAINS.includes(chain.chainId);
-  if (isPublic && own !== null && own.number < final.number)
+  if (!look.isDevelopment && own !== null && own.number < final.number)
     return warn(
       `${detail}; the chain's own finalized block is ${head.number - own.number} blocks behind the head`,
       "a reorg could undo confirmed results: set chain.finality to finalized",
@@ -219,7 +220,13 @@ async function checkFinality({ chain, finality, head, reports, clock, ask }: Loo
 }
 
 /** Compares the polling interval with the recent average block time. */
-async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorCheck> {
+async function checkPolling({
+  chain,
+  isDevelopment,
+  pollMs,
+  head,
+  ask,
+}: Look): Promise<DoctorCheck> {
   const { ok, warn, skip } = verdicts("polling");
   const newest = head?.number ?? 0n;
   const blocks = newest < RECENT_BLOCKS ? newest : RECENT_BLOCKS;
@@ -230,7 +237,7 @@ async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorC
   const seconds = Number(head.timestampSeconds - earlier.value.timestampSeconds) / Number(blocks);
   const detail = `${every}; a block takes ${Number(seconds.toPrecision(2))} s`;
   const tooOften = pollMs < POLL_WARN_MS && seconds * 1_000 > LOOKS_PER_BLOCK_WARN * pollMs;
-  if (!tooOften || DEVELOPMENT_CHAINS.includes(chain.chainId)) return ok(detail);
+  if (!tooOften || isDevelopment) return ok(detail);
   const betterMs = Math.round((seconds * 1_000) / 3);
   return warn(
     detail,

@@ -19,6 +19,7 @@ import {
   readFirstCharter,
   weiOfGwei,
 } from "@quorate/settings";
+import { isDevelopmentChain } from "../shell/chains.ts";
 import { lookAtChain } from "./chain-look.ts";
 import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
@@ -157,9 +158,10 @@ async function checkDelivery(
   const source = payerKeySourceOf(settings) ?? evmKeySourceOf(settings);
   try {
     const payer = await probe(async () => openKey(source, dependencies).signer.address);
+    const isDevelopment = await isDevelopmentChain(place.chainId, place.rpcUrls);
     const [contract, { checks }] = await Promise.all([
       checkContract(settings, { ok: true, value: config }, chain),
-      lookAtChain({ ...place, ...sender, chain, endpoints, clock }, payer),
+      lookAtChain({ ...place, ...sender, isDevelopment, chain, endpoints, clock }, payer),
     ]);
     const forNode = (one: DoctorCheck): DoctorCheck[] => {
       if (one.name !== "balance" && one.name !== "fees") return [one];

@@ -58,6 +58,7 @@ async function newWorld({ chainId = 31_337, ...kind }: ChainKind = {}) {
   const lines = async (settings: Partial<SenderWorld> = {}) => {
     const { checks } = await lookAtSender({
       ...confirmations(1),
+      isDevelopment: chainId === 31_337,
       schemaName: "quorate_test",
       batchMax: LIMITS.chainBatchMax,
       pollMs: 1_000,
@@ -125,6 +126,7 @@ test.each<[ChainKind, Partial<SenderWorld>, RegExp]>([
     { pollMs: 250 },
     /^warn polling: .* → .*set chain.pollMs to 4000, and chain.idlePollMs to 12000/,
   ],
+  [{ chainId: 1_337 }, confirmations(2), /^warn finality/],
   // On a chain for development anything may count as final, at any pace.
   [{}, confirmations(2), /^ok finality/],
   [{}, { pollMs: 250 }, /^ok polling/],

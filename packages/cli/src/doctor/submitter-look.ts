@@ -15,6 +15,7 @@ import {
   tablesAheadOfSequences,
   unusedParameters,
 } from "@quorate/store-postgres/internal";
+import { isDevelopmentChain } from "../shell/chains.ts";
 import { type DoctorCheck, notChecked, probe } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
@@ -67,7 +68,7 @@ export async function lookAtSubmitter(
       finality,
       pollMs,
       quiet,
-
+      isDevelopment: await isDevelopmentChain(chainId, rpcUrls),
       batchMax: sender.batchMax,
       valueBits: look.config.ok ? valueBitsOf(look.config.value.set) : undefined,
       feeCapWei: weiOfGwei(sender.feeCapGwei),

@@ -4,6 +4,7 @@ import { SILENT } from "@quorate/ports";
 import { weiOfGwei } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { BATCHES_WARN, highestOf, lookAtChain } from "../../doctor/chain-look.ts";
+import { isDevelopmentChain } from "../../shell/chains.ts";
 import type { Output } from "../../shell/terminal.ts";
 import type { ClusterDirectory } from "../create/cluster-directory.ts";
 import { outcomesOf, type Step } from "./step.ts";
@@ -63,8 +64,9 @@ async function readBalance({ charter, settings }: ClusterDirectory, address: Evm
   const { batchMax, feeCapGwei } = settings.sender;
   const sender = { batchMax, valueBits: valueBitsOf(charter), feeCapWei: weiOfGwei(feeCapGwei) };
   try {
+    const isDevelopment = await isDevelopmentChain(chainId, rpcUrls);
     const { checks, reports, batchWei } = await lookAtChain(
-      { ...sender, finality, pollMs, chain, endpoints, clock },
+      { ...sender, isDevelopment, finality, pollMs, chain, endpoints, clock },
       { ok: true, value: address },
     );
     const balance = checks.find(({ name }) => name === "balance");
