@@ -108,6 +108,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
   const headers = joined === null ? {} : headersSetting(out);
   const signer = signerFrom(given);
+  if (signer === null && joined?.nodeId === nodeId && joined.evmSigner.kind === "remote")
+    throw usageError(
+      `the old EVM key is in a remote signer, but the new one would be a file. Give --signer with a new key. If you want a file, give --like a copy of ${like} without evmSigner`,
+    );
   if (signer !== null && joined?.order === "trustees")
     await checkSignsTransactions(signer, joined.chain.chainId);
   const member =
@@ -147,10 +151,6 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     { nodeId, peerId, evmAddress, card, files: files.map((file) => file.path) },
     `${out}: keys of ${nodeId}\npeer id ${peerId}\nEVM account ${evmAddress}`,
   );
-  if (signer === null && joined?.nodeId === nodeId && joined.evmSigner.kind === "remote")
-    terminal.warn(
-      `the old EVM key is in a remote signer, but the new one is the file ${join(out, "evm.key")}. To avoid that, delete ${out} and repeat this with --signer`,
-    );
   const proposal =
     joined?.nodeId === nodeId
       ? `${COMMAND} trustee replace ${nodeId} card.json`

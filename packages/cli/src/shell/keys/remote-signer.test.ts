@@ -48,9 +48,10 @@ test("a joining trustee gets no EVM key file, and a private copy of the signer's
   expect(await checkKeyOf("frida")).toMatchObject({ name: "EVM signer", level: "ok" });
 
   const again = ["trustee", "create", "frida", ...ADDRESS, ...RPC, "--like", at("frida/node.json")];
-  expect((await quorate(...again, "--out", at("new"))).stderr).toContain(
-    "the old EVM key is in a remote signer",
+  expect(await quorate(...again, "--out", at("new"))).toEqual(
+    failure(2, "the old EVM key is in a remote signer"),
   );
+  expect(existsSync(at("new"))).toBe(false);
 });
 
 test("a founding trustee names its signer with the printed command, and only for its own account", async () => {
