@@ -1,7 +1,7 @@
 # A cluster whose trustees order the votes, on one machine: five nodes, Prometheus, Alertmanager, Grafana, and Anvil
 # under its profile. It takes the servers' definitions from docker-compose.yml, and has the same ports and variables.
 #
-#   npm run quorate -- cluster create --compose --order trustees --threshold 4 --out cluster
+#   npm run quorate -- cluster create --compose --order trustees --out cluster
 #   docker build -f deploy/Dockerfile -t quorate:0.7.0-dev .
 #   docker build -f deploy/Dockerfile --target anvil -t quorate-anvil:0.7.0-dev .
 #   docker compose -f docker-compose.trustees.yml --env-file cluster/compose.env --profile anvil up -d

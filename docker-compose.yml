@@ -1,7 +1,7 @@
 # A whole deployment on one machine: etcd ×3, PostgreSQL with WAL archive, five trustees' nodes,
 # submitter, Prometheus, Alertmanager, Grafana, Jaeger, and under their profiles Anvil and a relay.
 #
-#   npm run quorate -- cluster create --compose --threshold 4 --out cluster
+#   npm run quorate -- cluster create --compose --out cluster
 #   docker build -f deploy/Dockerfile -t quorate:0.7.0-dev .
 #   docker build -f deploy/Dockerfile --target anvil -t quorate-anvil:0.7.0-dev .
 #   docker compose --env-file cluster/compose.env --profile anvil up -d

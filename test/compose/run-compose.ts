@@ -87,7 +87,7 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
       note(`Debian's packages stand in for the official images, without ${leftOut.join(" and ")}`);
     const clusterDirectory = join(directory, "cluster");
     const cli = ["--conditions=@quorate/source", join(ROOT, "packages", "cli", "src", "main.ts")];
-    const create = `cluster create --compose --order=${order} --threshold 4 --name=${CLUSTER_ID} --deadline-ms=${DEADLINE_MS}`;
+    const create = `cluster create --compose --order=${order} --name=${CLUSTER_ID} --deadline-ms=${DEADLINE_MS}`;
     const words = [...cli, ...create.split(" "), `--out=${clusterDirectory}`];
     await must(process.execPath, words, { cwd: ROOT, signal });
     const variables: Record<string, string> = { ...images, ...TIMES };

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { parseClusterId } from "@quorate/core";
+import { parseClusterId, type ValueBits } from "@quorate/core";
 import {
   joinCluster,
   lookUpOldId,
@@ -119,9 +119,10 @@ const cluster = command({
       wholeNumber(1, 100),
     ),
     unsafeThreshold: UNSAFE_THRESHOLD,
-    valueBits: flag(
+    valueBits: flagOr<ValueBits>(
+      64,
       "--value-bits <bits>",
-      "width of values, fixed for the cluster's lifetime: 64 or 256 (default: 64, as before)",
+      "width of values, fixed for the cluster's lifetime: 64 as in the old cluster, or 256",
       valueBitsFrom,
     ),
     without: repeated("--without <name>", "leave this trustee out; may be repeated"),
