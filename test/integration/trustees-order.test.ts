@@ -32,6 +32,7 @@ const cluster = await started(
 );
 const [first, second, third, last] = cluster.nodes as [LocalNode, LocalNode, LocalNode, LocalNode];
 type Voter = Pick<LocalNode, "url" | "token">;
+let frida: Voter;
 const vote = (txId: string, nodes: readonly Voter[]) =>
   Promise.all(nodes.map((node) => createNodeClient(node).vote(txId, "7")));
 const statusAt = async (node: Voter, txId: string) =>
@@ -109,7 +110,7 @@ test("a newcomer is admitted by the usual commands, replays the log, and serves 
       logFile: home("frida.log"),
     }),
   );
-  const frida = {
+  frida = {
     url: `http://127.0.0.1:${apiPort}`,
     token: readFileSync(home("frida", "vote.token"), "utf8").trim(),
   };
@@ -194,7 +195,7 @@ test("a trustee that sends back spoiled copies of all that it hears stops nobody
   // Its streams are open now, so nothing more is dropped.
   kinds.clear();
   for (const txId of ["f", "g"]) {
-    await vote(txId, [first, second, last]);
+    await vote(txId, [first, second, last, frida]);
     await soon(() => statusAt(first, txId)).toBe("CONFIRMED");
   }
   expect([...kinds]).toEqual(

@@ -29,6 +29,7 @@ export {
   type ShardHead,
   shardsOf,
 } from "./shard.ts";
+export { isUncompared } from "./unexplained/gaps.ts";
 export type { Table } from "./table.ts";
 export { readManifest } from "./read-manifest.ts";
 export { cosignCheckpoint } from "./writing/cosign.ts";

@@ -28,7 +28,8 @@ interface OpenGap {
 export const uncomparedReason = (revision: number): string =>
   `etcd has compacted revision ${revision} before trustees compared what follows`;
 
-const isUncompared = (reason: string): boolean =>
+/** Whether a gap with this reason has lost nothing. */
+export const isUncompared = (reason: string): boolean =>
   reason === uncomparedReason(Number(/\d+/.exec(reason)?.[0]));
 
 /**

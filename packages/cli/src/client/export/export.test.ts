@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { recoverSigner } from "@quorate/chain-evm";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { readVotes } from "@quorate/files/votes";
-import { audit, sampleLedger } from "@quorate/ledger";
+import { audit, LedgerCopy, sampleLedger } from "@quorate/ledger";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   done,
@@ -25,10 +25,10 @@ const CHARTER = (await audit(ledger, {}, crypto)).report.charter;
 const at = useScratch();
 
 /** A node's ledger, as a proxy serves it below a path. */
-async function serveNode(): Promise<string> {
+async function serveNode(files = ledger): Promise<string> {
   const origin = await serve(async ({ url = "" }, response) => {
     const [, path] = url.split(/^\/quorate\/ledger\//);
-    const bytes = path === undefined ? null : await ledger.read(path);
+    const bytes = path === undefined ? null : await files.read(path);
     response.writeHead(bytes === null ? 404 : 200).end(bytes);
   });
   return `${origin}/quorate`;
@@ -91,6 +91,22 @@ test.each([
   expect([results.at(-1).id, waitsFor]).toEqual(["tx-602", { txId: "tx-603", state }]);
   const rest = ["--json", `--submitter=${await serveSubmitter()}`, `--after=${cursor}`];
   expect(JSON.parse(await done("export", ...rest)).results[0].id).toBe("tx-603");
+});
+
+test.each([
+  ["etcd was replaced", 1],
+  ["etcd has compacted revision 12 before trustees compared what follows", 0],
+])("an export across the gap %j exits with %d, and has the other results", async (reason, code) => {
+  const sample = { transactions: 1, frameVotes: 1, signerOf: createVoteSigner };
+  const files = await sampleLedger(sample, crypto);
+  const copy = await LedgerCopy.load(files, crypto);
+  const before = copy.checkpoint();
+  copy.offer({ type: "gap", lineage: "1", reason }, { ...copy.fold.cursor, placed: true });
+  await copy.flush();
+  const note = new TextDecoder().decode(await files.read("checkpoint"));
+  await files.put("checkpoint", note.replace(before, copy.checkpoint()));
+  const exported = await quorate("export", "--node", await serveNode(files));
+  expect(exported).toMatchObject({ code, stdout: expect.stringContaining("sample-0") });
 });
 
 test("CSV has a header, and its end says how to go on", async () => {

@@ -51,7 +51,8 @@ const exportResults = command({
   ],
   notes: `It reads a node's ledger, or the submitter's history, and trusts that process.
 If the ledger is off, it reads the submitter that the node's configuration names.
-At the submitter it ends before the first result that is not final. Exit code 1 if that one is quarantined.
+At the submitter it ends before the first result that is not final. Exit code 1 if that one is quarantined,
+or if the export crosses a gap in the ledger, where results may be missing.
 To keep an application up to date, use "quorate outcomes", which also lists aborts.
 Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
   run: async (given, out) => {
@@ -73,8 +74,13 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
         `the export ends before ${waiting.txId}, which is not final yet (${waiting.state}). Repeat it later. If that result is stuck, see: ${COMMAND} submissions show ${waiting.txId}`,
       );
     };
+    let hasGap = false;
+    const onGap = (description: string): void => {
+      hasGap = true;
+      out.warn(`${description}. To list the contract's results, use: ${COMMAND} outcomes`);
+    };
     try {
-      for await (const result of await resultsFrom(given, onWaiting, out)) {
+      for await (const result of await resultsFrom(given, { onWaiting, onGap }, out)) {
         if (out.isClosed?.()) return EXIT.ok;
         hasMore = count === limit;
         if (hasMore) break;
@@ -95,15 +101,21 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
     const next = `${hasMore ? "there are more" : "for later ones"}: --after ${cursor}`;
     if (!out.json) out.note(`results: ${count}${cursor === null ? "" : `; ${next}`}`);
     // A quarantined result holds back all later ones until an operator acts.
-    return exitCodeIf(waitsFor?.state !== "QUARANTINED");
+    return exitCodeIf(!hasGap && waitsFor?.state !== "QUARANTINED");
   },
 });
 
 export const COMMANDS = { export: exportResults };
 
+/** How a source reports that the export is incomplete. */
+interface Omissions {
+  readonly onWaiting: (waiting: Waiting) => void;
+  readonly onGap: (description: string) => void;
+}
+
 async function resultsFrom(
   { node, submitter, after }: ValuesOf<typeof INPUTS>,
-  onWaiting: (waiting: Waiting) => void,
+  { onWaiting, onGap }: Omissions,
   out: Output,
 ): Promise<AsyncIterable<FinalResult>> {
   if (node !== undefined && submitter !== undefined)
@@ -118,7 +130,7 @@ async function resultsFrom(
   const failure = needsLedger
     ? null
     : await ledger.read("checkpoint").catch((error: unknown) => error);
-  if (codeOf(failure) !== "LEDGER_OFF") return resultsInLedger(ledger, after, out.warn);
+  if (codeOf(failure) !== "LEDGER_OFF") return resultsInLedger(ledger, after, onGap);
   const fallback = submitterClientOfNode(url);
   if (fallback === null)
     throw new CliError(

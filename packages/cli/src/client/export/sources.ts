@@ -1,6 +1,6 @@
 import type { SubmitterClient } from "@quorate/api";
 import { parseWideValue, unwrap, type Value } from "@quorate/core";
-import { headIn, readManifest, readText, shardsOf } from "@quorate/ledger";
+import { headIn, isUncompared, readManifest, readText, shardsOf } from "@quorate/ledger";
 import type { LedgerFiles } from "@quorate/ports";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { readPatiently } from "../voting/look-up.ts";
@@ -37,7 +37,7 @@ const WRONG_CURSOR =
 export async function* resultsInLedger(
   files: LedgerFiles,
   after: string | undefined,
-  warn: (text: string) => void,
+  onGap: (description: string) => void,
 ): AsyncGenerator<FinalResult> {
   const cursor = /^(\d{4})-(\d{1,15})-(\d{1,5})$/.exec(after ?? "0000-0-0");
   if (cursor === null) throw usageError(WRONG_CURSOR);
@@ -56,8 +56,8 @@ export async function* resultsInLedger(
     const { year } = shard.head;
     for await (const { entry, index } of shard.entries(year === fromYear ? fromEntry : 0)) {
       const { claim } = entry;
-      if (claim.type === "gap")
-        warn(`results may be missing before entry ${index} of ${year}: ${claim.reason}`);
+      if (claim.type === "gap" && !isUncompared(claim.reason))
+        onGap(`results may be missing before entry ${index} of ${year}: ${claim.reason}`);
       if (claim.type !== "final") continue;
       const skipped = year === fromYear && index === fromEntry ? taken : 0;
       for (const [i, result] of claim.results.entries())
