@@ -21,7 +21,7 @@ const METHODS = {
   eth_sendRawTransaction: "queued",
 } as const satisfies Readonly<Record<string, "confirmed" | "recorded" | "queued">>;
 
-/** Asked for by a submitter that starts, and never again: it starts while they fail. */
+/** Needed only by a submitter that starts, so it starts while they fail. */
 const AT_START: readonly string[] = ["eth_chainId", "eth_getCode"];
 /** Asked for only where another one fails. */
 const INSTEAD_OF: Readonly<Record<string, string>> = { eth_gasPrice: "eth_maxPriorityFeePerGas" };

@@ -87,6 +87,11 @@ export interface ReadOptions extends AbortOptions {
    * if no two endpoints agree, or fewer than two answer.
    */
   readonly agreed?: boolean;
+  /**
+   * Asks each endpoint for its chain id right after its answer, which otherwise happens only once a
+   * minute. An endpoint on another chain fails with ChainError WRONG_CHAIN.
+   */
+  readonly checksChainId?: boolean;
 }
 
 /** One event of the contract inside a receipt. */
@@ -248,6 +253,12 @@ export interface Chain extends Lifecycle {
    */
   recordsOf(
     txIds: readonly TxId[],
+    at: "latest" | bigint,
+    options?: ReadOptions,
+  ): Promise<readonly (ChainRecord | null)[]>;
+  /** Like `recordsOf`, for a caller that has only the ids' keys. */
+  recordsAt(
+    keys: readonly Hex[],
     at: "latest" | bigint,
     options?: ReadOptions,
   ): Promise<readonly (ChainRecord | null)[]>;

@@ -1,6 +1,12 @@
 import type { AbortOptions, Clock } from "@quorate/ports";
 import { chainIdOf } from "../rpc/common-reads.ts";
-import { type RpcCall, type RpcEndpoint, withOptions } from "../rpc/json-rpc.ts";
+import {
+  nullOn,
+  type RpcCall,
+  type RpcEndpoint,
+  RpcFailure,
+  withOptions,
+} from "../rpc/json-rpc.ts";
 import { lasting } from "./chain-errors.ts";
 import { checkCaughtUp } from "./sync-status.ts";
 
@@ -10,8 +16,20 @@ import { checkCaughtUp } from "./sync-status.ts";
  */
 export type Work<T> = (call: RpcCall, label: string) => Promise<T>;
 
-/** An endpoint may start to sync again between two reads, so it is checked at this interval, in ms. */
-const SYNC_CHECK_MS = 60_000;
+/**
+ * Between two reads an endpoint may start to sync again, or be routed to another chain. So it is
+ * checked at this interval, in ms.
+ */
+const CHECK_MS = 60_000;
+
+/** @throws ChainError WRONG_CHAIN */
+export function requireChainId(label: string, actual: number, expected: number): void {
+  if (actual !== expected)
+    throw lasting(
+      "WRONG_CHAIN",
+      `endpoint ${label} is on chain ${actual}, but chain ${expected} was expected`,
+    );
+}
 
 /** An endpoint that is read only while it serves the expected chain and is not syncing. */
 export class ChainEndpoint {
@@ -23,7 +41,7 @@ export class ChainEndpoint {
   lag: string | null = null;
   readonly #chainId: number;
   readonly #clock: Clock;
-  #syncCheckDueMs = 0;
+  #checkDueMs = 0;
 
   constructor(rpc: RpcEndpoint, chainId: number, clock: Clock) {
     this.rpc = rpc;
@@ -40,14 +58,12 @@ export class ChainEndpoint {
 
   async #verify(call: RpcCall): Promise<void> {
     const nowMs = this.#clock.monotonicMs();
-    if (this.isVerified && nowMs < this.#syncCheckDueMs) return;
-    this.#syncCheckDueMs = nowMs + SYNC_CHECK_MS;
-    const actual = this.isVerified ? this.#chainId : await chainIdOf(call);
-    if (actual !== this.#chainId)
-      throw lasting(
-        "WRONG_CHAIN",
-        `endpoint ${this.label} is on chain ${actual}, but chain ${this.#chainId} was expected`,
-      );
+    if (this.isVerified && nowMs < this.#checkDueMs) return;
+    this.#checkDueMs = nowMs + CHECK_MS;
+    const asked = chainIdOf(call);
+    // If a repeated check gets no answer, the read decides whether the endpoint still works.
+    const actual = await (this.isVerified ? asked.catch(nullOn(RpcFailure)) : asked);
+    if (actual !== null) requireChainId(this.label, actual, this.#chainId);
     await checkCaughtUp(call, this.#clock);
     this.isVerified = true;
   }

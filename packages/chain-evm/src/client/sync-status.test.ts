@@ -75,3 +75,16 @@ test("a node's reads, a deployment and an audit take nothing from a syncing endp
   const events = contractEventsAt({ rpcUrl: url, fromBlock: 0n }, parts());
   await expect(events.look()).rejects.toThrow("still syncing");
 });
+
+test.each([
+  ["after a minute", 60_000, {}],
+  ["at once, by a read that asks for it", 0, { checksChainId: true }],
+])("an endpoint that is routed to another chain is noticed %s", async (_, skippedMs, how) => {
+  const [script, clock] = [{}, skippingClock()];
+  const chain = await chainOf([script], { clock });
+  await chain.blockAt(5n);
+  script.eth_chainId = "0x1";
+  clock.skippedMs = skippedMs;
+  await expect(chain.blockAt(5n, how)).rejects.toMatchObject({ code: "WRONG_CHAIN" });
+  await expect(chain.head()).rejects.toMatchObject({ code: "WRONG_CHAIN" });
+});

@@ -11,6 +11,7 @@ import { distinctEndpoints, type FullChain } from "@quorate/ports/internal";
 import { bytesToHex } from "viem";
 import { idleIntervalMs } from "../heads/block-time.ts";
 import { HeadPoller } from "../heads/head-poller.ts";
+import { chainIdOf } from "../rpc/common-reads.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
 import { pairOf } from "../rpc/quorum.ts";
@@ -32,6 +33,7 @@ import {
   summarize,
   type Work,
 } from "../client/endpoint-pool.ts";
+import { requireChainId } from "../client/chain-endpoint.ts";
 import { dataFeeWei } from "../client/data-fee.ts";
 import { DeliveryGas } from "../client/delivery-gas.ts";
 import { reportEndpoints } from "../client/endpoint-reports.ts";
@@ -113,8 +115,18 @@ export function createEvmChain(
     return last && clock.monotonicMs() - last.atMs < JUST_SHOWN_MS ? last.number : undefined;
   };
 
-  const read = <T>(what: string, work: Work<T>, how?: ReadOptions): Promise<T> =>
-    how?.agreed === true ? readAgreed(pool, what, work, how) : pool.read(work, how);
+  const withChainId =
+    <T>(work: Work<T>): Work<T> =>
+    async (call, label) => {
+      const answer = await work(call, label);
+      requireChainId(label, await chainIdOf(call), options.chainId);
+      return answer;
+    };
+
+  const read = <T>(what: string, work: Work<T>, how?: ReadOptions): Promise<T> => {
+    const checked = how?.checksChainId === true ? withChainId(work) : work;
+    return how?.agreed === true ? readAgreed(pool, what, checked, how) : pool.read(checked, how);
+  };
 
   /**
    * Calls a view function of the recorder. Returns null for a block before the contract's
@@ -137,6 +149,13 @@ export function createEvmChain(
       throw reads.noContract(label, contract);
     };
     return read(what, reads.keptBy(work, contract, at), how);
+  };
+
+  const recordsAt: FullChain["recordsAt"] = async (keys, at, how) => {
+    assert(keys.length <= LIMITS.chainBatchMax, "at most LIMITS.chainBatchMax are read at once");
+    how?.signal?.throwIfAborted();
+    if (keys.length === 0) return [];
+    return (await view("records", codec.recordsView(keys), at, how)) ?? keys.map(() => null);
   };
 
   return {
@@ -245,12 +264,10 @@ export function createEvmChain(
       }
     },
 
-    recordsOf: async (txIds, at, how) => {
-      assert(txIds.length <= LIMITS.chainBatchMax, "at most LIMITS.chainBatchMax are read at once");
-      how?.signal?.throwIfAborted();
-      if (txIds.length === 0) return [];
+    recordsAt,
+    recordsOf: (txIds, at, how) => {
       const keys = txIds.map((txId) => recordKeyOf(options.clusterId, txId));
-      return (await view("records", codec.recordsView(keys), at, how)) ?? txIds.map(() => null);
+      return recordsAt(keys, at, how);
     },
 
     simulateDelivery: (from, delivery, how = {}) => deliveryGas.simulate(from, delivery, how),

@@ -258,12 +258,17 @@ export class MemoryChain implements Chain {
   charterAt: Chain["charterAt"] = (epoch, at, options) =>
     this.#call("read", options, () => this.#recorder.charterAt(epoch, this.#kept(at)));
 
-  recordsOf: Chain["recordsOf"] = (txIds, at, options) =>
+  recordsOf: Chain["recordsOf"] = (txIds, at, options) => {
+    const keys = txIds.map((txId) => this.#keyOf(txId));
+    return this.recordsAt(keys, at, options);
+  };
+
+  recordsAt: Chain["recordsAt"] = (keys, at, options) =>
     this.#call("read", options, () => {
-      assert(txIds.length <= LIMITS.chainBatchMax, "a batch is bounded");
+      assert(keys.length <= LIMITS.chainBatchMax, "a batch is bounded");
       this.#kept(at);
-      return txIds.map((txId) => {
-        const record = this.#recorder.recordAt(this.#keyOf(txId), at);
+      return keys.map((key) => {
+        const record = this.#recorder.recordAt(key, at);
         return record && { ...record, blockNumber: this.terms.blockBelow ?? record.blockNumber };
       });
     });

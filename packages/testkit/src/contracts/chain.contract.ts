@@ -196,6 +196,7 @@ function recordLaws(): void {
     }
     expect(await chain.recordsOf(ids, 0n)).toEqual([null, null, null, null, null]);
     expect(await chain.recordsOf([], "latest")).toEqual([]);
+    expect(await chain.recordsAt(["c", "none"].map(keyOf), "latest")).toEqual([c, null]);
   });
 
   test("a span of blocks tells the keys first recorded in it, and whether the contract began there", async ({
