@@ -1,5 +1,6 @@
 import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { parseTokenList } from "@quorate/http";
+import { readTokensFile } from "@quorate/http/api-tokens";
 import { expect, it } from "vitest";
 import { accessTo } from "../shell/clients.ts";
 import { quorate, serve, useScratch } from "../testing/fixtures.ts";
@@ -30,6 +31,23 @@ it("a token is told once, and its file keeps what a server needs and nothing tha
   expect(again.code).toBe(1);
   expect(again.stderr).toContain("the name ada is there twice; nothing was changed");
   expect(readFileSync(file, "utf8")).toBe(text);
+});
+
+it("revoking removes exactly the named token, and a wrong name changes nothing", async () => {
+  const file = at("revoked.json");
+  for (const name of ["ada", "app"])
+    await quorate("token", "create", "--name", name, "--role", "vote", "--file", file);
+  const revoke = (name: string) => quorate("token", "revoke", name, "--file", file, "--json");
+  const before = readFileSync(file, "utf8");
+  const wrong = await revoke("Ada");
+  expect(wrong.code).toBe(1);
+  expect(wrong.stdout + wrong.stderr).toContain("It has: ada, app");
+  expect(readFileSync(file, "utf8")).toBe(before);
+
+  expect(JSON.parse((await revoke("app")).stdout)).toEqual({ name: "app", role: "vote", file });
+  expect(readTokensFile(file).map(({ name }) => name)).toEqual(["ada"]);
+  await revoke("ada");
+  expect(readTokensFile(file)).toEqual([]);
 });
 
 it("what --token-file names is sent with each request, and refused when others can read it", async () => {

@@ -9,9 +9,11 @@ import {
   parseTokenList,
 } from "@quorate/http/api-tokens";
 import { InvalidArgumentError } from "commander";
-import { command, flag, group, required } from "../shell/command.ts";
+import { argument, command, flag, group, required } from "../shell/command.ts";
 import { CliError } from "../shell/failure.ts";
 import { readSavedText } from "../shell/signed-files.ts";
+
+const FILE_DEFAULT = "tokens.json";
 
 const create = command({
   about: "create a token: it is shown once, and its file keeps only its hash",
@@ -40,15 +42,56 @@ read again when it changes.`,
   },
 });
 
-export const COMMANDS = { token: group({ create }) };
+const revoke = command({
+  about: "revoke a token: a running process refuses it within a second, and closes its streams",
+  inputs: {
+    name: argument("<name>", "the token's name in the token file"),
+    file: flag("--file <file>", `the token file (default: ${FILE_DEFAULT})`),
+  },
+  examples: [
+    "quorate token revoke ada",
+    "quorate token revoke grafana --file submitter/tokens.json",
+  ],
+  notes: `The file is api.tokensFile in the configuration. If several submitters have copies of it, revoke
+the token in each.`,
+  run: async ({ name, file = FILE_DEFAULT }, out) => {
+    const present = tokensIn(file);
+    const revoked = present.find((entry) => entry.name === name);
+    if (revoked === undefined) {
+      const names = present.map((entry) => entry.name).join(", ") || "none";
+      throw new CliError(
+        `${file} has no token named ${name}; nothing was changed. It has: ${names}`,
+      );
+    }
+    saveTokens(
+      file,
+      present.filter((entry) => entry !== revoked),
+    );
+    out.answer({ name, role: revoked.role, file }, `${name} was revoked in ${file}.`);
+  },
+});
+
+export const COMMANDS = { token: group({ create, revoke }) };
+
+function tokensIn(path: string): readonly ApiToken[] {
+  const present = parseTokenList(readSavedText("token file", path));
+  if (present.ok) return present.value;
+  throw new CliError(`${path} ${present.error}; nothing was changed`);
+}
 
 function addToFile(path: string, entry: ApiToken): void {
-  const present = parseTokenList(existsSync(path) ? readSavedText("token file", path) : "[]");
-  if (!present.ok) throw new CliError(`${path} ${present.error}; nothing was changed`);
-  const next = formatTokenList([...present.value, entry]);
-  const checked = parseTokenList(next);
+  saveTokens(path, [...(existsSync(path) ? tokensIn(path) : []), entry]);
+}
+
+/**
+ * Writes in place. A process that reads the file through a link, or through a container's mount of
+ * this one file, would not see a replacement, and would keep accepting a revoked token.
+ */
+function saveTokens(path: string, tokens: readonly ApiToken[]): void {
+  const text = formatTokenList(tokens);
+  const checked = parseTokenList(text);
   if (!checked.ok) throw new CliError(`${checked.error}; nothing was changed`);
-  writeFileSync(path, next, { mode: 0o600 });
+  writeFileSync(path, text, { mode: 0o600 });
 }
 
 function tokenName(text: string): string {
