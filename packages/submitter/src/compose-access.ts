@@ -1,4 +1,4 @@
-import { type TokenFileDependencies, tokensOf } from "@quorate/http";
+import { type TokenFileDependencies, type TokenSource, tokensOf } from "@quorate/http";
 import type { HttpServerOptions } from "@quorate/http/internal";
 import type { SubmitterSettings } from "@quorate/settings";
 import { rotatingSecurityOf } from "@quorate/settings/internal";
@@ -13,11 +13,25 @@ export type Access = Omit<HttpServerOptions, "port">;
 export function composeAccess(
   { api: { host, tokensFile, certFile, keyFile } }: SubmitterSettings,
   { clock, logger }: TokenFileDependencies,
+  formerTrustees: () => readonly string[],
 ): Access {
   return {
     host,
     logger,
-    tokens: tokensOf(tokensFile, { clock, logger }),
+    tokens: withoutFormerTrustees(tokensOf(tokensFile, { clock, logger }), formerTrustees),
     tls: certFile === undefined ? undefined : rotatingSecurityOf({ certFile, keyFile }, logger),
+  };
+}
+
+/** Leaves out the token `node.NAME` of each trustee whom no valid charter lists any more. */
+export function withoutFormerTrustees(
+  tokens: TokenSource,
+  formerTrustees: () => readonly string[],
+): TokenSource {
+  return () => {
+    const listed = tokens();
+    const former = new Set(formerTrustees().map((nodeId) => `node.${nodeId}`));
+    if (listed instanceof Error || former.size === 0) return listed;
+    return listed.filter(({ name }) => !former.has(name));
   };
 }

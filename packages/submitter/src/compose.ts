@@ -324,7 +324,7 @@ async function compose(
       recent: (path) => service.ledger?.recentTile(path) ?? null,
       onDamage: (error) => service.ledger?.noteDamage(error),
     });
-  const access = composeAccess(settings, shared);
+  const access = composeAccess(settings, shared, () => charters.formerTrustees());
   tokenMetrics(metrics, access.tokens);
   const ledgerServer = reader && composeLedgerServer(settings, reader, access);
   const server = createOpsServer({

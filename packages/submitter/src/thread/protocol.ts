@@ -102,6 +102,7 @@ export interface MainMethods {
   noteTask(outcome: TaskOutcome): void;
   fatal(thrown: Thrown): void;
   charters(read: "readConfig" | "follow", options: Options): Promise<ChartersRead>;
+  formerTrustees(none: null): readonly string[];
   finalizedHead(
     read: ChainRead<{ readonly mode: FinalityMode }>,
     options: Options,

@@ -51,9 +51,12 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
   });
   const { settings } = setup;
   const hasPort = setup.ledger !== null && settings.ledger.port !== undefined;
-  const ledgerServer = hasPort
-    ? composeLedgerServer(settings, reader, composeAccess(settings, { clock, logger }))
-    : null;
+  let formerTrustees: readonly string[] = [];
+  const refreshFormerTrustees = async (): Promise<void> => {
+    formerTrustees = await link.call("formerTrustees", null);
+  };
+  const access = hasPort && composeAccess(settings, { clock, logger }, () => formerTrustees);
+  const ledgerServer = access ? composeLedgerServer(settings, reader, access) : null;
   link.listen({
     ...reader,
     listen: async (_none, options) => await ledgerServer?.start(options),
@@ -69,6 +72,7 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     },
     report: () => {
       pollsMissed = 0;
+      if (hasPort) void refreshFormerTrustees();
       const { totalCount, idleCount, waitingCount } = pool;
       return {
         status: history.status(),
