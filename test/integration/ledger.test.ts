@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createServer } from "node:net";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { createNodeClient, LEDGER_API } from "@quorate/api";
 import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { unwrap } from "@quorate/core";
@@ -12,7 +12,7 @@ import { startMisbehavingPeer } from "@quorate/localcluster";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
 import { afterEach, expect, test } from "vitest";
-import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
+import { fetchAt, certifiedEntries } from "../scenarios/lib/check/ledger.ts";
 import { quorate, soon, startWorld } from "./world.ts";
 
 const world = await startWorld("ledger", {
@@ -28,6 +28,7 @@ const { submitter, submitters } = cluster;
 const honest = cluster.nodes.slice(0, 3);
 const backup = join(directory, "backup");
 const policy = join(directory, "policy");
+const loginTo = ({ configFile }) => ["--token-file", join(dirname(configFile), "read.token")];
 let copies = 0;
 
 afterEach(async ({ task }) => {
@@ -44,7 +45,7 @@ async function vote(...txIds: readonly string[]): Promise<void> {
 /** Waits until a trustee serves them as final, under a certified checkpoint. */
 async function certified(...txIds: readonly string[]): Promise<void> {
   const final = async () =>
-    (await certifiedEntries(nodeAt(0).url)).flatMap((one) => one.results?.map((r) => r.txId) ?? []);
+    (await certifiedEntries(nodeAt(0))).flatMap((one) => one.results?.map((r) => r.txId) ?? []);
   await soon(final, 60_000).toEqual(expect.arrayContaining([...txIds]));
 }
 
@@ -52,7 +53,7 @@ async function certified(...txIds: readonly string[]): Promise<void> {
 async function passes(): Promise<AuditReport> {
   const since = copies === 0 ? [] : ["--since", join(directory, `copy-${copies}`)];
   const copy = ["--copy", join(directory, `copy-${++copies}`)];
-  const trust = ["--policy", policy, "--rpc", servers.anvil.rpcUrl];
+  const trust = ["--policy", policy, "--rpc", servers.anvil.rpcUrl, ...loginTo(submitter)];
   return JSON.parse(await quorate(["audit", submitter.url, ...trust, ...since, ...copy, "--json"]));
 }
 
@@ -73,12 +74,14 @@ test("results, a double vote and anchors are certified, and pass the audit every
   await soon(async () => (await world.inEtcd("banned/")).size).toBe(1);
   await peer.stop();
   await certified("a-1", "a-2");
-  const types = async () => (await certifiedEntries(submitter.url)).map(({ type }) => type);
+  const types = async () => (await certifiedEntries(submitter)).map(({ type }) => type);
   await soon(types).toEqual(expect.arrayContaining(["violation", "ban", "anchor"]));
-  writeFileSync(policy, await (await fetch(`${submitter.url}/ledger/policy`)).text());
+  writeFileSync(policy, await (await fetchAt(submitter, "/ledger/policy")).text());
   expect(await passes()).toMatchObject({ verdict: "PASS", ids: 3, entries: { ban: 1 } });
   for (const source of [nodeAt(1).url, join(cluster.directory, "trustee-3", "ledger")])
-    expect(await quorate(["audit", source, "--policy", policy])).toMatch(/^PASS/);
+    expect(await quorate(["audit", source, "--policy", policy, ...loginTo(nodeAt(1))])).toMatch(
+      /^PASS/,
+    );
   await quorate(["backup", "--config", submitter.configFile, "--out", backup]);
 });
 
@@ -122,7 +125,8 @@ test("node and submitter serve views of certified entries, and a proof that veri
     await expect(quorate(verify)).rejects.toThrow("expected 1 to be +0");
     expect((await fetch(`${url}/api/v1/sessions/${year}/events`)).status).toBe(401);
     for (const path of ["pledge.json", "head.json", "..%2fnode.key"])
-      expect((await fetch(`${url}/ledger/${path}`)).status).toBe(404);
+      expect((await fetch(`${url}/ledger/${path}`, { headers })).status).toBe(404);
+    expect((await fetch(`${url}/ledger/policy`)).status).toBe(401);
   }
   const { url, token } = nodeAt(0);
   const socket = new WebSocket(`${url.replace("http", "ws")}/api/v1/sessions/${year}/live?from=2`, [
@@ -193,11 +197,14 @@ test.each([true, false])(
     await Promise.all(honest.map((node) => node.start({ env: { QUORATE_LEDGER_SOURCES: url } })));
     await vote(`port-${isThreaded}`);
     await certified(`port-${isThreaded}`);
-    expect(await quorate(["audit", url, "--policy", policy])).toMatch(/^PASS/);
+    expect(await quorate(["audit", url, "--policy", policy, ...loginTo(submitter)])).toMatch(
+      /^PASS/,
+    );
     const doctor = ["doctor", "--config", submitter.configFile, "--set", `ledger.port=${port}`];
     expect(await quorate(doctor)).toContain(`:${port}: in use by this process`);
     for (const path of ["metrics", "v1/submissions", "ledger/head.json"])
-      expect((await fetch(`${url}/${path}`)).status).toBe(404);
+      expect((await fetchAt({ url, token: submitter.token }, `/${path}`)).status).toBe(404);
+    expect((await fetch(`${url}/ledger/policy`)).status).toBe(401);
     await Promise.all([submitter, ...honest].map((app) => app.stop()));
     await Promise.all([...submitters, ...honest].map((app) => app.start()));
   },
@@ -229,7 +236,7 @@ test("history goes on while the ledger's tables refuse, and the ledger catches u
   await vote("g-1");
   const status = "SELECT status FROM transaction_history WHERE tx_id = 'g-1'";
   await soon(async () => (await database.query(status)).rows).toEqual([{ status: "CONFIRMED" }]);
-  const ready = async () => (await fetch(`${submitter.url}/ready`)).text();
+  const ready = async () => (await fetchAt(submitter, "/ready")).text();
   await soon(ready).toMatch(/DEGRADED: PostgreSQL refuses its entries/);
   await database.query("ALTER TABLE ledger_tile DROP CONSTRAINT broken");
   await certified("g-1");
@@ -294,5 +301,7 @@ test("a node that finds its copy damaged says so, and raises the alarm", async (
   expect(await verified.json()).toMatchObject({ ok: false, problem: "entry 3 is damaged" });
   const events = await fetch(`${url}/api/v1/sessions/${session}/events`, { headers });
   expect(await events.json()).toMatchObject({ error: { code: "LEDGER_DAMAGED" } });
-  await soon(async () => (await fetch(`${url}/ready`)).text()).toContain("DEGRADED: entry 3");
+  await soon(async () => (await fetch(`${url}/ready`, { headers })).text()).toContain(
+    "DEGRADED: entry 3",
+  );
 });

@@ -138,12 +138,11 @@ test("a restore of both stores reopens the id, and the ledger keeps its one outc
   await world.expectOnChain({ paid: "7", next: "9", restored: "5" });
   expect((await world.inEtcd("banned/")).size).toBe(0);
 
-  const { url } = cluster.submitter;
   const decisionsOn = async (txId) =>
-    (await certifiedEntries(url))
+    (await certifiedEntries(cluster.submitter))
       .flatMap((entry) => entry.decisions ?? [])
       .filter((decision) => decision.txId === txId);
   await soon(() => decisionsOn("restored"), 60_000).toHaveLength(1);
   expect(await decisionsOn("paid")).toMatchObject([{ value: "7" }]);
-  expect((await auditAt(url)).report).toMatchObject({ verdict: "PASS" });
+  expect((await auditAt(cluster.submitter)).report).toMatchObject({ verdict: "PASS" });
 });

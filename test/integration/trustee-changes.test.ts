@@ -147,10 +147,11 @@ test("the ledger passes through all three charters, for an auditor who knows the
     "--rpc",
     servers.anvil.rpcUrl,
   ];
-  const finals = async () =>
-    (await certifiedEntries(nodeAt(1).url)).flatMap((e) => e.results ?? []);
+  const finals = async () => (await certifiedEntries(nodeAt(1))).flatMap((e) => e.results ?? []);
   await soon(finals).toHaveLength(4);
-  const report = JSON.parse(await quorate(["audit", cluster.submitter.url, ...trust, "--json"]));
+  const report = JSON.parse(
+    await quorate(["audit", "--config", cluster.submitter.configFile, ...trust, "--json"]),
+  );
   expect(report).toMatchObject({ ids: 4, entries: { charter: 3 }, remarks: [] });
 });
 

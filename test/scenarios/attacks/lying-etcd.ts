@@ -34,7 +34,7 @@ export const scenario: Scenario = {
     return await playAlone(context, { placeOf, mayStop: true }, async (stage) => {
       const truth = await Intruder.enter(stage);
       const { hasLedger, submitter } = stage.cluster;
-      const isCertified = async () => (await certifiedSize(submitter.url)) > 0;
+      const isCertified = async () => (await certifiedSize(submitter)) > 0;
       if (hasLedger) await stage.comes(isCertified, "the first checkpoint");
       liar.show(ATTACKER, "tale");
       const tale = await Intruder.enter(stage, [liar.urlFor(ATTACKER)]);

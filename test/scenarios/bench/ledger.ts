@@ -30,7 +30,7 @@ const latency: Scenario = {
       const checkpointsMs: number[] = [];
       const look = async (): Promise<void> => {
         await stage.rest(POLL_MS);
-        const entries = options.ledger ? await certifiedEntries(submitter.url, size) : [];
+        const entries = options.ledger ? await certifiedEntries(submitter, size) : [];
         size += entries.length;
         if (entries.length > 0) checkpointsMs.push(performance.now());
         for (const entry of entries)
@@ -75,7 +75,7 @@ const latency: Scenario = {
       // The first audit of so short a ledger mostly waits for V8's compilers. Nothing else is kept between them.
       const speeds: number[] = [];
       while (speeds.length < 4) {
-        const { report, cpuMs: auditMs } = await auditAt(submitter.url);
+        const { report, cpuMs: auditMs } = await auditAt(submitter);
         stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
         speeds.push(Math.round((1_000 * report.ids) / auditMs));
       }
@@ -138,7 +138,7 @@ const cost: Scenario = {
     // By the checkpoint alone, for reading the entries would count as the ledger's CPU.
     const isCertified = async (): Promise<boolean> => {
       await stage.rest(1_000);
-      return (await certifiedSize(submitter.url)) === (await settledSize(places));
+      return (await certifiedSize(submitter)) === (await settledSize(places));
     };
     // At the same time both see the same noise, but the busier one gets more CPU. Apart, each has all cores.
     const isWell = (): boolean => sides.every((side) => side.stage.problems.length === 0);
@@ -149,7 +149,7 @@ const cost: Scenario = {
       for (const side of sides) side.endTurn();
     }
     const endYardstick = sampleYardstick();
-    const { report, cpuMs } = await auditAt(submitter.url);
+    const { report, cpuMs } = await auditAt(submitter);
     stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
     const both = (name: "rate" | "cpuMs", digits: number) => {
       const [plain = [], kept = []] = sides.map((side) =>

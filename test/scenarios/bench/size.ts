@@ -73,7 +73,7 @@ export const scenario: Scenario = {
     const peaks = endWatch();
     for (const { name, peakMiB } of peaks)
       stage.expect(peakMiB <= RESIDENT_MIB_MAX, `${name} took ${peakMiB} MiB`);
-    const { report } = await auditAt((stage.cluster.submitters[0] ?? nodes[0]).url);
+    const { report } = await auditAt(stage.cluster.submitters[0] ?? nodes[0]);
     stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
     const perId = (sizes: Iterable<[string, number]>) =>
       Object.fromEntries(

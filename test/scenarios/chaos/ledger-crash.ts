@@ -26,7 +26,7 @@ export const scenario = chaos({
       (PASSAGES[point.replace(/\.\w+$/, "")] ?? [1]).map((passage) => `${point}=kill@${passage}`),
     );
     for (const fault of faults) await crashAt(scene, fault);
-    const entries = await certifiedEntries(submitter.url);
+    const entries = await certifiedEntries(submitter);
     scene.expect(!entries.some(({ type }) => type === "gap"), "the ledger has a gap");
     scene.figures["kills"] = faults.length;
   },
@@ -34,7 +34,7 @@ export const scenario = chaos({
 
 async function crashAt(scene: Scene, fault: string): Promise<void> {
   const { submitter, places, nodes } = scene.cluster;
-  const trustee = nodes[0]?.url ?? "";
+  const [trustee] = nodes;
   await submitter.stop();
   if (fault.includes("refill")) await rowsOf(places, EMPTY_LEDGER);
   const death = scene.diesAsMeant(submitter);
@@ -47,7 +47,7 @@ async function crashAt(scene: Scene, fault: string): Promise<void> {
   await death;
   scene.say(`killed at ${fault}`);
   await submitter.start();
-  const size = Math.max(await certifiedSize(trustee), await certifiedSize(submitter.url));
+  const size = Math.max(await certifiedSize(trustee), await certifiedSize(submitter));
   const goesOn = async (): Promise<boolean> => (await certifiedSize(trustee)) > size;
   await scene.comes(goesOn, `a certified checkpoint after ${fault}`, WAIT);
 }

@@ -7,7 +7,7 @@ import { certifiedEntries } from "./ledger.ts";
 /** Counts a node's ledger entries that rules version 2 adds, and compares each hash with the chain. */
 export async function reviewReports({ nodes, places }: Cluster) {
   const counts = { rightHashes: 0, wrongHashes: 0, anchors: 0, receipts: 0 };
-  for (const { type, submission, results } of await certifiedEntries(nodes[0].url)) {
+  for (const { type, submission, results } of await certifiedEntries(nodes[0])) {
     if (type === "anchor") counts.anchors++;
     if (type === "receipts") counts.receipts++;
     if (type !== "final" || submission === null) continue;
