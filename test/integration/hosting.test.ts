@@ -38,6 +38,7 @@ for (const name of NAMES) {
   const address = `/ip6/::1/tcp/${await freePort()}`;
   await quorate(["trustee", "create", name, "--address", address, "--out", at(name)]);
 }
+const rpcUrl = await overIpv6(servers.anvil.rpcUrl);
 await quorate([
   "cluster",
   "create",
@@ -46,14 +47,19 @@ await quorate([
   `--out=${at("cluster")}`,
   `--etcd=${await overIpv6(servers.etcd.endpoints[0])}`,
   `--postgres=${await overIpv6(servers.postgres.url)}`,
-  `--rpc=${await overIpv6(servers.anvil.rpcUrl)}`,
+  `--rpc=${rpcUrl}`,
 ]);
 const fundedKey = at("cluster/submitter/submitter.key");
 writeFileSync(fundedKey, servers.anvil.accounts[0].privateKey);
 writeFileSync(at("payer.key"), servers.anvil.accounts[1].privateKey, { mode: 0o600 });
 await quorate(["cluster", "deploy-contract", at("cluster"), "--pay-with", at("payer.key")]);
 await quorate(["cluster", "init", at("cluster")]);
-for (const name of NAMES) cpSync(at("cluster", name), at(name), { recursive: true, force: false });
+for (const name of NAMES) {
+  cpSync(at("cluster", name), at(name), { recursive: true, force: false });
+  const config = JSON.parse(read(name, "node.json"));
+  const chain = { ...config.chain, rpcUrls: [rpcUrl] };
+  writeFileSync(at(name, "node.json"), JSON.stringify({ ...config, chain }));
+}
 
 const urls = {
   anna: await start("node", "anna", "::1"),
@@ -94,7 +100,15 @@ describe("over IPv6", () => {
 
   test("a newcomer listens on the version that it announces", async () => {
     const flags = ["--address=/dns6/frida.example/tcp/4001", `--like=${at("anna/node.json")}`];
-    await quorate(["trustee", "create", "frida", ...flags, "--out", at("frida")]);
+    await quorate([
+      "trustee",
+      "create",
+      "frida",
+      ...flags,
+      `--rpc=${rpcUrl}`,
+      "--out",
+      at("frida"),
+    ]);
     expect(JSON.parse(read("frida/node.json")).network.listen).toEqual(["/ip6/::/tcp/4001"]);
   });
 });
@@ -112,8 +126,8 @@ describe("below a path of nginx, set up as the manual says", () => {
     expect(last).toContain('"tx:2"');
   });
 
-  test("a stranger gets no further than /health", async () => {
-    const statuses = { health: 200, ready: 404, metrics: 404, "v1/status": 401 };
+  test("a caller without a token gets only the open routes", async () => {
+    const statuses = { health: 200, ready: 200, metrics: 200, "v1/status": 401 };
     for (const [path, status] of Object.entries(statuses))
       expect((await fetch(`${proxied}/${path}`, { method: "HEAD" })).status, path).toBe(status);
   });

@@ -22,7 +22,7 @@ const READ = {
   method: "GET",
   access: "read",
   costly: true,
-  refusals: ["LEDGER_LACKS", "LEDGER_DAMAGED"],
+  refusals: ["LEDGER_OFF", "LEDGER_LACKS", "LEDGER_DAMAGED"],
 } as const;
 const OF_SESSION = { ...READ, params: z.object({ session }), query: z.object({ from, to }) };
 
@@ -31,6 +31,28 @@ export const LEDGER_API = {
   title: "Quorate ledger",
   description: "Views of certified entries. They are the server's word: `quorate audit` verifies.",
   routes: {
+    checkpoint: {
+      method: "GET",
+      access: "open",
+      path: "/ledger/checkpoint",
+      summary: "The newest certified checkpoint",
+      answer: text,
+      mediaType: "text/plain",
+      refusals: ["LEDGER_OFF", "LEDGER_LACKS"],
+    },
+    file: {
+      method: "GET",
+      access: "read",
+      path: "/ledger/:file",
+      summary: "Any other file of the ledger. With `api.open`, it needs no token",
+      description: "A node also gives a tile to a submitter that signs with its ledger key.",
+      params: z.object({
+        file: text.describe("`policy`, `manifest.jsonld` or `YEAR/tile/…`, with plain slashes."),
+      }),
+      answer: text,
+      mediaType: "application/octet-stream",
+      refusals: ["SIGNATURE_REFUSED", "LEDGER_OFF", "LEDGER_LACKS"],
+    },
     events: {
       ...OF_SESSION,
       path: "/api/v1/sessions/:session/events",

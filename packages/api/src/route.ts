@@ -95,7 +95,7 @@ export const OPERATIONS_ROUTES = {
   ready: {
     ...OPEN,
     path: "/ready",
-    summary: "Whether work may be sent here, and why not",
+    summary: "Whether work may be sent here, and why not. Details that may name ids need a token",
     answer: ready,
     otherAnswers: { 503: notReady },
   },

@@ -1,7 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { createNodeClient } from "@quorate/api";
-import { askJson } from "@quorate/devkit";
 import { afterAll, expect, test } from "vitest";
 import { listen, saidBy, startWorld } from "./testing/fixtures.ts";
 
@@ -33,11 +32,9 @@ const SLOWLY = { timeout: 40_000, interval: 250 };
 /** `/ready` names each failing check once. */
 async function untilReasons(pattern: RegExp | null): Promise<void> {
   const reasons = async () => {
-    const answer = await askJson<{ reasons: string[] }>(
-      `${cluster.submitter.url}/ready`,
-      undefined,
-    );
-    return answer && (answer.reasons ?? []);
+    const { url, token } = cluster.submitter;
+    const answer = await fetch(`${url}/ready`, { headers: { authorization: `Bearer ${token}` } });
+    return Object(await answer.json()).reasons ?? [];
   };
   await expect.poll(reasons, SLOWLY).toEqual(pattern ? [expect.stringMatching(pattern)] : []);
 }

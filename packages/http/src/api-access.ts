@@ -84,6 +84,11 @@ function isPlainRead({ headers }: FastifyRequest): boolean {
   return !hasBody && !("upgrade" in headers);
 }
 
+/** Whether a request to an open route carries a valid token, and so may be told more. */
+export function hasValidToken(request: FastifyRequest, tokens: TokenSource): boolean {
+  return !(judgeToken(request, "read", tokens()) instanceof Refusal);
+}
+
 function judgeToken(
   request: FastifyRequest,
   access: ApiRole,

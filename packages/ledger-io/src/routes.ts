@@ -53,7 +53,8 @@ export function serveNoLedger(app: FastifyInstance): void {
     throw refuse("LEDGER_OFF");
   };
   app.get("/ledger/*", { config: OPEN }, refuseAll);
-  for (const { method, path } of Object.values(routes))
+  const views = Object.values(routes).filter(({ path }) => !path.startsWith("/ledger/"));
+  for (const { method, path } of views)
     app.route({ method, url: path, config: { access: "read" }, handler: refuseAll });
 }
 

@@ -6,7 +6,7 @@ import { findUnservedAddress, httpOrigin, isLoopback, type Presence } from "@quo
 import type { NodeSettings } from "@quorate/settings";
 import type { ApiAddress } from "../shell/find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
-import { fetchOwn } from "./own-api.ts";
+import { fetchOwn, fetchOwnReadiness, type OwnApi } from "./own-api.ts";
 import { askStorage } from "./storage.ts";
 
 const TIMEOUT_MS = 3_000;
@@ -123,14 +123,14 @@ export async function lookAtPorts(
 }
 
 /** Asks the running process for its storage growth and its current problems. */
-export async function askProcess(api: ApiAddress, nowMs: number): Promise<DoctorCheck[]> {
+export async function askProcess(api: OwnApi, nowMs: number): Promise<DoctorCheck[]> {
   return (await Promise.all([askStorage(api, nowMs), askProblems(api)])).flat();
 }
 
 /** The problems that the running process reports at `/ready`, one check each. */
-export async function askProblems(api: ApiAddress): Promise<DoctorCheck[]> {
+export async function askProblems(api: OwnApi): Promise<DoctorCheck[]> {
   const answer = await probe(async (signal) =>
-    problemList.parse(await (await fetchOwn(api, "/ready", { signal })).json()),
+    problemList.parse(await (await fetchOwnReadiness(api, signal)).json()),
   );
   const problems = answer.ok ? answer.value.problems : unknownProblems(new Error(answer.problem));
   if (problems.length === 0) return [check("problems", "ok", "the process reports no problems")];

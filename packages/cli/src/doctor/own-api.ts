@@ -1,4 +1,8 @@
-import { fetchTrusting, type ServerTrust } from "@quorate/http/trust";
+import { dirname, join } from "node:path";
+import { roleOfToken } from "@quorate/http/api-tokens";
+import { fetchTrusting, type ServerTrust, trustOnly } from "@quorate/http/trust";
+import { plainTextRefusal } from "@quorate/ports";
+import { readSecret, readSettingFile } from "@quorate/settings/setting-file";
 import { type ApiAddress, ownApiUrl } from "../shell/find-tokens.ts";
 
 /**
@@ -10,4 +14,28 @@ export const UNVERIFIED: ServerTrust = { rejectUnauthorized: false };
 /** Calls an open route of the process that a configuration describes. */
 export function fetchOwn(api: ApiAddress, path: string, init: RequestInit): Promise<Response> {
   return fetchTrusting(UNVERIFIED)(`${ownApiUrl(api)}${path}`, init);
+}
+
+export interface OwnApi extends ApiAddress {
+  readonly tokensFile: string;
+}
+
+/**
+ * Asks for `/ready` with the `read.token` beside the token file, which adds the details that name
+ * ids. If that token is missing or can't be sent safely, it asks without one.
+ */
+export async function fetchOwnReadiness(api: OwnApi, signal: AbortSignal): Promise<Response> {
+  const detailed = await fetchWithToken(api, signal).catch(() => null);
+  return detailed ?? (await fetchOwn(api, "/ready", { signal }));
+}
+
+async function fetchWithToken(api: OwnApi, signal: AbortSignal): Promise<Response | null> {
+  const url = `${ownApiUrl(api)}/ready`;
+  const token = readSecret(join(dirname(api.tokensFile), "read.token"), "token file");
+  const isSafe = plainTextRefusal("the token", url, process.env) === null;
+  if (!isSafe || roleOfToken(token) !== "read") return null;
+  const certificate = api.certFile && readSettingFile(api.certFile, "certificate file").text;
+  const send = certificate ? fetchTrusting(trustOnly(certificate)) : fetch;
+  const headers = { authorization: `Bearer ${token}` };
+  return await send(url, { headers, redirect: "error", signal });
 }

@@ -7,6 +7,7 @@ import {
   type SubmitterClient,
 } from "@quorate/api";
 import { roleOfToken } from "@quorate/http/api-tokens";
+import { fetchTrusting } from "@quorate/http/trust";
 import type { LedgerAccess } from "@quorate/ledger-io";
 import { readSecret } from "@quorate/settings/setting-file";
 import { CliError, usageError } from "./failure.ts";
@@ -53,7 +54,7 @@ export function submitterClientFrom(
   { isOptional = false } = {},
 ): SubmitterClient {
   return createSubmitterClient(
-    accessTo("submitter", flag ?? configuredUrl("submitter", isOptional), environment()),
+    trusting(accessTo("submitter", flag ?? configuredUrl("submitter", isOptional), environment())),
     "to use another submitter, give --submitter URL or set QUORATE_SUBMITTER",
   );
 }
@@ -67,7 +68,7 @@ export function submitterClientOfNode(nodeUrl: string): SubmitterClient | null {
   if (found === undefined) return null;
   const token = readToken(found.file);
   return roleOfToken(token) === found.role
-    ? createSubmitterClient({ url: found.url, token })
+    ? createSubmitterClient(trusting({ url: found.url, token }))
     : null;
 }
 
@@ -136,6 +137,12 @@ export function ledgerAccessTo(url: string): LedgerAccess {
     tls: trustFor(url, env),
     remedy: "Give --token-file with a read token of that server",
   };
+}
+
+/** Verifies a submitter by the certificate or CA that a configuration has for its URL. */
+function trusting(access: ApiAccess): ApiAccess {
+  const trust = trustFor(access.url, environment());
+  return trust === undefined ? access : { ...access, fetch: fetchTrusting(trust) };
 }
 
 function isSameUrl(one: string, other: string): boolean {
