@@ -10,7 +10,7 @@ import { ignoresRoles } from "../../../packages/cli/src/doctor/versions/known-fa
 import { namespacesUnfit } from "../../scenarios/lib/cluster/namespaces.ts";
 import { newDirectory, started } from "../world.ts";
 import { installPrograms, Machine } from "./machine.ts";
-import { makeNamespaces, type Network, shareLoopback } from "./network.ts";
+import { makeNamespaces, type Network, PROVIDERS, shareLoopback } from "./network.ts";
 import { type Block, type Mode, patternOf, readBlocks } from "./page.ts";
 
 const FOUNDERS = ["anna", "ben", "cleo", "dora"];
@@ -39,7 +39,7 @@ const [anvil, postgres] = await Promise.all([
 /** A network, and the URLs at which its machines reach the test's servers. */
 interface Site {
   readonly network: Network;
-  readonly rpcUrl: string;
+  readonly rpcUrls: readonly string[];
   readonly postgresUrl: string;
 }
 
@@ -49,8 +49,9 @@ async function siteFor(mode: Mode): Promise<Site> {
   const reason = isRefused ? `etcd ${version} is refused beyond loopback: use .ci/servers` : unfit;
   if (reason !== null) console.warn(`The machines share one network, because ${reason}`);
   const network = namespaces === null || isRefused ? shareLoopback(MACHINES) : namespaces;
-  const rpcUrl = await network.expose(anvil.rpcUrl);
-  return { network, rpcUrl, postgresUrl: await network.expose(postgres.url) };
+  const rpcUrls = await Promise.all(PROVIDERS.map((name) => network.expose(anvil.rpcUrl, name)));
+  const postgresUrl = await network.expose(`${postgres.url}?sslmode=disable`, "db.example");
+  return { network, rpcUrls, postgresUrl };
 }
 
 const accessKeyOf = (name: string): string => `access-key-of-${name}`;
@@ -104,16 +105,16 @@ class Parties {
   }
 
   async #type(name: string, { lines }: Block, expectedCode: number): Promise<string> {
-    const { rpcUrl, postgresUrl } = this.site;
+    const { rpcUrls, postgresUrl } = this.site;
     let said = "";
     for (const written of lines) {
       const line = written
         .replaceAll(/\b(anna|ben)\b/g, name)
         .replaceAll(/\b[A-Z]{4,}\b/g, (word) => this.words[word] ?? word)
-        .replace(/'postgres:\S+'/, postgresUrl)
+        .replace(/'postgres:\S+'/, `'${postgresUrl}'`)
         .replaceAll(
-          /https:\/\/(one|two|three)\.example/g,
-          (_, provider) => `${rpcUrl}/?${provider}=${accessKeyOf(name)}`,
+          /https:\/\/((one|two|three)\.example)/g,
+          (_, host, key) => `${rpcUrls[PROVIDERS.indexOf(host)]}/?${key}=${accessKeyOf(name)}`,
         );
       if (line.endsWith(" &")) {
         await this.machine(name).start(line.slice(0, -2));

@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { type LoggedProcess, locateEtcd, spawnLogged } from "@quorate/devkit";
 import { appCommand } from "@quorate/localcluster";
 import { onTestFinished } from "vitest";
-import type { Network } from "./network.ts";
+import { type Network, PROVIDERS } from "./network.ts";
 
 /** Makes a folder with the programs `quorate` and `etcd`, for a machine's PATH. */
 export async function installPrograms(folder: string): Promise<string> {
@@ -36,7 +36,9 @@ export class Machine {
     this.#directory = join(parent, name);
     this.#network = network;
     const path = [programs, dirname(process.execPath), "/usr/bin", "/bin"];
-    this.#env = { PATH: path.join(delimiter), HOME: this.#directory };
+    // Anvil has no TLS. The submitter and etcd are not listed, so they must have it.
+    const plainHosts = { QUORATE_PLAIN_HOSTS: PROVIDERS.join() };
+    this.#env = { PATH: path.join(delimiter), HOME: this.#directory, ...plainHosts };
     mkdirSync(this.#directory, { recursive: true });
   }
 

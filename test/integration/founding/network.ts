@@ -12,8 +12,12 @@ export interface Network {
   /** Replaces the manual's addresses in a command, if they do not exist on this network. */
   adapt(line: string): string;
   /** Lets the machines reach a server of the test's process. Returns the URL that they must use. */
-  expose(url: string): Promise<string>;
+  expose(url: string, name: ServerName): Promise<string>;
 }
+
+/** The manual's chain providers and its database, which all run in the test's process. */
+export const PROVIDERS = ["one.example", "two.example", "three.example"] as const;
+type ServerName = (typeof PROVIDERS)[number] | "db.example";
 
 /** A private range that differs between processes, and from the ranges of the scenarios. */
 const SUBNET = `10.${100 + (process.pid % 100)}.3`;
@@ -31,7 +35,7 @@ export function makeNamespaces(machines: readonly string[], directory: string): 
   ip(`link add ${uplink} up type veth peer name uplink netns ${hub}`);
   ip(`addr add ${GATEWAY}/24 dev ${uplink}`);
   ip(`-n ${hub} link set uplink master switch up`);
-  const hosts = ["127.0.0.1 localhost"];
+  const hosts = ["127.0.0.1 localhost", `${GATEWAY} ${PROVIDERS.join(" ")} db.example`];
   for (const [index, machine] of machines.entries()) {
     const namespace = namespaceOf(machine);
     const address = `${SUBNET}.${10 + index}`;
@@ -49,9 +53,9 @@ export function makeNamespaces(machines: readonly string[], directory: string): 
   return {
     enter: (machine) => [IP, "netns", "exec", namespaceOf(machine), ...withHosts],
     adapt: (line) => line,
-    async expose(url) {
+    async expose(url, name) {
       const relay = await openRelay({ atEnd: (end) => void undo.push(end) }, GATEWAY, () => url);
-      return url.replace(new URL(url).host, new URL(relay.url).host);
+      return url.replace(new URL(url).host, `${name}:${new URL(relay.url).port}`);
     },
   };
 }

@@ -19,7 +19,7 @@ import {
   writeCertificates,
 } from "./etcd-credentials.ts";
 
-export const ROLES_NOT_ENFORCED =
+const ROLES_NOT_ENFORCED =
   "this release of etcd does not enforce the trustees' roles (CVE-2026-33343): upgrade to 3.5.36, 3.6.14, 3.7.5 or later";
 
 const INPUTS = {

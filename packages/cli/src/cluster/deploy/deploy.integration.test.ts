@@ -47,7 +47,7 @@ beforeAll(async () => {
 });
 
 const create = (name: string, ...flags: readonly string[]) =>
-  done("cluster", "create", "-t", "3", "--rpc", anvil.rpcUrl, "--out", at(name), ...flags);
+  done("cluster", "create", "--rpc", anvil.rpcUrl, "--out", at(name), ...flags);
 const createBft = (name: string, ...flags: readonly string[]) =>
   create(name, "--trustees", "4", "--order", "trustees", ...flags);
 
