@@ -4,6 +4,7 @@ import { parseNodeId } from "@quorate/core";
 import { toolDependencies } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
 import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
+import { ETCD_UPGRADE } from "../../doctor/versions/known-faults.ts";
 import { command, flagOr, toggle, type ValuesOf } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
@@ -18,9 +19,7 @@ import {
   ROOT_PASSWORD_FILE,
   writeCertificates,
 } from "./etcd-credentials.ts";
-
-const ROLES_NOT_ENFORCED =
-  "this release of etcd does not enforce the trustees' roles (CVE-2026-33343): upgrade to 3.5.36, 3.6.14, 3.7.5 or later";
+import { whyRolesRefused, whyVersionRefused } from "./etcd-roles.ts";
 
 const INPUTS = {
   directory: DIRECTORY,
@@ -61,6 +60,9 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   refuseUnfitNames([...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke]);
   if (certificates === true && revoke.length > 0)
     throw usageError("--revoke needs to connect to etcd: leave --certificates out");
+  // Locking a trustee out must not wait for an upgrade of etcd.
+  if (certificates !== true && revoke.length === 0)
+    refuseEtcd(await whyVersionRefused(settings.etcd));
   const authorities = join(directory, AUTHORITIES);
   const isIssuer = certificates === true || existsSync(authorities);
   const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
@@ -81,7 +83,7 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
     out.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
   const unknown = revoke.filter((name) => !revoked.includes(name));
   if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
-  if (!rolesHold) out.warn(ROLES_NOT_ENFORCED);
+  refuseEtcd(whyRolesRefused(settings.etcd, rolesHold));
   if (settings.etcd.certFile === undefined)
     out.warn("etcd does not require client certificates: see --certificates");
   else if (!isIssuer && also.length > 0)
@@ -91,6 +93,10 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   out.note(
     `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
   );
+}
+
+function refuseEtcd(why: string | null): void {
+  if (why !== null) throw new CliError(`${why}. On each of etcd's machines, ${ETCD_UPGRADE}`);
 }
 
 /** @throws CliError if a trustee's name is reserved in etcd, or in the cluster's directory */

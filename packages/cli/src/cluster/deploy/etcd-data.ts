@@ -4,16 +4,17 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { remedyFor } from "@quorate/api/internal";
 import { hostOf, type NodeId } from "@quorate/core";
-import { isLoopback, StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/ports";
 import { withClusterStore } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { findMemberFaults } from "../../doctor/etcd-look.ts";
-import { askEtcdVersions, ETCD_UPGRADE, ignoresRoles } from "../../doctor/versions/known-faults.ts";
+import { ETCD_UPGRADE } from "../../doctor/versions/known-faults.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError } from "../../shell/failure.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { whyRolesRefused, whyVersionRefused } from "../create/etcd-roles.ts";
 import { anotherCluster, writeFirstCharter } from "../create/init.ts";
 import { createUsers } from "../create/secure-etcd.ts";
 import type { EtcdDeployment } from "./deployment.ts";
@@ -23,22 +24,14 @@ import { outcomesOf, type Step } from "./step.ts";
 /**
  * Creates etcd's users, once. Setting the passwords again would end the logins of running
  * processes, and would need the root password, which the operator keeps offline.
- *
- * Every run refuses an etcd that ignores roles, unless it is on loopback, where one party runs all
- * processes.
+ * Every run checks etcd's version.
  */
 export async function ensureUsers(cluster: EtcdDeployment): Promise<Step> {
   const { done, waiting } = outcomesOf("etcd users");
   const created = done([...cluster.configs.keys()].join(", "));
-  const needsRoles = readMembers(cluster).some(({ host }) => !isLoopback(host));
-  const refuse = (etcd: string): Step =>
-    waiting(
-      `${etcd} ignores roles (CVE-2026-33343), so any trustee could overwrite a decided result`,
-      `On each of etcd's machines, ${ETCD_UPGRADE}`,
-    );
-  const versions = needsRoles ? await askEtcdVersions(cluster.settings.etcd) : [];
-  const faulty = versions.find(({ version }) => ignoresRoles(version));
-  if (faulty !== undefined) return refuse(`etcd ${faulty.version} at ${faulty.host}`);
+  const refuse = (why: string): Step => waiting(why, `On each of etcd's machines, ${ETCD_UPGRADE}`);
+  const versionRefusal = await whyVersionRefused(cluster.settings.etcd);
+  if (versionRefusal !== null) return refuse(versionRefusal);
   // The submitter's configuration is the last one to get its user.
   if (cluster.settings.etcd.userName !== undefined) return created;
   try {
@@ -49,8 +42,8 @@ export async function ensureUsers(cluster: EtcdDeployment): Promise<Step> {
         "Have all nodes stopped, and stop the submitter. The nodes get their passwords when they join with cluster.json.",
       );
     const { rolesHold } = await createUsers(cluster.directory, cluster);
-    // A member that was still starting has told no version.
-    return needsRoles && !rolesHold ? refuse("etcd") : created;
+    const rolesRefusal = whyRolesRefused(cluster.settings.etcd, rolesHold);
+    return rolesRefusal === null ? created : refuse(rolesRefusal);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     return waiting(error.message, actionFor(error, cluster));

@@ -264,4 +264,10 @@ it("an etcd that ignores roles is refused beyond loopback, also if it has its us
   expect(stdout).toMatch(/^etcd users +waiting +etcd 3\.5\.27 at .* ignores roles/m);
   expect(stderr).toContain("upgrade to 3.5.36");
   expect(textOf("prod/cluster.json")).toBe(before);
+
+  fs.rmSync(at("prod/ben/etcd.password"));
+  const files = filesOfProd();
+  const secured = await quorate("cluster", "secure-etcd", at("prod"));
+  expect(secured).toEqual(failure(1, "ignores roles"));
+  expect(filesOfProd()).toEqual(files);
 });

@@ -58,7 +58,9 @@ export async function checkEtcdVersions(etcd: NodeSettings["etcd"]): Promise<Doc
   if (faulty.length === 0) return [check("etcd version", "ok", list(members))];
   const detail = `${list(faulty)}, in which a trustee can bypass its role's permissions`;
   const isRefused = faulty.some(({ version }) => ignoresRoles(version));
-  const note = isRefused ? ". Beyond loopback, `cluster deploy` refuses such a release" : "";
+  const note = isRefused
+    ? ". Beyond loopback, `cluster deploy` and `cluster secure-etcd` refuse such a release"
+    : "";
   return [check("etcd version", "warn", `${detail}${note}`, ETCD_UPGRADE)];
 }
 
