@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { systemClock } from "@quorate/telemetry";
 import { command, flag, repeated, type ValuesOf } from "./shell/command.ts";
 import { diagnose } from "./doctor/diagnose.ts";
-import { withFormerNames } from "./doctor/versions/former-names.ts";
 import { reportChecks } from "./doctor/report.ts";
 import { CliError, usageError } from "./shell/failure.ts";
 import { findConfigFile, isBridgeFile } from "./shell/find-tokens.ts";
@@ -61,7 +60,7 @@ async function run(
   const given = { file, set, env: process.env, kind };
   const clock = systemClock();
   const checks = (await diagnoseBridge(given, clock)) ?? (await diagnose(given, clock));
-  return reportChecks(checks, out, withFormerNames(checks));
+  return reportChecks(checks, out);
 }
 
 export const COMMANDS = { doctor };

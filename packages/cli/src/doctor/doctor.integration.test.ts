@@ -53,17 +53,6 @@ it("finds nothing wrong with a running node, nor with a running submitter", asyn
   );
 });
 
-it("lists a renamed check under both names in JSON, and once in the text", async () => {
-  for (const { configFile } of [node(1), submitter]) {
-    const { checks } = JSON.parse((await quorate("doctor", "-c", configFile, "--json")).stdout);
-    const [present, former] = checks.filter(({ name }) => name.includes("charters"));
-    expect(present).toMatchObject({ name: "charters file", level: "ok" });
-    expect(former).toEqual({ ...present, name: "file of charters" });
-  }
-  const { stdout } = await quorate("doctor", "-c", submitter.configFile);
-  expect(stdout.match(/^(charters file|file of charters)/gm)).toEqual(["charters file"]);
-});
-
 it("finds the number of etcd's members that a node and a submitter have stored", async () => {
   for (const { configFile } of [node(1), submitter]) {
     const chartersFile = join(configFile, "../charters.json");
@@ -156,6 +145,13 @@ it("names an RPC endpoint that is on another chain", async () => {
   const { failed } = await ofSubmitter(`chain.rpcUrls=${servers.anvil.rpcUrl},${other.rpcUrl}`);
   await other.stop();
   expect(failed).toEqual(only(new RegExp(`^fail rpc 127.0.0.1:${other.port}: .*4242`)));
+});
+
+it("fails a node whose only provider is remote, unless it is the trustee's own", async () => {
+  // This address is not a loopback address, and still leads to the test's Anvil.
+  const remote = `chain.rpcUrls=${servers.anvil.rpcUrl.replace("127.0.0.1", "0.0.0.0")}`;
+  expect((await ofNode(remote)).failed).toEqual(only(/^fail providers: .*only one provider/));
+  expect((await ofNode(remote, "chain.quorum=1")).failed).toEqual([]);
 });
 
 it("names a node's endpoint that serves no logs", async () => {

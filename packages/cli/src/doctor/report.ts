@@ -5,14 +5,9 @@ import type { DoctorCheck } from "./check.ts";
 
 /**
  * Prints the checks and a summary line.
- * @param inJson the checks that `--json` lists, if they differ from those in the text
  * @returns the exit code, which is 0 unless a check failed
  */
-export function reportChecks(
-  checks: readonly DoctorCheck[],
-  out: Output,
-  inJson: readonly DoctorCheck[] = checks,
-): number {
+export function reportChecks(checks: readonly DoctorCheck[], out: Output): number {
   const count = (level: DoctorCheck["level"]) => checks.filter((c) => c.level === level).length;
   const ok = count("fail") === 0;
   const { good, warn, bad, dim } = out.dataStyle;
@@ -22,6 +17,6 @@ export function reportChecks(
   ]);
   const sum = `${count("ok")} ok, ${count("warn")} with warnings, ${count("fail")} failed`;
   const text = `${table(["CHECK", "", "DETAIL"], rows, dim)}\n\n${(ok ? good : bad)(sum)}`;
-  out.answer({ ok, checks: inJson }, text);
+  out.answer({ ok, checks }, text);
   return exitCodeIf(ok);
 }

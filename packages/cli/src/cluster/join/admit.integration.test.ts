@@ -13,7 +13,7 @@ import { publishClusterFile } from "./publish.ts";
 // A cluster in etcd mode, under TLS. No node runs.
 
 const SECRETS = ["etcd.password", "etcd.key", "submitter.token"];
-const SUBMITTER_URL = "https://submitter.example/";
+const SUBMITTER_URL = `https://127.0.0.1:${await freePort()}/`;
 const at = useScratch();
 const textOf = (...path: string[]): string => fs.readFileSync(at(...path), "utf8").trim();
 let rpcUrl = "";

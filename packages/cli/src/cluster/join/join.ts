@@ -26,7 +26,6 @@ import { InvalidArgumentError } from "commander";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
 import { diagnose } from "../../doctor/diagnose.ts";
 import { reportChecks } from "../../doctor/report.ts";
-import { withFormerNames } from "../../doctor/versions/former-names.ts";
 import { argument, command, flag, required, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { configFileOf } from "../../shell/config/process-config.ts";
@@ -275,7 +274,7 @@ async function report(
   ].join("\n");
   const answer: Output["answer"] = (document, table) =>
     out.answer({ ...summary, ...Object(document) }, `${head}\n\n${table}`);
-  const code = reportChecks(checks, { ...out, answer }, withFormerNames(checks));
+  const code = reportChecks(checks, { ...out, answer });
 
   if (plan.use === "started")
     out.warn(
