@@ -128,6 +128,17 @@ test("differing endpoints and a wrong address are errors, not answers", async ()
   expect(await one.ask("--contract", empty)).toEqual(failure(1, empty));
 });
 
+test("a sole provider beyond loopback is believed only with --own-endpoint", async () => {
+  const { ask, read, record, mine, rpcUrl } = await chainWithRecorder();
+  await record(42n);
+  await mine(2);
+  // This address reaches the test's Anvil, and does not count as loopback.
+  const far = `http://0.0.0.0:${new URL(rpcUrl).port}`;
+  for (const urls of [far, `${far}/key-1,${far}/key-2`])
+    expect(await ask("--rpc", urls)).toEqual(failure(2, "could invent a result"));
+  expect(await read("--rpc", far, "--own-endpoint")).toMatchObject({ code: 0, value: "42" });
+});
+
 test.each([
   ["tx-1 --cluster-id dev", "give all of"],
   ["tx-1 --cluster-id dev --config node.json", "leave out"],

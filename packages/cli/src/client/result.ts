@@ -6,13 +6,14 @@ import {
   type EvmAddress,
   formatValue,
   formatValueHex,
+  hostOf,
   parseClusterId,
   parseEvmAddress,
   recordKeyOf,
   type TxId,
 } from "@quorate/core";
 import { ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
-import type { FullChain } from "@quorate/ports/internal";
+import { type FullChain, lacksSecondProvider } from "@quorate/ports/internal";
 import { toolDependencies } from "@quorate/provision";
 import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.ts";
@@ -40,6 +41,10 @@ const PLACE = {
     "--rpc <urls>",
     "EVM endpoints, separated by commas; of several, two must agree",
     httpUrls,
+  ),
+  ownEndpoint: toggle(
+    "--own-endpoint",
+    "trust a sole provider, because it is a chain node that you run",
   ),
   contract: flag("--contract <address>", "the cluster's recorder", parsedBy(parseEvmAddress)),
   clusterId: flag("--cluster-id <id>", "the cluster's name", parsedBy(parseClusterId)),
@@ -80,7 +85,7 @@ const result = command({
   },
   examples: [
     "quorate result tx-1 --wait",
-    "quorate result tx-1 --rpc https://… --contract 0x… --cluster-id my-cluster",
+    "quorate result tx-1 --rpc https://a.example,https://b.example --contract 0x… --cluster-id my-cluster",
     "quorate result tx-1 --config node.json --json | jq -r .value",
   ],
   notes: `It needs no node and no token. Without --contract it reads a configuration, or that of \`dev up\`.
@@ -192,9 +197,12 @@ async function readResult(chain: FullChain, place: Place, txId: TxId): Promise<R
 }
 
 async function findPlace(given: ValuesOf<typeof PLACE>, context: CommandContext): Promise<Place> {
-  const { rpc, contract, clusterId, finality } = given;
+  const { rpc, contract, clusterId, finality, ownEndpoint } = given;
   if (contract === undefined && clusterId === undefined) {
     const { chain, ...settings } = settingsIn(given.config ?? (await findConfig(context)));
+    // A configuration's trust in its own endpoint does not pass to those of --rpc.
+    const isTrusted = ownEndpoint ?? (rpc === undefined && chain.quorum === 1);
+    if (!isTrusted) requireSecondProvider(rpc ?? chain.rpcUrls);
     return {
       ...chain,
       clusterId: settings.clusterId,
@@ -206,6 +214,7 @@ async function findPlace(given: ValuesOf<typeof PLACE>, context: CommandContext)
     throw usageError("--config names the cluster already: leave out --contract and --cluster-id");
   if (rpc === undefined || contract === undefined || clusterId === undefined)
     throw usageError("give all of --rpc, --contract and --cluster-id");
+  if (!ownEndpoint) requireSecondProvider(rpc);
   const chainId = await chainIdAt(rpc);
   const usual = (await isDevelopmentChain(chainId, rpc)) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
   return {
@@ -216,6 +225,14 @@ async function findPlace(given: ValuesOf<typeof PLACE>, context: CommandContext)
     finality: modeOf(finality ?? usual),
     timeoutMs: TIMEOUT_MS,
   };
+}
+
+/** Scripts pay on this command's exit code, so one provider must not decide it. */
+function requireSecondProvider(rpcUrls: readonly string[]): void {
+  if (!lacksSecondProvider(rpcUrls)) return;
+  throw usageError(
+    `${hostOf(rpcUrls[0] ?? "")} is the only provider of chain endpoints, so it could invent a result. Give --rpc the URLs of two or more providers. If it is a chain node that you run, add --own-endpoint`,
+  );
 }
 
 async function findConfig({ findDevCluster }: CommandContext): Promise<string> {
