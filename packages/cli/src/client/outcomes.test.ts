@@ -56,12 +56,12 @@ test("outcomes are printed as a table, or as JSON Lines with all their fields", 
   expect(asked).toEqual([null, "c0"]);
 });
 
-test("a forgery and an unknown id are shown", async () => {
+test("a forgery and an unknown id are shown, and the forgery fails the command", async () => {
   const entry = { ...RESULT, txId: null, forged: true };
   const { words } = await serveFeed(() => ({ outcomes: [entry] }));
   const screen: string[] = [];
   const show = (line: string): void => void screen.push(line);
-  await run(words, { ...recordingTerminal(), data: show, note: show });
+  expect(await run(words, { ...recordingTerminal(), data: show, note: show })).toBe(1);
   expect(screen).toEqual([
     expect.stringContaining(`FORGED result  ${KEY}`),
     expect.stringContaining("Do not act on its result"),

@@ -1,7 +1,7 @@
 import { ApiError, type OutcomeEntry } from "@quorate/api";
 import { nodeClientFrom } from "../shell/clients.ts";
 import { command, flag, toggle, type ValuesOf } from "../shell/command.ts";
-import { usageError } from "../shell/failure.ts";
+import { exitCodeIf, usageError } from "../shell/failure.ts";
 import { NODE } from "../shell/options.ts";
 import { streamingTable } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
@@ -29,10 +29,11 @@ const outcomes = command({
 never changes at that node. A cursor is valid only at the node that gave it out.
 Use it to keep an application up to date. "quorate export" is for reports: it reads the whole
 history from the ledger or the submitter, lists no aborts, and can't follow.
-Without --follow it ends when the node has caught up, or with exit code 1 if the feed is stalled.`,
+Without --follow it ends when the node has caught up, or with exit code 1 if the feed is stalled.
+The exit code is also 1 if it has listed a forged outcome.`,
   run: async (given, out) => {
     try {
-      await print(read(given, out), out);
+      return await print(read(given, out), out);
     } catch (error) {
       const isMalformed = error instanceof ApiError && error.code === "CURSOR_INVALID";
       if (!isMalformed) throw error;
@@ -62,20 +63,24 @@ function read(
   return client.outcomes({ after, retryMs: Number.POSITIVE_INFINITY, onRetry });
 }
 
-async function print(feed: AsyncIterable<OutcomeEntry>, out: Output): Promise<void> {
+/** @returns the exit code */
+async function print(feed: AsyncIterable<OutcomeEntry>, out: Output): Promise<number> {
   const linesOf = streamingTable(COLUMNS, out.dataStyle.bold);
   let count = 0;
+  let hasForgery = false;
   for await (const outcome of feed) {
     out.data(out.json ? JSON.stringify(outcome) : linesOf(cellsOf(outcome)));
     count++;
+    hasForgery ||= outcome.forged;
     if (outcome.forged)
       out.warn(
         `${outcome.txId ?? outcome.key} has both a record and a final abort, so trustees' keys were misused. Do not act on its ${outcome.kind}, and tell the operator`,
       );
     await out.flush?.();
-    if (out.isClosed?.()) return;
+    if (out.isClosed?.()) return exitCodeIf(!hasForgery);
   }
   if (!out.json) out.note(`outcomes: ${count}`);
+  return exitCodeIf(!hasForgery);
 }
 
 function cellsOf(outcome: OutcomeEntry): readonly string[] {
