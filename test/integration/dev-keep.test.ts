@@ -54,7 +54,7 @@ for (const order of ["etcd", "trustees"])
 
 test("a refused --keep loses nothing, and only dev clean deletes a cluster", SLOW, async () => {
   const { quorate, up } = await inNewDirectory();
-  const flags = "--order=trustees --trustees=1 --threshold=1";
+  const flags = "--order=trustees --trustees=1 --threshold=1 --deadline-ms=1m";
   const first = await up(flags);
   expect(first.stderr).toContain("starting a new cluster");
   // The chain is saved even so.
@@ -64,6 +64,7 @@ test("a refused --keep loses nothing, and only dev clean deletes a cluster", SLO
   await quorate("dev down");
 
   await expect(up("--keep --order=etcd")).rejects.toThrow("made with --order trustees, not etcd");
+  await expect(up("--keep --deadline-ms=1h")).rejects.toThrow("--deadline-ms 60000, not 3600000");
   const { port } = new URL(first.chain.rpcUrl);
   const other = createServer().listen(Number(port), "127.0.0.1");
   await once(other, "listening");

@@ -8,6 +8,7 @@ import {
   type ClusterShape,
   findResumable,
   requireSamePlace,
+  requireSameRules,
   shapeOf,
   unsavedSeconds,
 } from "./last-run.ts";
@@ -118,6 +119,7 @@ export const up = command({
       ...rulesProblems({ ...DEFAULT_RULES, ...rules }),
     ];
     if (problems.length > 0) throw usageErrors(problems);
+    if (last !== null) requireSameRules(last, rules);
     // Do these steps before the state file is replaced, so that the last cluster can be resumed
     // after a failure, and before detaching, so that the user sees their progress.
     const ports = await choosePorts(last === null ? basePort : ANY_PORTS, shape.trustees);
@@ -131,10 +133,6 @@ export const up = command({
       (signal) => ensureServersOf(shape.order, out, signal, { withAnvil }),
     );
     out.note(last === null ? await anewNotice(dir, keep === true) : await resumeNotice(last));
-    if (last !== null && Object.keys(rules).length > 0)
-      out.note(
-        "warning: a resumed cluster keeps its rules. Change them with `trustee rules` and `dev approve`",
-      );
 
     const options = { dir, shape, rules, last, place: { ...ports, chain } };
     const tell = (summary: DevSummary) => {

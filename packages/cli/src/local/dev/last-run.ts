@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { precharterMessage, type ValueBits, valueBitsOf } from "@quorate/core";
+import { precharterMessage, type Rules, type ValueBits, valueBitsOf } from "@quorate/core";
 import { listenProblem } from "@quorate/devkit";
+import { loadCharter } from "@quorate/files";
 import type { LocalServers } from "@quorate/localcluster";
 import { portsFrom } from "@quorate/provision";
 import { CliError, usageError } from "../../shell/failure.ts";
@@ -120,6 +121,19 @@ export function requireSamePlace(
     if (asked[name] !== undefined && !fits[name])
       throw usageError(
         `the last cluster was not made with this ${flagOf(name)}: leave it out to resume the cluster. ${BEGIN_ANEW}`,
+      );
+}
+
+/** @throws CliError if a flag asks for rules other than those that the cluster was made with */
+export function requireSameRules({ directory }: DevSummary, asked: Partial<Rules>): void {
+  if (Object.keys(asked).length === 0) return;
+  const first = loadCharter(join(directory, "cluster", "charter.json"));
+  if (!first.ok) throw new CliError(first.error);
+  const { rules } = first.value.charter;
+  for (const name of ["policy", "settleMs", "deadlineMs"] as const)
+    if (asked[name] !== undefined && asked[name] !== rules[name])
+      throw usageError(
+        `the last cluster was made with ${flagOf(name)} ${rules[name]}, not ${asked[name]}: leave ${flagOf(name)} out to resume it, and change its rules with \`trustee rules\` and \`dev approve\`. ${BEGIN_ANEW}`,
       );
 }
 
