@@ -209,4 +209,18 @@ export async function playVotes({
   // Whole, for it is the one to be funded.
   await page.locator("#submitter .facts").getByText(cluster.submitterAddress).waitFor();
   await inspect("7-submitter");
+
+  say("without TLS on another machine, it sends a token only after consent");
+  // The browser sets this flag for such a page. The test's nodes are on loopback.
+  await page.addInitScript("Object.defineProperty(window, 'isSecureContext', { value: false })");
+  await page.goto(node.url);
+  await page.getByRole("button", { name: "Forget token" }).click();
+  await page.goto("about:blank");
+  await page.goto(node.pageUrl);
+  await page.getByRole("textbox", { name: "Token" }).fill(node.token);
+  await page.keyboard.press("Enter");
+  assert.equal(await page.evaluate("sessionStorage.length"), 0, "it has kept no token");
+  await page.getByRole("checkbox", { name: "I trust that network" }).check();
+  await page.getByRole("button", { name: "Use it in this tab" }).click();
+  await page.locator("[data-trustee]").nth(4).waitFor();
 }

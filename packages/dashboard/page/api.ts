@@ -14,12 +14,13 @@ export const token = {
 
 /**
  * Stores the token from a `#token=…` link, and removes it from the address bar. Links carry it in
- * the URL fragment, which browsers never send to a server.
+ * the URL fragment, which browsers never send to a server. A page without TLS on another machine
+ * drops the token, and asks before it sends one.
  */
 export function takeLinkedToken(): boolean {
   const linked = /^#token=([\w-]+)$/.exec(location.hash)?.[1];
   if (linked === undefined) return false;
-  token.set(linked);
+  if (isSecureContext) token.set(linked);
   history.replaceState(null, "", location.pathname);
   return true;
 }

@@ -240,6 +240,11 @@ function TokenForm({ problem, onToken }: { problem: ApiError; onToken: () => voi
           onInput={(event) => setText(event.currentTarget.value)}
         />
       </label>
+      {!isSecureContext && (
+        <label>
+          <input type="checkbox" required /> This page has no TLS, so the token will cross the network in plain text. I trust that network.
+        </label>
+      )}
       <button type="submit">Use it in this tab</button>
       <p class="note">
         One is in <code>read.token</code>, in the directory of this node or submitter.
