@@ -171,6 +171,11 @@ async function deployWithEtcd(parties: Parties, blocks: readonly Block[]): Promi
   return done;
 }
 
+function expectServersRunning(parties: Parties): void {
+  for (const name of MACHINES)
+    for (const server of parties.machine(name).running) expect(server.exit(), name).toBeNull();
+}
+
 function expectNoSecretSent(parties: Parties): void {
   const files = MACHINES.flatMap((name) =>
     globSync(parties.machine(name).at("**/*.{key,token,password}")),
@@ -225,6 +230,7 @@ test.each<Mode>(["etcd", "BFT"])(
     expect(typed).toHaveLength(mode === "etcd" ? 19 : 14);
 
     for (const name of FOUNDERS) await parties.until(name, "status", "4 of 4 trustees are online");
+    expectServersRunning(parties);
     await parties.play(vote);
     await parties.until("anna", "export", "tx-1");
     const [history] = await parties.play(readHistory);
@@ -260,8 +266,7 @@ test.each<Mode>(["etcd", "BFT"])(
     await parties.play({ ...secondVote, shown: [] }, { names: voters });
     await parties.until("frida", "export", "tx-2");
 
-    for (const name of MACHINES)
-      for (const server of parties.machine(name).running) expect(server.exit(), name).toBeNull();
+    expectServersRunning(parties);
     expect([...parties.unplayed]).toEqual([]);
     expectNoSecretSent(parties);
   },

@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { createServer } from "node:https";
+import { relative } from "node:path";
 import { unwrap } from "@quorate/core";
 import { askRpc, freePort, startAnvil, startEtcd, stopAll } from "@quorate/devkit";
 import { clusterFingerprint, loadClusterFile, parseClusterFile } from "@quorate/files/internal";
@@ -27,12 +28,14 @@ const DAY_MS = 86_400_000;
 const at = useScratch();
 const textOf = (path: string): string => fs.readFileSync(at(path), "utf8");
 const certificate = () => new X509Certificate(textOf("prod/submitter/api.pem"));
-const deploy = (...flags: string[]) => quorate("cluster", "deploy", at("prod"), ...flags);
+/** The directory is relative, as operators type it. */
+const deployCommand = () => ["cluster", "deploy", relative(".", at("prod"))];
+const deploy = (...flags: string[]) => quorate(...deployCommand(), ...flags);
 let rpcUrl = "";
 let port = 0;
 
 async function fingerprintAfter(...flags: string[]): Promise<string> {
-  return JSON.parse(await done("cluster", "deploy", at("prod"), "--json", ...flags)).fingerprint;
+  return JSON.parse(await done(...deployCommand(), "--json", ...flags)).fingerprint;
 }
 
 /** Returns Anna's configuration. */

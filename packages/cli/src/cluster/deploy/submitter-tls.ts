@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { chmod } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { openAuthority } from "@quorate/pki";
 import {
   isLoopback,
@@ -165,7 +165,7 @@ export async function ensureHttps(
       );
     // With --ledger-url, only the old certificate still knows the standby's host.
     const former = readHosts(directory).filter((host) => !hosts.includes(host));
-    await authority.issue(path, { hosts: [...hosts, ...former] });
+    await authority.issue(resolve(path), { hosts: [...hosts, ...former] });
   }
   await updateConfig(submitterFile, "api", API_FILES);
   for (const file of cluster.nodeFiles) {
