@@ -1,7 +1,12 @@
 import { isRecord } from "@quorate/core";
+import { BlockSpan } from "@quorate/core/internal";
 import type { AbortOptions, Clock } from "@quorate/ports";
+import { encodeEventTopics } from "viem";
 import { blockUpTo, heightOf, receiptIn, transactionsOf } from "../logs/blocks.ts";
 import { listLogs } from "../logs/list-logs.ts";
+import { pageLogs } from "../logs/log-pages.ts";
+import type { LogFilter } from "../logs/log-shapes.ts";
+import { recorderAbi as abi } from "../recorder/recorder.generated.ts";
 import { requireBlock } from "../rpc/common-reads.ts";
 import {
   createRpcEndpoint,
@@ -11,7 +16,7 @@ import {
   withOptions,
 } from "../rpc/json-rpc.ts";
 import { isPruned, isRateLimited } from "../rpc/rpc-errors.ts";
-import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import { quantity, readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import { blockByNumber } from "./chain-reads.ts";
 
 /** The contract that each chain of the OP Stack has from its first block on. */
@@ -19,6 +24,16 @@ const OP_STACK_L1_BLOCK = "0x4200000000000000000000000000000000000015";
 /** Providers' common limits on the block range of `eth_getLogs`, widest first. */
 const SPANS = [1_000n, 100n, 10n] as const;
 const RESPONSE_BYTES_MAX = 16 * 1_048_576;
+/** Bounds the search for a deployment to about ten seconds at a remote provider. */
+const SEARCH = { firstBlocks: 100_000, blocksMax: 1_000_000, pagesMax: 80 };
+const DEPLOYMENT_TOPICS = encodeEventTopics({ abi, eventName: "Advanced", args: { epoch: 1n } });
+
+export interface DeploymentSearch {
+  /** False if the search gave up, because the endpoint serves too few blocks in a request. */
+  readonly isFound: boolean;
+  /** The deployment's block, or else the oldest block that was searched. */
+  readonly block: bigint;
+}
 
 /**
  * Tests what one endpoint really serves, for `doctor`. A pruned endpoint may return an empty list
@@ -80,25 +95,25 @@ export class LogProbe {
   }
 
   /**
-   * Reads the recorder's event that activated its current charter (trustee set). It is the oldest
-   * event whose block can be derived from the contract's state.
-   * @returns the event's block
+   * Reads the event of the recorder's deployment, which is its oldest. The contract's state tells
+   * only when its current charter began, so after a change of charter the event must be searched.
+   * @throws RpcFailure if the endpoint does not serve it
    */
-  async readCharterEvent(recorder: string, newest: bigint): Promise<bigint> {
-    // Neither recorder contract's layout can change, and both keep `_since` in bits 64 to 127 of
-    // the first storage slot.
-    const slot = await this.#call("eth_getStorageAt", [recorder, "0x0", "latest"]);
-    const sinceSeconds = BigInt.asUintN(64, readQuantity(slot, "storage") >> 64n);
-    const from = await this.#firstBlockFrom(sinceSeconds, 0n, newest);
-    // Several blocks may have the same timestamp, so try each of them.
-    for (let block = from; block <= newest; block++) {
-      if ((await this.#timeOf(block)) !== sinceSeconds) break;
-      if ((await this.countLogs(recorder, block, block)) > 0) return block;
+  async readDeployment(recorder: string, newest: bigint): Promise<DeploymentSearch> {
+    // Neither recorder contract's layout can change. Both keep `_epoch` in bits 0 to 63 of the first
+    // storage slot, and `_since` in the next 64.
+    const answer = await this.#call("eth_getStorageAt", [recorder, "0x0", "latest"]);
+    const slot = readQuantity(answer, "storage");
+    const changed = await this.#readEventAt(recorder, BigInt.asUintN(64, slot >> 64n), newest);
+    if (BigInt.asUintN(64, slot) === 1n) return { isFound: true, block: changed };
+    const filter = { address: recorder, topics: DEPLOYMENT_TOPICS };
+    const created = await this.#firstBlockWithCode(recorder, 0n, changed);
+    if (created !== null) {
+      const range = { from: Number(created), to: Number(created) };
+      if ((await listLogs(this.#call, filter, range)).length > 0)
+        return { isFound: true, block: created };
     }
-    throw new RpcFailure(
-      "error",
-      `the endpoint does not return the contract's event near block ${from}`,
-    );
+    return await this.#searchBack(filter, changed);
   }
 
   /** Roughly how many blocks the endpoint serves in one `eth_getLogs`, up to 1,000. */
@@ -113,6 +128,54 @@ export class LogProbe {
       }
     }
     return 1n;
+  }
+
+  /** @returns the block of an event that the recorder emitted at this time */
+  async #readEventAt(recorder: string, sinceSeconds: bigint, newest: bigint): Promise<bigint> {
+    const from = await this.#firstBlockFrom(sinceSeconds, 0n, newest);
+    // Several blocks may have the same timestamp, so try each of them.
+    for (let block = from; block <= newest; block++) {
+      if ((await this.#timeOf(block)) !== sinceSeconds) break;
+      if ((await this.countLogs(recorder, block, block)) > 0) return block;
+    }
+    throw new RpcFailure(
+      "error",
+      `the endpoint does not return the contract's event near block ${from}`,
+    );
+  }
+
+  /** Reads the logs from this block backwards, until it finds one or has read enough pages. */
+  async #searchBack(filter: LogFilter, newest: bigint): Promise<DeploymentSearch> {
+    const pages = pageLogs(
+      { from: 0, to: Number(newest) },
+      {
+        span: new BlockSpan(SEARCH.firstBlocks, SEARCH.blocksMax),
+        read: (range) => listLogs(this.#call, filter, range),
+        isNewestFirst: true,
+      },
+    );
+    let pagesLeft = SEARCH.pagesMax;
+    for await (const { from, found } of pages) {
+      if (found[0] !== undefined) return { isFound: true, block: BigInt(found[0].block) };
+      if (--pagesLeft === 0 && from > 0) return { isFound: false, block: BigInt(from) };
+    }
+    throw new RpcFailure("error", "the endpoint does not return the contract's deployment event");
+  }
+
+  /** Binary search for the block that created a contract. Null if the endpoint lacks old state. */
+  async #firstBlockWithCode(address: string, low: bigint, high: bigint): Promise<bigint | null> {
+    if (low === high) return low;
+    const middle = (low + high) / 2n;
+    let code: string;
+    try {
+      code = readData(await this.#call("eth_getCode", [address, quantity(middle)]), "code");
+    } catch (error) {
+      if (error instanceof RpcFailure) return null;
+      throw error;
+    }
+    return code === "0x"
+      ? await this.#firstBlockWithCode(address, middle + 1n, high)
+      : await this.#firstBlockWithCode(address, low, middle);
   }
 
   /**

@@ -6,9 +6,9 @@ import { type DoctorCheck, PART_TIMEOUT_MS, probe, verdicts } from "../check.ts"
 
 /**
  * Timeout, in ms, for one endpoint. The search for an old block takes about thirty sequential
- * requests.
+ * requests, and up to 150 after a change of charter.
  */
-const SEARCH_MS = 30_000;
+const SEARCH_MS = 60_000;
 /**
  * The number of block ranges that a node reads per day, at one per second, while it builds its
  * index of the results on the chain.
@@ -34,15 +34,20 @@ export async function checkChainLogs(
       const newest = await logs.newestBlock();
       await logs.countLogs(contractAddress, newest, newest);
       step = "old logs";
-      const oldest = await logs.readCharterEvent(contractAddress, newest);
-      return { oldest, newest, span: await logs.span(contractAddress, newest) };
+      const { isFound, block: oldest } = await logs.readDeployment(contractAddress, newest);
+      return { isFound, oldest, newest, span: await logs.span(contractAddress, newest) };
     }, SEARCH_MS);
     if (!served.ok)
       return warn(
         `${host} does not serve ${step}: ${served.problem}`,
         `put endpoints that serve eth_getLogs back to the contract's deployment into chain.rpcUrls, ${CONSEQUENCE}`,
       );
-    const { oldest, newest, span } = served.value;
+    const { isFound, oldest, newest, span } = served.value;
+    if (!isFound)
+      return warn(
+        `${host} was checked only back to block ${oldest}: the deployment is older, and the endpoint serves neither old state nor wide ranges of logs to find it`,
+        "ask the provider whether it keeps logs back to the contract's deployment, or use an archive endpoint",
+      );
     const days = (newest - oldest) / span / STEPS_A_DAY;
     if (days === 0n) return ok(`${host} serves those of blocks ${oldest} and ${newest}`);
     return warn(
