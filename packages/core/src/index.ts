@@ -184,6 +184,7 @@ export {
   type TxId,
   type Value,
 } from "./ids.ts";
+export { explainFullDisk, FULL_DISK_ADVICE, hasNoRoom, isFullDisk } from "./full-disk.ts";
 export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";

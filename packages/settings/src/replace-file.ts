@@ -1,5 +1,6 @@
-import { open, readFile, rename, stat, writeFile } from "node:fs/promises";
+import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { explainFullDisk } from "@quorate/core";
 
 /**
  * Replaces a file atomically, keeping its owner and permissions. A new file is accessible only to
@@ -7,6 +8,19 @@ import { dirname } from "node:path";
  * the promise resolves.
  */
 export async function replaceFile(path: string, text: string | Iterable<string>): Promise<void> {
+  try {
+    await writeDraft(path, text);
+  } catch (error) {
+    // The draft of a large file may be what has filled the disk.
+    await rm(`${path}.new`, { force: true }).catch(() => {});
+    throw explainFullDisk(path, error);
+  }
+  await rename(`${path}.new`, path);
+  await using directory = await open(dirname(path), "r");
+  await directory.sync();
+}
+
+async function writeDraft(path: string, text: string | Iterable<string>): Promise<void> {
   const present = await stat(path).catch(() => null);
   await using fresh = await open(`${path}.new`, "w", 0o600);
   await fresh.chmod(present?.mode ?? 0o600);
@@ -14,9 +28,6 @@ export async function replaceFile(path: string, text: string | Iterable<string>)
   if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);
   await writeFile(fresh, text);
   await fresh.sync();
-  await rename(`${path}.new`, path);
-  await using directory = await open(dirname(path), "r");
-  await directory.sync();
 }
 
 /**

@@ -1,8 +1,3 @@
 export { atomically } from "./atomically.ts";
-export {
-  openSqlite,
-  type SqliteAccess,
-  SqliteFileError,
-  type SqliteFormat,
-  verifySqlite,
-} from "./open-sqlite.ts";
+export { corruption, SqliteFileError } from "./file-error.ts";
+export { openSqlite, type SqliteAccess, type SqliteFormat, verifySqlite } from "./open-sqlite.ts";

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
+import { SqliteFileError } from "./file-error.ts";
 import { openSqlite } from "./open-sqlite.ts";
 
 const CREATE = "CREATE TABLE IF NOT EXISTS item (amount INTEGER)";
@@ -97,4 +98,24 @@ test("a locked file and a damaged one are named with their remedies", () => {
   first.close();
   writeFileSync(path, Buffer.alloc(8_192));
   expect(open).toThrow(`the list ${path} can't be opened (file is not a database): remove it`);
+});
+
+test("a full or failing disk never gets the advice that is meant for the file's content", () => {
+  const path = unmarkedFile();
+  const filling = "PRAGMA max_page_count = 8; CREATE TABLE filler AS SELECT randomblob(99999)";
+  const list = { ...format(CREATE, filling), remedies: { damaged: "remove", other: "remove" } };
+  const full =
+    /list\.db can't be written \(.*\): the disk is full\. Free some space, and keep this file$/;
+  expect(() => openSqlite(path, list, "owner")).toThrow(full);
+  expect(amountAfterOpening(path, [CREATE])).toBe(10);
+
+  const said = (file, fields) =>
+    new SqliteFileError(file, list, Object.assign(new Error("it fails"), fields)).message;
+  for (const code of ["ENOSPC", "EDQUOT"])
+    expect(said(path, { code, syscall: "fdatasync" })).toMatch(full);
+  const noSharedMemory = { errcode: 4_874 };
+  for (const fields of [noSharedMemory, { code: "EIO", syscall: "fdatasync" }])
+    expect(said(path, fields)).toMatch(/: check its disk and its permissions$/);
+  // This file system has no free blocks.
+  expect(said("/proc/list.db", noSharedMemory)).toMatch(full);
 });

@@ -1,10 +1,9 @@
 import { DatabaseSync } from "node:sqlite";
 import { NewerFormatError } from "@quorate/core";
+import { corruption, type SqliteAdvice, SqliteFileError } from "./file-error.ts";
 
 /** Describes one kind of SQLite file: its name, its migrations and the advice for its errors. */
-export interface SqliteFormat {
-  /** The file's name in messages, such as "the vote journal". */
-  readonly name: string;
+export interface SqliteFormat extends SqliteAdvice {
   /**
    * SQL scripts, where the n-th migrates the file to version n. Only ever append to this list.
    * Release 0.1.0 stored no version in its files, so the first script for those must use IF NOT
@@ -18,12 +17,11 @@ export interface SqliteFormat {
    * overwrites, so a file that 0.1.0 opens can have no additions.
    */
   readonly additions?: readonly string[];
-  /** What the operator should do, by the kind of failure. */
-  readonly remedies: {
-    readonly damaged: string;
-    readonly locked?: string;
-    readonly other?: string;
-  };
+  /**
+   * For `verifySqlite`: checks the rows, which SQLite does not protect, and throws a `corruption`.
+   * The file may be of any earlier version.
+   */
+  readonly verifyRows?: (database: DatabaseSync) => void;
 }
 
 /**
@@ -33,37 +31,8 @@ export interface SqliteFormat {
  */
 export type SqliteAccess = "exclusive" | "owner" | "guest";
 
-type Failure = keyof SqliteFormat["remedies"];
-
-const CORRUPT = 11;
-/** Maps SQLite's primary result codes BUSY, CORRUPT and NOTADB to kinds of failure. */
-const FAILURES: Readonly<Record<number, Failure>> = {
-  5: "locked",
-  [CORRUPT]: "damaged",
-  26: "damaged",
-};
-
-const DEFAULT_REMEDIES = {
-  locked: "another process uses it. Stop that one first",
-  other: "check its disk and its permissions",
-};
-
 /** How long an `owner` or a `guest` waits for another process's transaction on the same file. */
 const BUSY_TIMEOUT_MS = 5_000;
-
-/** A file that can't be opened. The message names the file and the remedy. */
-export class SqliteFileError extends Error {
-  override readonly name = "SqliteFileError";
-  readonly code: Failure;
-
-  constructor(path: string, format: SqliteFormat, cause: unknown) {
-    const { message, errcode = 0 } = cause as Error & { readonly errcode?: number };
-    const code = FAILURES[errcode & 0xff] ?? "other";
-    const remedy = { ...DEFAULT_REMEDIES, ...format.remedies }[code];
-    super(`${format.name} ${path} can't be opened (${message}): ${remedy}`, { cause });
-    this.code = code;
-  }
-}
 
 /**
  * Opens an SQLite file with a write-ahead log, and migrates it to the format's newest version.
@@ -97,7 +66,8 @@ export function verifySqlite(path: string, format: SqliteFormat): void {
   using database = openSqlite(path, format, "guest");
   try {
     const verdict = database.prepare("PRAGMA quick_check(1)").get()?.["quick_check"];
-    if (verdict !== "ok") throw Object.assign(new Error("a page is damaged"), { errcode: CORRUPT });
+    if (verdict !== "ok") throw corruption("a page is damaged");
+    format.verifyRows?.(database);
   } catch (cause) {
     throw new SqliteFileError(path, format, cause);
   }

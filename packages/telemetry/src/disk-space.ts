@@ -37,6 +37,10 @@ const FULL = { share: 0.1, mib: 5 * 1_024 };
  */
 const READ_TIMEOUT_MS = 5_000;
 
+export function isNearlyFull({ bavail, blocks, bsize }: DiskSpace): boolean {
+  return bavail < FULL.share * blocks && bavail * bsize < FULL.mib * 2 ** 20;
+}
+
 /**
  * Measures the disks in the background until the signal aborts, so that a scrape never waits for a
  * disk.
@@ -58,8 +62,8 @@ export function watchDisks(
       size.set({ volume }, space === null ? Number.NaN : space.blocks * space.bsize);
       if (space === null) return;
       const mib = Math.floor((space.bavail * space.bsize) / 2 ** 20);
-      if (space.bavail >= FULL.share * space.blocks || mib >= FULL.mib) full.delete(volume);
-      else full.set(volume, `only ${mib} MiB are free for the ${volume} file`);
+      if (isNearlyFull(space)) full.set(volume, `only ${mib} MiB are free for the ${volume} file`);
+      else full.delete(volume);
     };
     show(null);
     while (!signal.aborted) {

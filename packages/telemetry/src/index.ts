@@ -1,4 +1,4 @@
-export { diskMetrics, watchDisks } from "./disk-space.ts";
+export { diskMetrics, isNearlyFull, watchDisks } from "./disk-space.ts";
 export { createLogger } from "./logger.ts";
 export { createMetrics } from "./metrics.ts";
 export { systemClock } from "./system-clock.ts";

@@ -1,5 +1,5 @@
 import { existsSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import {
   FEED_FILE,
   feedPathOf,
@@ -27,12 +27,14 @@ import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate
 import { readEtcdSize } from "@quorate/settings/internal";
 import { messageOf } from "../shell/failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
+import { checkFreeSpace } from "./free-space.ts";
 import { checkJournal, checkVoteJournal } from "./keys/key-file.ts";
 import { checkOldIds } from "./old-ids.ts";
 
 /**
  * Verifies each of a node's data files by reading it with the node's own code.
- * @param isRunning if true, the databases that a running node locks are skipped
+ * @param isRunning if true, the databases that a running node locks are skipped, and so are the
+ * lines of the outcome journal
  */
 export async function checkKeptFiles(
   settings: NodeSettings,
@@ -40,6 +42,7 @@ export async function checkKeptFiles(
 ): Promise<readonly DoctorCheck[]> {
   const { journalFile, outcomesFile, accusationsFile, charter } = settings;
   return [
+    ...(await checkFreeSpace(foldersOf(settings))),
     await withContent(await checkVoteJournal(journalFile), () => {
       if (isRunning) return;
       refusePrecharterJournal(journalFile);
@@ -51,7 +54,8 @@ export async function checkKeptFiles(
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       refuseCopiedJournals(settings);
       refuseLostJournals(settings);
-      if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);
+      if (hasRunBefore(settings))
+        await verifyOutcomeJournal(outcomesFile, charter, isRunning ? "ends" : "whole");
     }),
     await checkAccusations("accusation journal", accusationsFile),
     await checkAccusations("journal of bans", bansPathOf(accusationsFile)),
@@ -61,6 +65,12 @@ export async function checkKeptFiles(
       ? await checkLog(settings, isRunning)
       : await checkLedger(settings)),
   ];
+}
+
+function foldersOf(settings: NodeSettings): readonly string[] {
+  const { journalFile, outcomesFile, accusationsFile, chartersFile, order } = settings;
+  const { directory } = order === "trustees" ? settings.consensus : settings.ledger;
+  return [...[journalFile, outcomesFile, accusationsFile, chartersFile].map(dirname), directory];
 }
 
 export function checkCharters(path: string): Promise<DoctorCheck> {

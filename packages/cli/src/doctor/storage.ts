@@ -64,7 +64,7 @@ function forecast(
   return days < WARN_DAYS ? warn(detail, advice) : ok(detail);
 }
 
-function sizeOf(bytes: number): string {
+export function sizeOf(bytes: number): string {
   const mib = bytes / 2 ** 20;
   return mib < 1_024 ? `${mib.toFixed(1)} MiB` : `${(mib / 1_024).toFixed(1)} GiB`;
 }

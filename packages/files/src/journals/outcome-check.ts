@@ -12,6 +12,9 @@ export interface NodeFiles {
   readonly chartersFile: string;
 }
 
+/** How much of a journal is read: all lines, or only the header and the end of the indexed part. */
+type Extent = "whole" | "ends";
+
 export const bansPathOf = (accusationsFile: string): string => `${accusationsFile}.bans`;
 
 /**
@@ -37,24 +40,32 @@ export function hasStarted(files: NodeFiles): boolean {
 }
 
 /**
- * Runs the checks of a node's start-up, and also reads every line. Safe while the node is running.
+ * Runs the checks of a node's start-up. Safe while the node is running.
+ * @param extent `whole` also reads every line, which takes about a second for a million ids
  */
-export async function verifyOutcomeJournal(path: string, cluster: Bytes32): Promise<void> {
+export async function verifyOutcomeJournal(
+  path: string,
+  cluster: Bytes32,
+  extent: Extent = "whole",
+): Promise<void> {
   // Read the index first, so that a running node's journal is at least as new as what was read.
-  const { coverage, aborts } = summariseIndex(path);
+  const { coverage, aborts } = summariseIndex(path, extent);
   await using reader = await OutcomeReader.open(path, cluster);
   if (coverage !== null) await reader.continues(coverage);
-  await reader.verify({ aborts, recordedAt: coverage?.recordedAt ?? 0n });
+  if (extent === "whole") await reader.verify({ aborts, recordedAt: coverage?.recordedAt ?? 0n });
 }
 
 /** A missing or damaged index is not an error, because the node rebuilds it. */
-function summariseIndex(path: string): { coverage: Coverage | null; aborts: number } {
+function summariseIndex(
+  path: string,
+  extent: Extent,
+): { coverage: Coverage | null; aborts: number } {
   const none = { coverage: null, aborts: 0 };
   if (!existsSync(indexPathOf(path))) return none;
   let index: OutcomeIndex | undefined;
   try {
     index = new OutcomeIndex(path, "guest");
-    return { coverage: index.coverage(), aborts: index.countAborts() };
+    return { coverage: index.coverage(), aborts: extent === "whole" ? index.countAborts() : 0 };
   } catch (error) {
     if (error instanceof SqliteFileError) return none;
     throw error;

@@ -46,6 +46,9 @@ export function createVoteJournal(
     assert(file !== null, "the vote journal is open");
     return file;
   };
+  const fail = (cause: unknown): never => {
+    throw new SqliteFileError(path, VOTE_JOURNAL, cause);
+  };
   /**
    * Wraps every query's errors, because a damaged page is detected only when a query reaches it.
    */
@@ -53,7 +56,7 @@ export function createVoteJournal(
     try {
       return run();
     } catch (cause) {
-      throw new SqliteFileError(path, VOTE_JOURNAL, cause);
+      return fail(cause);
     }
   };
   const read = (txId: TxId): JournalEntry | null => {
@@ -66,7 +69,7 @@ export function createVoteJournal(
   return {
     open: async () => {
       if (file !== null) return;
-      await appendFile(path, "", { mode: 0o600 });
+      await appendFile(path, "", { mode: 0o600 }).catch(fail);
       const parts = openDatabase(path, owner, hasRunBefore);
       file = { ...parts, log: await open(`${parts.database.location()}-wal`, "r+") };
     },
@@ -76,14 +79,14 @@ export function createVoteJournal(
       for (const { txId } of entries) recent.delete(txId);
       const rows = JSON.stringify(entries.map((e) => [e.txId, `${e.value}`, e.epoch]));
       query(() => insert.run(rows));
-      await log.datasync();
+      await log.datasync().catch(fail);
     },
     get hasGaps() {
       return opened().hasGaps;
     },
     noteGaps: () => {
       opened().hasGaps = true;
-      opened().database.exec("UPDATE journal SET has_gaps = 1");
+      query(() => opened().database.exec("UPDATE journal SET has_gaps = 1"));
     },
     close: async () => {
       const closing = file;

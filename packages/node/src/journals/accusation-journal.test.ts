@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { doubleVotingEvidence, voteToJson } from "@quorate/core";
 import type { Accusation } from "@quorate/ports";
@@ -84,4 +85,17 @@ test("a damaged line is left out and told of, and the others count", async () =>
 
 test("a journal that was not loaded takes nothing", () => {
   expect(() => open().append(conflict)).toThrow("not open");
+});
+
+test("a line that fits only in part is refused, and leaves the next one readable", async () => {
+  const program = `import { createAccusationJournal } from "./accusation-journal.ts";
+    const journal = createAccusationJournal(${JSON.stringify(path)}, () => {});
+    await journal.load();
+    try { journal.append({ long: "x".repeat(99_999) }); } catch (error) { console.log(error.code); }
+    journal.append(${JSON.stringify(conflict)});`;
+  const node = [process.execPath, "--conditions=@quorate/source", "--input-type=module", "-e"];
+  // A limit on the size of files cuts a write short, as a full disk does.
+  const args = ["-c", 'ulimit -f 16 && exec "$@"', "sh", ...node, program];
+  const { stdout } = spawnSync("sh", args, { cwd: import.meta.dirname, encoding: "utf8" });
+  expect([stdout, await open().load(), damaged]).toEqual(["EFBIG\n", [conflict], []]);
 });

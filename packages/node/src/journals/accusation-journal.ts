@@ -1,4 +1,13 @@
-import { closeSync, fdatasyncSync, ftruncateSync, openSync, writeSync } from "node:fs";
+import {
+  appendFileSync,
+  closeSync,
+  fdatasyncSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  writeSync,
+} from "node:fs";
+import { explainFullDisk } from "@quorate/core";
 import { readAccusations } from "@quorate/files/journals";
 import type { AccusationJournal } from "@quorate/ports";
 
@@ -32,8 +41,15 @@ export function createAccusationJournal(
     },
     append: (accusation) => {
       if (fd === null) throw new Error("the accusation journal is not open");
-      writeSync(fd, `${JSON.stringify(accusation)}\n`);
-      fdatasyncSync(fd);
+      const { size } = fstatSync(fd);
+      try {
+        appendFileSync(fd, `${JSON.stringify(accusation)}\n`);
+        fdatasyncSync(fd);
+      } catch (error) {
+        // A full disk may have taken a part of the line, which would make the next one unreadable.
+        ftruncateSync(fd, size);
+        throw explainFullDisk(`the journal ${path}`, error);
+      }
     },
     // Truncates synchronously, so that an accusation appended next is not deleted with the old
     // ones.

@@ -152,6 +152,15 @@ describe("with its index", () => {
     await expect(verifyOutcomeJournal(path, OWNER.cluster)).rejects.toThrow("damaged at line 3");
   });
 
+  test("beside a running node doctor reads no line, and still notices a cut", async () => {
+    await run({ a: ABORT, b: RESULT });
+    const spoiled = readFileSync(path, "utf8").replace("a abort", "???????");
+    writeFileSync(path, spoiled);
+    await verifyOutcomeJournal(path, OWNER.cluster, "ends");
+    writeFileSync(path, spoiled.slice(0, -3));
+    await expect(verifyOutcomeJournal(path, OWNER.cluster, "ends")).rejects.toThrow("was cut");
+  });
+
   test("lines that a crash kept from the index are indexed, and a torn one is dropped", async () => {
     await run({ a: RESULT });
     appendFileSync(path, "# recorded 5\na gone\nb abort\nc abo");

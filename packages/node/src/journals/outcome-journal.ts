@@ -1,4 +1,4 @@
-import type { TxId } from "@quorate/core";
+import { explainFullDisk, type TxId } from "@quorate/core";
 import { RecentCache } from "@quorate/core/internal";
 import type { JournalOwner } from "@quorate/files/internal";
 import type { OutcomeLine } from "@quorate/files/journals";
@@ -30,6 +30,10 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): FullOut
   let recordedAt = 0n;
   let lastWrite: Promise<unknown> = Promise.resolve();
 
+  const fail = (error: unknown): never => {
+    throw explainFullDisk(`the outcome journal ${path}`, error);
+  };
+
   const readIndex = (txId: TxId): Outcome | null => files?.index.get(txId) ?? null;
 
   const get = (txId: TxId): Outcome | undefined => {
@@ -58,13 +62,13 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): FullOut
     if (target === null) throw new Error(`the outcome journal ${path} is not open`);
     const next = lastWrite.then(() => step(target));
     lastWrite = next.catch(() => {});
-    await next;
+    await next.catch(fail);
   };
 
   return {
     open: async () => {
       if (files !== null) return;
-      files = await OutcomeFiles.open(path, owner.cluster);
+      files = await OutcomeFiles.open(path, owner.cluster).catch(fail);
       recent = new RecentCache();
       recordedAt = files.recordedAt;
     },

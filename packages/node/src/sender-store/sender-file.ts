@@ -1,7 +1,7 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { SENDER_FILE } from "@quorate/files/journals";
 import { type Sender, StoreError } from "@quorate/ports";
-import { openSqlite } from "@quorate/sqlite";
+import { openSqlite, SqliteFileError } from "@quorate/sqlite";
 
 /** An account's id in the SQLite file. */
 export const accountIdOf = ({ chainId, address }: Sender): string => `${chainId}/${address}`;
@@ -49,7 +49,7 @@ export class SenderFile {
       } catch (error) {
         if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
         if (!(error instanceof Error && "errcode" in error)) throw error;
-        const message = `${SENDER_FILE.name} ${this.#path} fails (${error.message}): check its disk`;
+        const { message } = new SqliteFileError(this.#path, SENDER_FILE, error);
         throw new StoreError("UNAVAILABLE", message, { retryable: true, cause: error });
       }
     });

@@ -3,10 +3,7 @@ import { dirname } from "node:path";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
 import { NewerFormatError } from "@quorate/core";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
-
-/** SQLite's result code for a damaged file. */
-const CORRUPT = 11;
+import { corruption, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
 /** Writes of the open transaction that are buffered in memory. */
 export interface HeldWrites {
@@ -86,16 +83,16 @@ export class Database {
 
   /** Builds an error for a damaged file, with the file's name and the remedy. */
   damage(what: string, cause?: unknown): SqliteFileError {
-    return new SqliteFileError(this.#file, this.#format, corrupt(what, cause));
+    return new SqliteFileError(this.#file, this.#format, corruption(what, cause));
   }
 
   /**
-   * Adds the file's name and the remedy to an error that indicates damage. Other errors are
-   * returned unchanged.
+   * Adds the file's name and the remedy to an error that indicates damage, or a full or failing
+   * disk. Other errors are returned unchanged.
    */
   #named(cause: unknown): unknown {
     const error = new SqliteFileError(this.#file, this.#format, cause);
-    return error.code === "damaged" ? error : cause;
+    return error.code === "other" || error.code === "locked" ? cause : error;
   }
 
   begin(): void {
@@ -119,7 +116,7 @@ export class Database {
   commit(): void {
     this.#checkTransaction();
     this.writeHeld();
-    if (this.#isBegun) this.#db.exec("COMMIT");
+    if (this.#isBegun) this.run("COMMIT");
     this.#isBegun = false;
   }
 
@@ -137,7 +134,9 @@ export class Database {
    */
   #checkTransaction(): void {
     if (this.#isBegun && !this.#db.isTransaction)
-      throw new Error(`a write to ${this.#file} has failed: check its disk, and restart the node`);
+      throw new Error(
+        `a write to ${this.#file} has failed: free space if its disk is full, and restart the node`,
+      );
   }
 
   /**
@@ -190,10 +189,6 @@ function decoded<T>(blob: Uint8Array, decode: (blob: Uint8Array) => T): T {
     return decode(blob);
   } catch (cause) {
     if (cause instanceof NewerV8Error || cause instanceof NewerFormatError) throw cause;
-    throw corrupt("a row is damaged", cause);
+    throw corruption("a row is damaged", cause);
   }
-}
-
-function corrupt(what: string, cause: unknown): Error {
-  return Object.assign(new Error(what, { cause }), { errcode: CORRUPT });
 }

@@ -75,5 +75,5 @@ test("a transaction that SQLite has rolled back under a reader is never committe
   for (const txId of ["a", "b"]) put(state, txId, "COLLECTING");
   expect(() => state.page(null, 9)).toThrow("the disk is full");
   const next = [() => state.db.begin(), () => state.putHead({}), () => state.db.commit()];
-  for (const step of next) expect(step).toThrow(/has failed: check its disk/);
+  for (const step of next) expect(step).toThrow(/has failed: free space/);
 });

@@ -1,8 +1,10 @@
+import { dirname } from "node:path";
 import type { Clock } from "@quorate/ports";
 import { loadSettings, observerSchema } from "@quorate/settings";
 import { loadRoutes, relaySchema } from "@quorate/settings/internal";
 import { type DoctorCheck, verdicts } from "../../doctor/check.ts";
 import { type Given, originOf, withRpcChecks } from "../../doctor/diagnose.ts";
+import { checkFreeSpace } from "../../doctor/free-space.ts";
 import { isObserverConfig, lookAtObserver } from "./observer-look.ts";
 import { isRelayConfig, lookAtRelay } from "./relay-look.ts";
 
@@ -33,6 +35,7 @@ async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly Do
   return [
     ok(`observer (${originOf(observerSchema, given)})`),
     ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, lookAt, all)),
+    ...(await checkFreeSpace(all.map(({ stateFile }) => dirname(stateFile)))),
   ];
 }
 
@@ -48,5 +51,6 @@ async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly Docto
   return [
     ok(`relay (${originOf(relaySchema, given)})`),
     ...(await withRpcChecks(settings, rpcUrls, clock, () => lookAtRelay(settings, clock))),
+    ...(await checkFreeSpace([dirname(settings.stateFile)])),
   ];
 }
