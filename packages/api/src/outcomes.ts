@@ -45,7 +45,7 @@ export const outcomeEntry = z.object({
     .nullable()
     .describe("Why the id was aborted. Null for a result, and if the tally no longer says."),
   singleEndpoint: flag.describe(
-    "The node has only one chain endpoint, and trusted it. Otherwise two endpoints agreed.",
+    "The node trusted one provider, because it is on loopback or `chain.quorum` is 1. Otherwise two providers agreed.",
   ),
   forged: flag.describe(
     "The id has both a record and a final abort, which proves that trustees' keys were misused. The later of its two entries has this flag. Do not act on that entry.",

@@ -16,11 +16,12 @@ test.each(["delivery", "forged outcomes", "jobs", "ledger", "sending", "a future
   },
 );
 
-test("aborted ids and the reason of a freeze are hidden", () => {
+test("aborted ids, deposits and the reason of a freeze are hidden", () => {
   const frozen = "the sender is frozen, and signs nothing new: by ada: invoice-17";
   const problems = [
     problemOf("warning", "TransactionAborted", "ids were aborted: invoice-17"),
     problemOf("warning", "TransactionTimedOut", "too few trustees voted in time: on invoice-17"),
+    problemOf("warning", "DepositsOverdue", "main has overdue deposits: invoice-17"),
     ...problemsHeard([problemOf("critical", "SubmissionsStuck", frozen)]),
   ];
   expect(JSON.stringify(problems.map(publicProblem))).not.toContain("invoice");

@@ -24,11 +24,14 @@ const PUBLIC_CHECKS: ReadonlySet<string> = new Set([
   "tokens",
 ]);
 
-/** The alerts whose problems name ids, or repeat the reason of a freeze, although no check fails. */
-const PRIVATE_ALERTS: ReadonlySet<string> = new Set([
-  "SubmissionsStuck",
-  "TransactionAborted",
-  "TransactionTimedOut",
+/** The alerts that describe only servers and trustees, for problems that come from no check. */
+const PUBLIC_ALERTS: ReadonlySet<Problem["alert"]> = new Set([
+  "ClockSkew",
+  "ProcessUnhealthy",
+  "QuorumAtRisk",
+  "QuorumLost",
+  "TrusteeAbsent",
+  "TrusteeBanned",
 ]);
 
 const HIDDEN = "the details need a token (quorate status shows them)";
@@ -45,6 +48,6 @@ export function publicProblem(problem: Problem): Problem {
   // A failing check's problem begins with "OWNER, CHECK", or with "CHECK" if a submitter told it.
   const check = heard === "" ? /^(?:this process|\S+), (.+)$/.exec(subject)?.[1] : subject;
   const isPublic =
-    check === undefined ? !PRIVATE_ALERTS.has(problem.alert) : PUBLIC_CHECKS.has(check);
+    check === undefined ? PUBLIC_ALERTS.has(problem.alert) : PUBLIC_CHECKS.has(check);
   return isPublic ? problem : { ...problem, cause: `${heard}${subject}: ${HIDDEN}` };
 }

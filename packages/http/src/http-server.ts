@@ -30,6 +30,8 @@ export interface HttpServerOptions {
    * need no token are served. If omitted, the process counts as started.
    */
   readonly starting?: () => string | null;
+  /** Why this caller can't be admitted yet, even on a route that answers during start-up. */
+  readonly callerWaits?: (caller: string) => string | null;
   /** The valid API tokens and their roles. */
   readonly tokens: TokenSource;
   /** The certificate and key with which to serve HTTPS. Without them it serves plain HTTP. */
@@ -190,12 +192,13 @@ function shapeErrors(app: FastifyInstance, options: HttpServerOptions): void {
  */
 function refuseWhen(
   app: FastifyInstance,
-  { starting }: HttpServerOptions,
+  { starting, callerWaits }: HttpServerOptions,
   stopping: () => boolean,
 ) {
   app.addHook("onRequest", async (request, reply) => {
     const { access, servesEarly = access === "open" } = request.routeOptions.config;
-    const why = servesEarly ? null : (starting?.() ?? null);
+    const routeWaits = servesEarly ? null : starting?.();
+    const why = routeWaits ?? callerWaits?.(request.caller) ?? null;
     if (stopping()) await sendRefusal(reply, refuse("STOPPING"));
     else if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
   });

@@ -1,17 +1,33 @@
 import { createApiToken } from "@quorate/http";
+import { createHttpServer } from "@quorate/http/internal";
+import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { withoutFormerTrustees } from "./compose-access.ts";
 
-test("a trustee's token ends with the last valid charter that lists the trustee", () => {
-  const [anna, ben, person] = ["node.anna", "node.ben", "ben"].map(
-    (name) => createApiToken(name, "read").entry,
-  );
-  let former = [];
-  const tokens = withoutFormerTrustees(
-    () => [anna, ben, person],
+test("a trustee's token works only while a valid charter is known to list the trustee", async () => {
+  const holders = ["node.anna", "node.ben", "ben"].map((name) => createApiToken(name, "read"));
+  const listed = holders.map(({ entry }) => entry);
+  let former = null;
+  const access = withoutFormerTrustees(
+    () => listed,
     () => former,
   );
-  expect(tokens()).toEqual([anna, ben, person]);
+  const server = createHttpServer({
+    ...access,
+    host: "127.0.0.1",
+    port: 0,
+    logger: memoryLogger(),
+  });
+  server.addRoutes(
+    (app) => void app.get("/tile", { config: { servesEarly: true } }, () => "votes"),
+  );
+  const ask = async ({ token }) =>
+    (await server.app.inject({ url: "/tile", headers: { authorization: `Bearer ${token}` } }))
+      .statusCode;
+
+  expect(await Promise.all(holders.map(ask))).toEqual([503, 503, 200]);
+  former = [];
+  expect(await Promise.all(holders.map(ask))).toEqual([200, 200, 200]);
   former = ["ben"];
-  expect(tokens()).toEqual([anna, person]);
+  expect(await Promise.all(holders.map(ask))).toEqual([200, 401, 200]);
 });

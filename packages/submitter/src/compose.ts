@@ -324,7 +324,9 @@ async function compose(
       recent: (path) => service.ledger?.recentTile(path) ?? null,
       onDamage: (error) => service.ledger?.noteDamage(error),
     });
-  const access = composeAccess(settings, shared, () => charters.formerTrustees());
+  const access = composeAccess(settings, shared, () =>
+    startUp.problem === null ? charters.formerTrustees() : null,
+  );
   tokenMetrics(metrics, access.tokens);
   const ledgerServer = reader && composeLedgerServer(settings, reader, access);
   const server = createOpsServer({

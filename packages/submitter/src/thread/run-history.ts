@@ -51,7 +51,7 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
   });
   const { settings } = setup;
   const hasPort = setup.ledger !== null && settings.ledger.port !== undefined;
-  let formerTrustees: readonly string[] = [];
+  let formerTrustees: readonly string[] | null = null;
   const refreshFormerTrustees = async (): Promise<void> => {
     formerTrustees = await link.call("formerTrustees", null);
   };
@@ -62,6 +62,7 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     listen: async (_none, options) => await ledgerServer?.start(options),
     start: async ({ revision, config }, options) => {
       await store.start(options);
+      if (hasPort) await refreshFormerTrustees();
       options.signal.throwIfAborted();
       history.onConfig(config);
       history.start(revision);
@@ -72,7 +73,7 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     },
     report: () => {
       pollsMissed = 0;
-      if (hasPort) void refreshFormerTrustees();
+      if (formerTrustees !== null) void refreshFormerTrustees();
       const { totalCount, idleCount, waitingCount } = pool;
       return {
         status: history.status(),
