@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity ^0.8.20;
 
+import {DelayedWithdrawal} from "../DelayedWithdrawal.sol";
+
 /// @title The source side of the example bridge, with a least deposit.
 /// @notice Each deposit costs the trustees a record, and a relay a payment. Only the source can make
-/// a flood of them expensive. The example goes one way: ether that is deposited here stays here for ever.
+/// a flood of them expensive. The example goes one way: only the owner can take ether out, after a delay.
 /// @dev A depositor gets the amount back on the other chain. So against a flood that sends the same
 /// ether round and round, a bridge that goes both ways needs a fee as well.
-contract MinimumVault {
+contract MinimumVault is DelayedWithdrawal {
     /// @notice The least deposit, in wei.
     uint256 public immutable minimum;
 
@@ -21,7 +23,7 @@ contract MinimumVault {
     error NoRecipient();
 
     /// @param minimum_ Choose it well above what a record and a payment cost on the destination chain.
-    constructor(uint256 minimum_) {
+    constructor(address owner_, uint256 minimum_) DelayedWithdrawal(owner_) {
         if (minimum_ == 0) revert NoMinimum();
         minimum = minimum_;
     }

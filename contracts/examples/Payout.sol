@@ -5,6 +5,7 @@ import {Quorate} from "../Quorate.sol";
 import {QuorateLogConsumer} from "../QuorateLogConsumer.sol";
 
 /// @title The destination side of the example bridge. It pays each deposit once, from its own funds.
+/// @notice It has no guard, so stolen trustee keys can take all its funds. For real money, copy ApprovalPayout.
 contract Payout is QuorateLogConsumer {
     bytes32 private constant DEPOSIT = keccak256("Deposit(address,uint256)");
 

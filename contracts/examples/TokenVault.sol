@@ -4,10 +4,11 @@ pragma solidity ^0.8.20;
 import {IERC20} from "@openzeppelin/contracts/token/ERC20/IERC20.sol";
 import {SafeERC20} from "@openzeppelin/contracts/token/ERC20/utils/SafeERC20.sol";
 import {ReentrancyGuard} from "@openzeppelin/contracts/utils/ReentrancyGuard.sol";
+import {DelayedWithdrawal} from "../DelayedWithdrawal.sol";
 
 /// @title The source side of the example bridge for one ERC-20 token.
-/// @notice The example goes one way: tokens that are deposited here stay here for ever.
-contract TokenVault is ReentrancyGuard {
+/// @notice The example goes one way: only the owner can take tokens out, after a delay.
+contract TokenVault is DelayedWithdrawal, ReentrancyGuard {
     IERC20 public immutable token;
 
     event Deposit(address indexed to, uint256 amount);
@@ -15,7 +16,7 @@ contract TokenVault is ReentrancyGuard {
     error NoAmount();
     error NoRecipient();
 
-    constructor(IERC20 token_) {
+    constructor(address owner_, IERC20 token_) DelayedWithdrawal(owner_) {
         token = token_;
     }
 

@@ -21,7 +21,7 @@ const BRIDGE: Row[] = [
     "can't be set later",
     "a cluster with 64-bit values",
     COMMAND_TEST,
-    "a cluster of 64 bits is told",
+    "a cluster of 64 bits is refused",
   ],
   ["No deposit before `startBlock`", "a late start", TABLE, "a block after the first deposit"],
   [
@@ -47,7 +47,7 @@ const BRIDGE: Row[] = [
     "the owner must raise k",
     "keeping k",
     COMMAND_TEST,
-    "takes a low k with the override, and check warns of it",
+    "takes a low k with the override, and check fails for it",
   ],
   [
     "keep the guard paused",
@@ -155,12 +155,3 @@ test("each bold warning in the steps of a bridge has a row", () => {
   expect(warnings.length).toBeGreaterThan(0);
   expect(warnings.filter((text) => !BRIDGE.some(([words]) => text.includes(words)))).toEqual([]);
 });
-
-test.each(["docs/bridge/bridge.md", "docs/bridge/adapters.md"])(
-  "each bridge file in %s is strict",
-  (page) => {
-    const examples = read(page).match(/```json\s+\{\s+"name"[^`]*/g) ?? [];
-    expect(examples.length).toBeGreaterThan(0);
-    expect(examples.filter((text) => !text.includes('"checks": "strict"'))).toEqual([]);
-  },
-);

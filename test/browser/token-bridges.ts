@@ -60,7 +60,7 @@ export async function deployBridges(
       cluster.nodes.map(({ configFile }) => newKey(join(dirname(configFile), `${name}.key`))),
     );
     const deposited = await deploy(depositor, Coin, symbol, decimals);
-    const vault = await deploy(depositor, TokenVault, deposited);
+    const vault = await deploy(depositor, TokenVault, depositor.address, deposited);
     await call(depositor, Coin, deposited, "approve", vault, 10n ** 30n);
     const token = await deploy(owner, Coin, symbol, 6);
     const settings = {

@@ -1,7 +1,7 @@
 import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
 import { encodeDeployData, encodeFunctionData, type Hex, pad, toEventSelector, toHex } from "viem";
-import { compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
 import { accountOf, OWNER } from "../matrix/chain/bridge.ts";
 import { CHAIN_ID, type Fork, VmChain } from "./vm-chain.ts";
 import { openRecorder } from "./recorder-stage.ts";
@@ -19,7 +19,9 @@ const SOURCE = `0x${"5".repeat(40)}`;
 const DEPOSIT = toEventSelector("Deposit(address,uint256)");
 
 const contracts = compileWithKit(
-  `${GUARDS.map((name) => `import "contracts/examples/${name}.sol";`).join("\n")}
+  `import "contracts/examples/ApprovalPayout.sol";
+  import "contracts/examples/ApprovalTokenPayout.sol";
+  ${BASIC_PAYOUTS}
   import "@openzeppelin/contracts/token/ERC20/ERC20.sol";
   contract Dollar is ERC20("Dollar", "USD") { constructor() { _mint(msg.sender, 1e30); } }`,
   { evmVersion: "cancun" },

@@ -165,7 +165,7 @@ export async function followRoutineTasks(world) {
 
   const { Dollar, TokenVault } = world.contracts;
   const [euro, paidEuro] = await Promise.all([source.deploy(Dollar), destination.deploy(Dollar)]);
-  const euroVault = await source.deploy(TokenVault, euro.address);
+  const euroVault = await source.deploy(TokenVault, source.accounts[0].address, euro.address);
   const euroGuardians = await makeGuardians("euros");
   draft("euros.json", (json) => {
     Object.assign(json, { name: "euros", deployment: undefined });

@@ -70,7 +70,9 @@ async function install(project) {
 }
 
 async function startChain(chainId) {
-  const chain = await started(startAnvil({ chainId, blockTimeSeconds: 1 }));
+  // The source finalizes a block after two more, so that the page's finality needs no long wait.
+  const epochBlocks = chainId === 1 ? 1 : 32;
+  const chain = await started(startAnvil({ chainId, blockTimeSeconds: 1, epochBlocks }));
   const account = privateKeyToAccount(chain.accounts[0].privateKey);
   const wallet = createWalletClient({
     account,
@@ -101,7 +103,7 @@ test("four organisations that share only public files get a deposit paid, and do
   const bin = await install(join(scratch, "installed"));
   const [source, destination] = await Promise.all([1, 31_337].map(startChain));
   const [coin, token] = await Promise.all([source.deploy(Dollar), destination.deploy(Dollar)]);
-  const vault = await source.deploy(TokenVault, coin.address);
+  const vault = await source.deploy(TokenVault, source.accounts[0].address, coin.address);
   const safe = await deploySafe({ rpcUrl: destination.rpcUrl, ...destination.accounts[1] });
 
   const at = (party, ...path) => join(scratch, party, ...path);
@@ -118,7 +120,7 @@ test("four organisations that share only public files get a deposit paid, and do
     );
   };
   const ports = {};
-  for (const party of [...NAMES, "emil", "frida", "coordinator"]) {
+  for (const party of [...NAMES, "emil", "frida", "coordinator", "owner"]) {
     mkdirSync(at(party));
     ports[party] = { gossip: await freePort(), api: await freePort(), observer: await freePort() };
   }
@@ -205,7 +207,6 @@ test("four organisations that share only public files get a deposit paid, and do
     .replace('"DORA"', '"DORA", "emil": "EMIL"')
     .replaceAll(/\b[A-Z]{3,}\b/g, (word) => addresses[word])
     .replace("21000000", "1")
-    .replace('"finalized"', "2")
     .replace('"chainId": 100', `"chainId": ${destination.chainId}`);
   save(at("coordinator", "bridge.json"), bridge);
   const artifact = {
@@ -234,7 +235,10 @@ test("four organisations that share only public files get a deposit paid, and do
         POLLING,
       )
       .toMatch(/^(?=[^]*watch counts +ok)[^]*watch approver +ok/);
-  const checked = await type("coordinator", checkContract);
+  for (const file of ["bridge.json", /--artifact (\S+)/.exec(checkContract)[1]])
+    send(at("coordinator", file), at("owner", file));
+  send(at("coordinator", "prod", "cluster.json"), at("owner", "cluster.json"));
+  const checked = await type("owner", checkContract);
   expect(checked).toMatch(/arguments.approvalsRequired +ok +4/);
   expect(checked).toMatch(/guard.allowances.0 +ok +30,000 OUSD in 1d/);
   expect(checked).toMatch(new RegExp(`guard.owner +ok +${safe.address}`));

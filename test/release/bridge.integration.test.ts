@@ -1,4 +1,5 @@
-// A bridge that the commands of 0.4.0 have set up, with that release's contracts, passes today's commands.
+// A bridge that the commands of 0.4.0 have set up, with that release's contracts, works with today's commands.
+// `deploy` and `check` fail for its basic guard, its owner and its finality, unless those are allowed.
 
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -103,9 +104,17 @@ test("a correct bridge file of 0.4.0 and its configurations work unchanged", {
     "payer.key",
     ...endpoints,
   ];
+  const allowing = ["--allow-mismatch", "guard,guard.owner,source.finality"];
   const example = "a deposit of 1 USD pays 1 USD";
   expect(
-    await today.attempt("bridge", "deploy", "again/bridge.json", ...deploying, "--dry-run"),
+    await today.attempt(
+      "bridge",
+      "deploy",
+      "again/bridge.json",
+      ...deploying,
+      ...allowing,
+      "--dry-run",
+    ),
   ).toMatchObject({
     code: 0,
     output: expect.stringContaining(`arguments.token: ${example}`),
@@ -122,17 +131,22 @@ test("a correct bridge file of 0.4.0 and its configurations work unchanged", {
   const written = files.map(readJson);
 
   const observer = ["--observer", `${home}/observer.json`];
+  expect(await today.attempt("bridge", "check", ...endpoints)).toMatchObject({
+    code: 1,
+    output: expect.stringMatching(/guard +fail +it is a basic guard/),
+  });
   const checked = await today.run(
     "bridge",
     "check",
     "--artifact",
     "Scaling.json",
     ...observer,
+    ...allowing,
     ...endpoints,
   );
   expect(checked).toMatch(new RegExp(`arguments.token +ok +${example}`));
   expect(checked).toMatch(/deployment.code +ok/);
-  expect((await today.run("bridge", "deploy", ...deploying)).trim()).toBe(guard);
+  expect((await today.run("bridge", "deploy", ...deploying, ...allowing)).trim()).toBe(guard);
 
   const doctor = await today.attempt("doctor", "--config", "relay.json", "--json");
   expect(JSON.parse(doctor.stdout).checks).toContainEqual(

@@ -13,6 +13,7 @@ import type { Hex } from "@quorate/ports";
 import { type ObserverSettings, readSecret } from "@quorate/settings";
 import { ObserverError } from "./errors.ts";
 import { type ObserverCounters, observerCounters } from "./metrics.ts";
+import { refuseSoleProvider } from "./source/sole-provider.ts";
 import type { IntakeDependencies } from "./voting/intake.ts";
 
 export type RouteEnvironment = Environment & Pick<IntakeDependencies, "onLogs">;
@@ -39,6 +40,7 @@ export function composeConnections(
   settings: ObserverSettings,
   environment: RouteEnvironment,
 ): Connections {
+  refuseSoleProvider("source", settings.source);
   const { node } = settings;
   const health = new Health(environment, ["source", "node"]);
   const counters = observerCounters(environment.metrics);
@@ -50,10 +52,6 @@ export function composeConnections(
   if (roleOfToken(token) === null)
     throw new ObserverError(
       `${node.tokenFile} holds no token. Make one with \`quorate token create\``,
-    );
-  if (source.panel.quorum === 1)
-    environment.logger.warn(
-      "a single endpoint is trusted: a wrong log from it can get this trustee banned",
     );
   return {
     ...environment,

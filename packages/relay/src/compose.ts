@@ -11,6 +11,7 @@ import {
   type SourceConnection,
 } from "@quorate/deposits/internal";
 import type { AbortOptions } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { payerKeySourceOf, weiOfGwei } from "@quorate/settings";
 import type { RelaySettings } from "@quorate/settings/internal";
 import { RelayError } from "./errors.ts";
@@ -54,7 +55,8 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
   };
   // A round reads many views at one block. Behind a load balancer, any of them may reach a node that
   // lacks the block. Of several endpoints, one that lags is left out instead of being asked again.
-  const reading = destination.rpcUrls.length === 1 ? outlastingLag(environment) : environment;
+  const reading =
+    distinctEndpoints(destination.rpcUrls).length === 1 ? outlastingLag(environment) : environment;
   return {
     ...environment,
     ...composeSource(

@@ -20,6 +20,7 @@ import {
 import {
   bridgedGateway,
   built,
+  dvn,
   from,
   ism,
   ownPayout,
@@ -42,7 +43,7 @@ const casesOf = (rows: readonly Row[]) =>
     (row.contracts ?? [undefined]).map((contract, index) => {
       const { field, key = field, words, what, setUp = () => payout() } = row;
       const keys = "value" in row ? { [field]: row.value } : {};
-      const start = (more = {}) => prepare(setUp, { contract, keys: { ...keys, ...more } });
+      const start = (...refused) => prepare(setUp, { contract, keys, refused });
       const title = `${field}: ${what}${contract ? `, in ${contract}` : ""}`;
       return [title, { ...row, key, message: `${key}:? .*${words}`, start, isFirst: index === 0 }];
     }),
@@ -106,7 +107,7 @@ describe("the table has a row", () => {
   });
 });
 
-const STRICT = { checks: "strict" };
+const MUST_PROVE = { refused: ["checks.deposit"] };
 const refusalWith = (message) => ({ code: 2, stdout: "", stderr: expect.stringMatching(message) });
 const checked = (code, message) => ({ code, lines: expect.stringMatching(message) });
 
@@ -119,7 +120,7 @@ test.each(casesOf(REFUSED))("deploy refuses %s", async (_, { start, message }) =
 test.each(casesOf(MISMATCHED))(
   "deploy and check refuse %s",
   async (_, { start, key, message, isFirst }) => {
-    const { deploy, check, expectUntouched } = await start();
+    const { deploy, check, expectUntouched } = await start(key);
     const refusal = `${message}.* --allow-mismatch ${key}`;
     expect(await deploy("--allow-mismatch", "name")).toEqual(refusalWith(refusal));
     await expectUntouched();
@@ -149,20 +150,20 @@ test.each(casesOf([...WARNED, ...UNPROVEN]))(
 test.each(casesOf(CONFIRMED))("a person must confirm %s", passesWith(TO_CONFIRM, TO_CONFIRM));
 test.each(casesOf(CORRECT))("deploy and check accept %s", passesWith("\\n", "ok "));
 
-describe("in a strict file", () => {
+describe("the simulated deposit and the approvals", () => {
   test.each([
     ["a token's guard", () => scaling()],
     ["a consumer without a guard", () => unguarded()],
     ["a linked gateway", bridgedGateway],
     ["an adapter for messages", () => ism()],
   ])("deploy accepts %s", async (_, setUp) => {
-    const { deploy } = await prepare(setUp, { keys: STRICT });
+    const { deploy } = await prepare(setUp, MUST_PROVE);
     const { code, stderr } = await deploy("--dry-run");
     expect(code, stderr).toBe(0);
   });
 
   test.each(casesOf(UNPROVEN))("deploy and check refuse %s", async (_, { start, words }) => {
-    const { deploy, check, expectUntouched } = await start(STRICT);
+    const { deploy, check, expectUntouched } = await start("checks.deposit");
     const refusal = `checks.deposit: .*${words}.* --allow-mismatch checks.deposit`;
     expect(await deploy("--allow-mismatch", "arguments.token")).toEqual(refusalWith(refusal));
     await expectUntouched();
@@ -172,14 +173,12 @@ describe("in a strict file", () => {
 
   test("deploy does not take sourceDecimals from a source that is a token itself", async () => {
     const vault = await from.deploy("ReceiptVault");
-    const { deploy } = await prepare(() => scaling({ vault }), { keys: STRICT });
+    const { deploy } = await prepare(() => scaling({ vault }), MUST_PROVE);
     expect(await deploy()).toEqual(refusalWith("arguments.sourceDecimals: is missing"));
   });
 
   test("too few approvals fail both commands, also after the deployment", async () => {
-    const { deploy, check } = await prepare(() => scaling({ approvalsRequired: 1 }), {
-      keys: STRICT,
-    });
+    const { deploy, check } = await prepare(() => scaling({ approvalsRequired: 1 }));
     const override = ["--allow-mismatch", "arguments.approvalsRequired"];
     expect((await deploy(...override)).code).toBe(0);
     expect(await deploy()).toEqual(refusalWith("k = 1 .* t = 1"));
@@ -306,6 +305,21 @@ test.each(casesOf(UNSENT))(
   },
 );
 
+test("a file of 0.6.0 that says it is strict is accepted", async () => {
+  const { deploy } = await prepare(() => scaling(), { keys: { checks: "strict" } });
+  expect((await deploy("--dry-run")).code).toBe(0);
+});
+
+test.each([
+  ["an approval guard", () => scaling()],
+  ["a Hyperlane module", () => ism()],
+  ["a DVN", () => dvn()],
+])("%s needs no override for its guard", async (_, setUp) => {
+  const { deploy } = await prepare(setUp, { refused: ["guard", "checks.deposit"] });
+  const { code, stderr } = await deploy("--dry-run");
+  expect(code, stderr).toBe(0);
+});
+
 test("the right to mint is not checked before the bridge is linked", async () => {
   const { deploy, check } = await prepare((at) => bridgedGateway(at, { isLinked: false }));
   expect((await deploy()).code).toBe(0);
@@ -368,7 +382,7 @@ test.each([
     code: 0,
     stderr: expect.stringMatching(message),
   });
-  const strict = await prepare(() => payout({ vault }), { sourceRpc, keys: STRICT });
+  const strict = await prepare(() => payout({ vault }), { sourceRpc, ...MUST_PROVE });
   expect((await strict.deploy("--dry-run")).code).toBe(strictCode);
 });
 

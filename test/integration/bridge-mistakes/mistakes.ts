@@ -11,6 +11,7 @@ import {
   guardians,
   ism,
   nativePayout,
+  newVault,
   ownGuard,
   ownPayout,
   payout,
@@ -152,7 +153,7 @@ export const REFUSED: Row[] = [
       "arguments.approvalsRequired",
       1,
       "the cluster's threshold",
-      "k = 1 .* t = 1.* --allow-few-approvals",
+      "k = 1 .* t = 1.* --allow-mismatch arguments.approvalsRequired",
       {
         setUp,
         contracts: [contract],
@@ -163,6 +164,20 @@ export const REFUSED: Row[] = [
 
 /** `deploy` refuses these before any transaction and `check` fails, unless `--allow-mismatch` has the key. */
 export const MISMATCHED: Row[] = [
+  made("guard", "no guard", () => unguarded(), "there is none.*all funds at once"),
+  made("guard", "a basic guard", () => payout(), "it is a basic guard"),
+  wrong("cluster.recorder", to.recorder, "the mock", "anyone can forge"),
+  wrong("guard.owner", KEY_ONLY, "a plain key", "single key"),
+  wrong("guard.owner", from.app, "the source chain's multisig", "cannot resume or withdraw"),
+  made(
+    "guard.owner",
+    "a delegated key",
+    async () => payout({ owner: await to.withCode(concat(["0xef0100", to.app])) }),
+    "EIP-7702.*single key",
+  ),
+  wrong("guard.owner", to.usd6, "the token", "makes no calls"),
+  wrong("guard.delay", "24m", "minutes for hours", "little time"),
+  wrong("source.finality", 2, "too few confirmations", "is 2, .*reorg could undo"),
   made(
     "arguments.token",
     "18 decimals paid as 6",
@@ -181,7 +196,7 @@ export const MISMATCHED: Row[] = [
   made(
     "arguments.token",
     "a vault for the native coin",
-    async () => payout({ vault: await from.deploy("Vault") }),
+    async () => payout({ vault: await newVault("Vault") }),
     "1 native pays 1,000,000,000,000 USD",
   ),
   made(
@@ -419,8 +434,8 @@ export const MISMATCHED: Row[] = [
 ];
 
 /**
- * No simulated deposit reaches its recipient. Both commands warn, and in a strict file they fail
- * unless `--allow-mismatch` has `checks.deposit`.
+ * No simulated deposit reaches its recipient. Both commands fail unless
+ * `--allow-mismatch` has `checks.deposit`.
  */
 export const UNPROVEN: Row[] = [
   made(
@@ -530,16 +545,6 @@ export const WARNED: Row[] = [
     "not checked: .*does not offer",
   ),
   wrong("source.endBlock", 1, "the end of a copied file", "already at block.*never paid"),
-  wrong("cluster.recorder", to.recorder, "the mock", "anyone can forge"),
-  wrong("guard.owner", KEY_ONLY, "a plain key", "single key"),
-  made(
-    "guard.owner",
-    "a delegated key",
-    async () => payout({ owner: await to.withCode(concat(["0xef0100", to.app])) }),
-    "EIP-7702.*single key",
-  ),
-  wrong("guard.owner", to.usd6, "the token", "makes no calls"),
-  wrong("guard.delay", "24m", "minutes for hours", "little time"),
 ];
 
 /** No tool can know that these are wrong. Both commands print the value's effect for a person to confirm. */
@@ -547,7 +552,7 @@ export const CONFIRMED: Row[] = [
   made(
     "source.address",
     "a test vault for the same token",
-    async () => payout({ vault: await from.deploy("TokenVault", from.usd6) }),
+    async () => payout({ vault: await newVault("TokenVault", from.usd6) }),
     "the contract that your users call",
   ),
   wrong(
@@ -576,9 +581,9 @@ export const CONFIRMED: Row[] = [
   ),
   wrong(
     "source.finality",
-    2,
-    "too few confirmations",
-    "2 confirmations, or a deposit could be paid and then vanish",
+    64,
+    "as many confirmations as a finalized block has now",
+    "64 confirmations, or a deposit could be paid and then vanish",
   ),
   wrong("source.quiet", true, "a test chain's setting", "chain 101 makes no empty blocks"),
   wrong(

@@ -16,7 +16,10 @@ import {
 } from "viem";
 import { generatePrivateKey, privateKeyToAccount, privateKeyToAddress } from "viem/accounts";
 import { afterAll, expect } from "vitest";
-import { compileWithKit } from "../../../packages/chain-evm/src/testing/compile-kit.ts";
+import {
+  BASIC_PAYOUTS,
+  compileWithKit,
+} from "../../../packages/chain-evm/src/testing/compile-kit.ts";
 import {
   lineOf,
   quorate,
@@ -31,6 +34,7 @@ const shipped = globSync("contracts/{adapters,examples}/*.sol", {
 /** The shipped contracts, and some that stand for a team's own. */
 export const built = compileWithKit(
   `${shipped.map((file) => `import "${file}";`).join("\n")}
+  ${BASIC_PAYOUTS}
   import "contracts/MockQuorateRecorder.sol";
   import {ERC1967Proxy} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Proxy.sol";
   import {BridgeERC20} from "@openzeppelin/contracts/crosschain/bridges/BridgeERC20.sol";
@@ -206,8 +210,10 @@ async function startChain(chainId: number, deployer: number) {
 export const [from, to] = await Promise.all([startChain(101, 0), startChain(102, 1)]);
 await from.views({ "routers(uint32)": to.app, "peers(uint32)": to.app }, from.app);
 await to.views({ "routers(uint32)": from.app, "peers(uint32)": from.app }, to.app);
-export const vault6 = await from.deploy("TokenVault", from.usd6);
-export const vault18 = await from.deploy("TokenVault", from.usd18);
+export const newVault = (name: string, ...args) =>
+  from.deploy(name, from.accounts[0].address, ...args);
+export const vault6 = await newVault("TokenVault", from.usd6);
+export const vault18 = await newVault("TokenVault", from.usd18);
 const safe = await to.views({});
 export const guardians = { anna: to.accounts[2].address, ben: to.accounts[3].address };
 
@@ -242,7 +248,7 @@ export const scaling = (change = {}) =>
   payout({ contract: "ApprovalTokenPayout", vault: vault18, ...change });
 
 export async function nativePayout({ asset = "native", ...args } = {}) {
-  const address = await from.deploy("Vault");
+  const address = await newVault("Vault");
   return {
     contract: "GuardedPayout",
     source: { address, event: DEPOSIT },
@@ -379,11 +385,18 @@ export function withKey(tree, key: string, value) {
   return Object.assign(structuredClone(tree), { [first]: changed });
 }
 
+/** The recorder is a mock, many consumers lack an approval guard, and some cannot be simulated. */
+const STAGE_RISKS = ["cluster.recorder", "guard", "checks.deposit"];
+
 /**
  * Writes a set-up into a folder of its own, with a new deployer's key.
  * @param keys replace those of the file
+ * @param refused the risks of the stage that `--allow-mismatch` does not name
  */
-export async function prepare(setUp, { contract, keys = {}, sourceRpc = from.rpcUrl } = {}) {
+export async function prepare(
+  setUp,
+  { contract, keys = {}, refused = [], sourceRpc = from.rpcUrl } = {},
+) {
   const key = generatePrivateKey();
   const payer = privateKeyToAddress(key);
   await to.rpc("anvil_setBalance", payer, toHex(10n ** 18n));
@@ -408,6 +421,7 @@ export async function prepare(setUp, { contract, keys = {}, sourceRpc = from.rpc
     save(`${name}.artifact`, JSON.stringify({ contractName: name, ...built[name] }));
   const paying = ["--artifact", artifactOf(contract), "--pay-with", save("payer.key", key)];
   const common = [file, "--source-rpc", sourceRpc, "--rpc", to.rpcUrl, "--threshold", "1"];
+  common.push("--allow-mismatch", STAGE_RISKS.filter((key) => !refused.includes(key)).join());
   return {
     file,
     save,

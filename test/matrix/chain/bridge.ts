@@ -54,7 +54,9 @@ export const CLUSTER = testCluster({
   },
 });
 
-export const deployVault = (): Call => ({ data: vaultBytecode });
+export const deployVault = (): Call => ({
+  data: encodeDeployData({ abi: vaultAbi, bytecode: vaultBytecode, args: [OWNER.address] }),
+});
 
 export const deployRecorder = (): Call => ({
   data: recorderCreationCode(256, charterStruct(CLUSTER.set)),

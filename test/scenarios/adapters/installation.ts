@@ -56,7 +56,11 @@ async function setStage(context: ScenarioContext) {
   const expectLines = async (what: string, ...expected: string[]) => {
     const terminal = recordingTerminal();
     const endpoints = ["--source-rpc", from.anvil.rpcUrl, "--rpc", to.anvil.rpcUrl];
-    const code = await run(["bridge", "check", file, ...endpoints, "--json"], terminal);
+    // Only the installation is under test, on a stage that would be unsafe for real money.
+    const allowed =
+      "cluster.recorder,source.finality,guard,guard.owner,checks.deposit,arguments.approvalsRequired";
+    const flags = [...endpoints, "--allow-mismatch", allowed, "--json"];
+    const code = await run(["bridge", "check", file, ...flags], terminal);
     assert.notEqual(code, 2, terminal.stderr());
     const lines = JSON.parse(terminal.stdout()).checks.map(
       ({ level, name, detail }) => `${level} ${name.replace("installation.", "")} ${detail}`,

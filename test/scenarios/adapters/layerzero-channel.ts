@@ -65,7 +65,10 @@ async function deployBothHalves(stage: Stage): Promise<void> {
   await expectEnd(deploySource(), 2, /path.origin: is 1, but .* 30001/);
   change(written, { finality: "finalized" }, { confirmationsMax: 512 });
   await expectEnd(deploySource(), 2, /confirmationsMax is 512/);
-  const address = await expectEnd(deploySource("--allow-shallow-finality", "--dry-run"), 0);
+  const address = await expectEnd(
+    deploySource("--allow-mismatch", "source.finality", "--dry-run"),
+    0,
+  );
   assert.equal(stage.bridge().source.address, undefined);
 
   // A crash before the sending leaves the address in the file.

@@ -5,6 +5,9 @@ import solc from "solc";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 
+/** The import of the payout contracts with a basic guard, which are not among the users' files. */
+export const BASIC_PAYOUTS = 'import "packages/chain-evm/contracts/BasicPayouts.sol";';
+
 /**
  * Compiles a source that imports from "contracts/" and "@openzeppelin/". Returns all its contracts
  * by name. `edit` may change the text of each imported file.
@@ -22,7 +25,8 @@ export function compileWithKit(
   };
   const input = { language: "Solidity", sources: { "Main.sol": { content } }, settings };
   const load = (path) => {
-    if (!/^(@openzeppelin\/)?contracts\//.test(path)) return { error: "users don't have it" };
+    if (!/^(@openzeppelin\/|packages\/chain-evm\/)?contracts\//.test(path))
+      return { error: "users don't have it" };
     const file = join(ROOT, path.startsWith("@") ? "node_modules" : "", path);
     return { contents: edit(readFileSync(file, "utf8")) };
   };

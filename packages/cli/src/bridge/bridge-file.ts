@@ -34,9 +34,6 @@ export interface BridgeFile {
   readonly topic: Hex;
 }
 
-/** Whether the file turns some warnings of `bridge deploy` and `bridge check` into failures. */
-export const isStrict = ({ checks }: Bridge): boolean => checks === "strict";
-
 /** @param complete adds keys that the command itself will fill in @throws CliError */
 export function readBridgeFile(path = "bridge.json", complete?: (tree: Tree) => Tree): BridgeFile {
   return parseBridgeFile(path, readBridgeText(path), complete);

@@ -27,6 +27,11 @@ type StartAnvilParameters = {
    * short block time, Anvil raises the limit to 1,500.
    */
   readonly statesMax?: number;
+  /**
+   * The `safe` block is this many blocks behind the head, and the `finalized` block twice as many.
+   * Defaults to mainnet's 32.
+   */
+  readonly epochBlocks?: number;
   /** The EVM hard fork, such as "london". Defaults to the newest. */
   readonly hardfork?: string;
   /** The RPC port. Defaults to any free port. */
@@ -67,9 +72,7 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       ["--chain-id", String(chainId)],
       ["--accounts", "10"],
       ["--mnemonic", MNEMONIC],
-      // Use mainnet's epoch length, so that the `safe` block is 32 blocks behind the head and the
-      // `finalized` block 64.
-      ["--slots-in-an-epoch", "32"],
+      ["--slots-in-an-epoch", String(parameters.epochBlocks ?? 32)],
       ["--config-out", configFile],
       blockTimeSeconds === undefined ? [] : ["--block-time", String(blockTimeSeconds)],
       parameters.hardfork === undefined ? [] : ["--hardfork", parameters.hardfork],

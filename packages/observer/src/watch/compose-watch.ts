@@ -18,6 +18,7 @@ import type { Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { ObserverError } from "../errors.ts";
+import { refuseSoleProvider } from "../source/sole-provider.ts";
 import type { WatchedChain } from "./chain-follower.ts";
 import { GuardWitness } from "./guard-witness.ts";
 import type { ApprovingGuardian } from "./guardian.ts";
@@ -43,6 +44,8 @@ export function composeWatch(
   guardian: ApprovingGuardian,
   environment: Environment,
 ): WatchConnections {
+  refuseSoleProvider("source", settings.source);
+  refuseSoleProvider("watch", settings.watch);
   const counters = watchCounters(environment.metrics);
   const partOf = (watch: string) => {
     const own = { ...environment, logger: environment.logger.child({ watch }), counters };

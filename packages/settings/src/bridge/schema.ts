@@ -82,7 +82,7 @@ const bridgeSchema = z.strictObject({
   name: z
     .string()
     .regex(ROUTE_NAME, { message: "must be 1 to 32 lower-case letters, digits or hyphens" }),
-  /** With "strict", `bridge deploy` and `bridge check` fail for some risks that otherwise only warn. */
+  /** Files of release 0.6.0 may have this key. It has no effect, because every file is strict. */
   checks: z.literal("strict", { error: 'must be "strict", or be left out' }).optional(),
   source: z
     .strictObject(observerSchema.shape.source.shape)

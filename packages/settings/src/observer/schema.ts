@@ -20,15 +20,11 @@ const {
 
 const chainId = whole(1, Number.MAX_SAFE_INTEGER);
 
-const endpoints = z
-  .array(httpUrl)
-  .min(1, { message: "is missing" })
-  .refine((urls) => distinctEndpoints(urls).length === urls.length, {
-    message: "names an endpoint twice, which would count twice",
-  });
-const quorum = whole(1, 100)
-  .optional()
-  .meta({ help: "how many endpoints must give the same answer. If unset, more than half" });
+/** Several URLs of one provider are accepted, and count as one endpoint. */
+const endpoints = z.array(httpUrl).min(1, { message: "is missing" }).overwrite(distinctEndpoints);
+const quorum = whole(1, 100).optional().meta({
+  help: "how many providers must give the same answer. If unset, more than half. 1 trusts a sole provider, such as your own chain node",
+});
 const timeoutMs = whole(100, 120_000)
   .default(10_000)
   .meta({ help: "timeout of one request to an endpoint" });
@@ -106,7 +102,7 @@ const source = z
   })
   .refine(isMajority, {
     path: ["quorum"],
-    message: "must be more than half of source.rpcUrls, and at most all",
+    message: "must be more than half of the providers in source.rpcUrls, and at most all",
   })
   .refine(({ startBlock, endBlock = startBlock }) => endBlock >= startBlock, {
     path: ["endBlock"],
@@ -156,7 +152,7 @@ const watch = z
   })
   .refine(isMajority, {
     path: ["quorum"],
-    message: "must be more than half of watch.rpcUrls, and at most all",
+    message: "must be more than half of the providers in watch.rpcUrls, and at most all",
   });
 
 /** The settings of `quorate observe`. */

@@ -93,7 +93,11 @@ export async function setChannelStage(context: ScenarioContext) {
     deploy: (name, ...flags) => {
       const endpoints = ["--source-rpc", from.anvil.rpcUrl, "--rpc", to.anvil.rpcUrl];
       const files = ["--artifact", save(`${name}.json`, built[name]), "--pay-with", key];
-      return quorate("bridge", "deploy", file, ...files, ...endpoints, ...flags);
+      // The stage has a mock recorder, and does not wait for Anvil's finalized block.
+      const isNumeric = typeof bridge().source.finality === "number";
+      const allowed = ["cluster.recorder", ...(isNumeric ? ["source.finality"] : [])];
+      const allowing = ["--allow-mismatch", allowed.join()];
+      return quorate("bridge", "deploy", file, ...files, ...endpoints, ...allowing, ...flags);
     },
     /** Runs `deposit` or `relay` for a packet. */
     command: (name, { transactionHash }, ...flags) =>

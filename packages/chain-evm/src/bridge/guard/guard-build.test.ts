@@ -1,12 +1,12 @@
 // guard.generated.ts is committed, so that the demo needs no Solidity compiler.
 import { expect, test } from "vitest";
-import { compileWithKit } from "../../testing/compile-kit.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../../testing/compile-kit.ts";
 
 test("the committed build of the guard is what its source compiles to", async () => {
   const { QuorateGuard, QuorateApprovalGuard, GuardedPayout, ApprovalPayout, MockQuorateRecorder } =
     compileWithKit(`
     import "contracts/examples/ApprovalPayout.sol";
-    import "contracts/examples/GuardedPayout.sol";
+    ${BASIC_PAYOUTS}
     import "contracts/MockQuorateRecorder.sol";`);
   const abiOf = (name, abi) => `
 export const ${name}Abi = [

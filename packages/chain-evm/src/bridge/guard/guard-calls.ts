@@ -110,7 +110,7 @@ export function amountInCall(
 
 /**
  * Decodes revert data to the name of its Solidity error, such as `StillHeld`. Null if it is not an
- * error of the guard contracts or the `GuardedPayout` example.
+ * error of the guard contracts or the payout contracts for ether.
  */
 export function guardErrorOf(data: Hex): string | null {
   try {

@@ -2,7 +2,7 @@
 // mistakes in the contract, which takes a compilation each.
 
 import { expect, test } from "vitest";
-import { compileWithKit } from "../../testing/compile-kit.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../../testing/compile-kit.ts";
 import { playGuard } from "../../testing/guard-play.ts";
 import { useGuardStage } from "../../testing/guard-stage.ts";
 
@@ -41,10 +41,9 @@ test.runIf(RUNS > 1).each([
   ],
   ["an announcement never lapses", "readyAt + ANNOUNCEMENT_SECONDS", "readyAt + 9999 days"],
 ])("a planted mistake is found: %s", async (_name, text, instead) => {
-  const { GuardedPayout: contract } = compileWithKit(
-    'import "contracts/examples/GuardedPayout.sol";',
-    { edit: (source) => source.replace(text, instead) },
-  );
+  const { GuardedPayout: contract } = compileWithKit(BASIC_PAYOUTS, {
+    edit: (source) => source.replace(text, instead),
+  });
   const playAll = async () => {
     for (const seed of SEEDS) await playGuard(stage, seed, { steps: STEPS, contract });
   };

@@ -10,7 +10,7 @@ import {
   zeroAddress,
 } from "viem";
 import { beforeAll, describe, expect, test } from "vitest";
-import { compileWithKit } from "../../testing/compile-kit.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../../testing/compile-kit.ts";
 import {
   APPROVAL_PAYOUT,
   CAPACITY,
@@ -321,7 +321,7 @@ describe("with other contracts", () => {
     built = compileWithKit(`
       import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
       import "contracts/examples/ApprovalTokenPayout.sol";
-      import "contracts/examples/GuardedTokenPayout.sol";
+      ${BASIC_PAYOUTS}
       import "contracts/examples/MinimumVault.sol";
       import "contracts/examples/TokenVault.sol";
       contract Token is ERC20("Token", "T") {
@@ -431,7 +431,7 @@ describe("with other contracts", () => {
 
   test("a token's fee is borne by the user on both sides, and never by the bridge", async () => {
     const { token, guard } = await tokenGuard();
-    const vault = await stage.deploy(built.TokenVault, [token.address]);
+    const vault = await stage.deploy(built.TokenVault, [stage.deployer, token.address]);
     await token.write("setFee", 10n);
     await token.write("mint", stage.deployer, 100n);
     await token.write("approve", vault.address, 100n);
@@ -447,7 +447,7 @@ describe("with other contracts", () => {
 
   test("a vault with a least deposit refuses less, and the guard pays its event", async () => {
     const { abi } = built.MinimumVault;
-    const { address: to } = await stage.deploy(built.MinimumVault, [5n]);
+    const { address: to } = await stage.deploy(built.MinimumVault, [stage.deployer, 5n]);
     const data = encodeFunctionData({ abi, functionName: "deposit", args: [RECIPIENT] });
     const deposit = async (wei) => {
       const call = { from: stranger, to, data, value: toHex(wei), gas: toHex(100_000) };

@@ -95,7 +95,9 @@ export async function deployBothSides(
 ): Promise<{ bridge: BridgeBase; destination: Wallet; payout: Hex }> {
   const source = await openWallet(options.source);
   const destination = await openWallet(options.destination);
-  const vault = await deploy(source, { data: vaultBytecode });
+  const vault = await deploy(source, {
+    data: encodeDeployData({ abi: vaultAbi, bytecode: vaultBytecode, args: [source.address] }),
+  });
   const payout = await deploy(destination, {
     data: payoutOf(source.chainId, vault),
     value: options.fundsWei,
@@ -126,7 +128,12 @@ export async function deployBothSides(
     sendDeposit: (to, amountWei) => source.send(depositCall(to, amountWei)),
     deposits: async () =>
       numberLogs(
-        await getContractEvents(source.client, { address: vault, abi: vaultAbi, fromBlock: 0n }),
+        await getContractEvents(source.client, {
+          address: vault,
+          abi: vaultAbi,
+          eventName: "Deposit",
+          fromBlock: 0n,
+        }),
       ),
     balanceWei: (address) =>
       getBalance(destination.client, { address: checkedHex("address", address, 20) }),

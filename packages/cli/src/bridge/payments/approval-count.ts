@@ -1,7 +1,7 @@
 // Checks k, the number of guardians' approvals that a held payment needs, for the commands that set
 // or verify it.
 
-import { flag, toggle } from "../../shell/command.ts";
+import { flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { wholeNumber } from "../../shell/options.ts";
 
@@ -14,12 +14,10 @@ export const THRESHOLD = flag(
   wholeNumber(1, 100),
 );
 
-export const ALLOW_FEW_APPROVALS = toggle(
-  "--allow-few-approvals",
-  "accept a number of approvals that a thief with the trustees' keys could reach alone",
-);
-
-export const OVERRIDE_ADVICE = "To accept that risk, add --allow-few-approvals";
+/** The name of both the constructor's parameter and the guard's view. */
+export const APPROVALS_ARGUMENT = "approvalsRequired";
+/** The key of k in a bridge file, and for `--allow-mismatch`. */
+export const APPROVALS_KEY = `arguments.${APPROVALS_ARGUMENT}`;
 
 /**
  * Explains why the required number of approvals is too low to stop a thief who controls `threshold`

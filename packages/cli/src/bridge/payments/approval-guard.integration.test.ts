@@ -169,7 +169,8 @@ test("guard set-approvals raises k at once, and lowers it to the threshold only 
   expect(await bridge.carryOut("set-approvals", "3")).toEqual(["setApprovalsRequired"]);
   expect(await ask("2")).toMatchObject(failure(2, "give --threshold"));
   expect(await ask("2", "--threshold", "2")).toMatchObject(failure(2, "k = 2 is not above"));
-  expect((await ask("2", "--threshold", "2", "--allow-few-approvals")).code).toBe(0);
+  const override = ["--allow-mismatch", "arguments.approvalsRequired"];
+  expect((await ask("2", "--threshold", "2", ...override)).code).toBe(0);
   expect(await bridge.carryOut("set-approvals", "2", "--threshold", "1")).toEqual([
     "announce",
     "setApprovalsRequired",

@@ -100,7 +100,7 @@ async function checkCluster(
   const { recorder, clusterId } = next;
   if (!(await history.isWideRecorder(recorder)))
     throw new CliError(
-      `${recorder} is not the recorder of a 256-bit cluster. Create the cluster with --value-bits 256, and deploy its contract first`,
+      `${recorder} is not the recorder of a 256-bit cluster. Create a cluster with the default 256-bit values, and deploy its contract first`,
     );
   const isSameRecorder = recorder === status.recorder;
   if (isSameRecorder)

@@ -8,7 +8,8 @@ import { toolDependencies } from "@quorate/provision";
 import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../../shell/command.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
-import { CliError, exitCodeIf, messageOf, usageError } from "../../shell/failure.ts";
+import { offerToCancel } from "../../shell/consent.ts";
+import { exitCodeIf, messageOf, usageError } from "../../shell/failure.ts";
 import { httpUrl, parsedBy, wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { forEachRoute } from "./each-route.ts";
@@ -78,8 +79,11 @@ Exit code 0: each guard is paused, by this guardian or another.`,
     if (given.prints || given.safe !== undefined) return await printPauses(given, out);
     const routes = severalRoutesOf(given);
     const what = routes === null ? "" : ` of the routes ${routes.join(", ")}`;
-    if (!(await out.confirm(`Stop all payments${what}, until the owner resumes?`)))
-      throw new CliError("nothing was sent");
+    await offerToCancel(
+      `Stop all payments${what}, until the owner resumes?`,
+      "nothing was sent",
+      out,
+    );
     const accounts: Accounts = new Map();
     return await forEachRoute(given, out, (one, own) => pauseRoute(one, accounts, own));
   },

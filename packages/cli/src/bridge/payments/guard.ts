@@ -6,11 +6,13 @@ import {
   slipOfAllowance,
   slipOfDelay,
 } from "@quorate/deposits/internal";
+import { lacksSecondProvider } from "@quorate/ports/internal";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";
 import { argument, group, required, toggle } from "../../shell/command.ts";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { ALLOW_MISMATCH, isAllowed } from "../setup/mismatches.ts";
 import { readApprovalRule } from "./approvals.ts";
 import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
 import { check, renderCheck, runComparison } from "./guard-check.ts";
@@ -81,13 +83,15 @@ async function requireNoForgery(
   fromBlock: number | undefined,
   out: Output,
 ): Promise<void> {
-  if (access.route === null) {
-    out.warn(
-      "the payments are NOT compared with the source: give --source-rpc or --config. After a theft, never resume before the move",
+  if (access.route === null)
+    throw new CliError(
+      "resuming after a theft would let it continue, and the payments cannot be compared with the source: give --source-rpc or --config. --skip-check prints the call anyway",
     );
-    if (await out.confirm("Print the call anyway?")) return;
-    throw new CliError("nothing was printed");
-  }
+  const { rpcUrls, quorum } = access.route.source;
+  if (lacksSecondProvider(rpcUrls, quorum))
+    throw new CliError(
+      "a sole provider of the source chain could hide a theft: give --source-rpc the URLs of two or more providers. --skip-check prints the call anyway",
+    );
   const checked = await runComparison(access, { fromBlock, isOfPresentCluster: true }, out);
   out.note(`${renderCheck(checked, out)}\n`);
   const obstacle = obstacleToResume(checked);
@@ -209,16 +213,19 @@ const setDelay = printing(
 const setOwner = printing(
   "hands the guard to another owner",
   "quorate guard set-owner 0x…",
-  { owner: argument("<owner>", "the new owner, which makes the second call", address) },
-  async ({ owner }, access, out) => {
+  {
+    owner: argument("<owner>", "the new owner, which makes the second call", address),
+    allowedMismatches: ALLOW_MISMATCH,
+  },
+  async ({ owner, allowedMismatches }, access) => {
     const rule = await readApprovalRule(access.history.guard, access.block);
     if (rule?.guardians.includes(owner))
       throw new CliError(
         `${owner} is a guardian, which cannot own an approval guard. Name another owner, or first replace that guardian`,
       );
-    if (!(await access.history.hasCode(owner)))
-      out.warn(
-        `${owner} has no code on this chain: it is a single key, or another chain's multisig`,
+    if (!isAllowed("guard.owner", allowedMismatches) && !(await access.history.hasCode(owner)))
+      throw new CliError(
+        `${owner} has no code on this chain: it is a single key, which could take all funds, or another chain's multisig. Name a multisig on this chain, or add --allow-mismatch guard.owner`,
       );
     const change = `owner ${access.status.owner} → ${owner}`;
     return await announced(access, guardCalls.takeOwnership(owner), change, owner);

@@ -445,7 +445,7 @@ describe("quorate guard", () => {
     );
     expect((await bridge.read("guard", "resume", "--skip-check")).calls).toHaveLength(1);
     const place = ["--guard", bridge.route.consumer, "--rpc", destination.rpcUrl];
-    expect((await quorate("guard", "resume", ...place)).stderr).toContain("NOT compared");
+    expect(await quorate("guard", "resume", ...place)).toEqual(failure(1, "give --source-rpc"));
     const next = await deployCluster("second");
     const move = ["move", "--recorder", next.recorder, "--cluster-id", "second"];
     const printed = await bridge.read("guard", ...move);
@@ -634,7 +634,8 @@ describe("quorate guard", () => {
     expect(await carryOut("set-delay", "30m")).toEqual(["announce", "setDelay"]);
     expect(await carryOut("set-delay", "1h")).toEqual(["setDelay"]);
     await carryOut("set-guardians", guardians[1].address, owner.address);
-    await carryOut("set-owner", heir.address);
+    expect(await bridge.ask("guard", "set-owner", heir.address)).toEqual(failure(1, "single key"));
+    await carryOut("set-owner", heir.address, "--allow-mismatch", "guard.owner");
 
     await bridge.recordAndPresent(await bridge.finalDeposit(500n));
     await bridge.send(guardCalls.announce(guardCalls.setDelay(1)), heir.privateKey);

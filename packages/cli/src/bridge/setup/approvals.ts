@@ -5,20 +5,22 @@ import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal/
 import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../shell/command-name.ts";
 import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
-import { OVERRIDE_ADVICE, spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
-import { type BridgeFile, isStrict, withGroups } from "../bridge-file.ts";
-
-/** The name of both the constructor's parameter and the guard's view. */
-export const APPROVALS_ARGUMENT = "approvalsRequired";
-export const APPROVALS_KEY = `arguments.${APPROVALS_ARGUMENT}`;
+import {
+  APPROVALS_ARGUMENT,
+  APPROVALS_KEY,
+  spareGuardianAdvice,
+  whyTooFew,
+} from "../payments/approval-count.ts";
+import { type BridgeFile, withGroups } from "../bridge-file.ts";
+import { applyOverrides } from "./mismatches.ts";
 
 const UNKNOWN_THRESHOLD = `the cluster's present threshold is unknown, and k must exceed it. Give --threshold, as ${COMMAND} trustee list shows it`;
 
-export const BASIC_GUARD: DoctorCheck = check(
+const BASIC_GUARD: DoctorCheck = check(
   "guard",
-  "warn",
-  "it is a basic guard, which pays each hold after the delay unless a watch pauses it in time. It lacks approvals, withdraw and settle",
-  "prefer a contract that inherits QuorateApprovalGuard, as in docs/bridge/bridge.md",
+  "fail",
+  "it is a basic guard, which pays a forgery of all funds after the delay unless a watch pauses it in time",
+  "use a contract that inherits QuorateApprovalGuard, as in docs/bridge/bridge.md",
 );
 
 const writtenApprovals = (bridge: Bridge): unknown =>
@@ -58,23 +60,23 @@ function takesApprovals({ abi, isApprovalGuard }: Artifact): boolean {
 
 /**
  * Checks the number of required approvals before a deployment.
- * @param allowsFew reports an unsafe or unverified number as a warning instead of a failure
+ * @param allowedMismatches the value of `--allow-mismatch`, which cannot allow an impossible number
  */
 export function checkPlannedApprovals(
   bridge: Bridge,
   artifact: Artifact,
   threshold: number | null,
-  allowsFew: boolean,
+  allowedMismatches: string | undefined,
 ): readonly DoctorCheck[] {
   const { guard } = bridge;
   if (guard === undefined || !artifact.isGuard) return [];
-  if (!artifact.isApprovalGuard) return [BASIC_GUARD];
+  if (!artifact.isApprovalGuard) return applyOverrides([BASIC_GUARD], allowedMismatches);
   const guardians = Object.values<string>(guard.guardians);
   if (guardians.includes(guard.owner))
     return [
       check("guard.owner", "fail", "is also a guardian, but the owner must not approve holds"),
     ];
-  const { fail, warn } = verdicts(APPROVALS_KEY);
+  const { fail } = verdicts(APPROVALS_KEY);
   if (!takesApprovals(artifact))
     return [
       fail(
@@ -91,10 +93,11 @@ export function checkPlannedApprovals(
       ),
     ];
   const risk = threshold === null ? UNKNOWN_THRESHOLD : whyTooFew(required, threshold);
-  if (risk === null) return checkSpareGuardian(bridge, required);
-  if (allowsFew) return [warn(risk), ...checkSpareGuardian(bridge, required)];
-  const remedy = threshold === null ? "" : ` Set it to at least ${threshold + 1}.`;
-  return [fail(`${risk}.${remedy} ${OVERRIDE_ADVICE}`)];
+  const spare = checkSpareGuardian(bridge, required);
+  if (risk === null) return spare;
+  const advice =
+    threshold === null ? "repeat the command with it" : `set it to at least ${threshold + 1}`;
+  return [...applyOverrides([fail(risk, advice)], allowedMismatches), ...spare];
 }
 
 /**
@@ -110,29 +113,23 @@ export function compareApprovals(bridge: Bridge, found: number | null): readonly
 }
 
 /**
- * Warns about a deployed guard that matches the bridge file but is still risky: it requires no
- * approvals, too few, or those of all its guardians. In a strict file, the check fails unless the
- * number is known to be enough.
+ * Checks a deployed guard that matches the bridge file. It fails unless the guard requires a number
+ * of approvals that is known to be enough.
  */
-export function adviseOnApprovals(
+export function checkDeployedApprovals(
   bridge: Bridge,
   threshold: number | null,
 ): readonly DoctorCheck[] {
   if (bridge.guard === undefined) return [];
   const required = approvalsOf(bridge);
   if (required === null) return [BASIC_GUARD];
-  const { skip, warn, fail } = verdicts(APPROVALS_KEY);
+  const { fail } = verdicts(APPROVALS_KEY);
   const spare = checkSpareGuardian(bridge, required);
-  if (threshold === null) {
-    const unknown = isStrict(bridge)
-      ? fail(UNKNOWN_THRESHOLD, "repeat the command with it")
-      : skip(UNKNOWN_THRESHOLD);
-    return [unknown, ...spare];
-  }
+  if (threshold === null) return [fail(UNKNOWN_THRESHOLD, "repeat the command with it"), ...spare];
   const risk = whyTooFew(required, threshold);
   if (risk === null) return spare;
   const advice = `the owner raises it with ${COMMAND} guard set-approvals ${threshold + 1}`;
-  return [isStrict(bridge) ? fail(risk, advice) : warn(risk, advice), ...spare];
+  return [fail(risk, advice), ...spare];
 }
 
 function checkSpareGuardian({ guard }: Bridge, required: number): readonly DoctorCheck[] {

@@ -42,6 +42,12 @@ const save = (name, json) => {
   return scratch(name);
 };
 const ENDPOINTS = ["--source-rpc", rpcUrl, "--rpc", rpcUrl];
+/** The stand-in for the source takes no deposit. */
+const UNPROVEN = ["--allow-mismatch", "checks.deposit"];
+/** Most tests use a basic guard, as earlier releases have deployed it. */
+const BASIC = [...UNPROVEN, "--allow-mismatch", "guard"];
+const FEW_APPROVALS = ["--allow-mismatch", "arguments.approvalsRequired"];
+const MULTISIG = `0x${"7".repeat(40)}`;
 
 let written;
 let guardian;
@@ -64,6 +70,7 @@ async function newPayer() {
       "--pay-with",
       file,
       ...ENDPOINTS,
+      ...BASIC,
       ...more,
     );
   return { file, address, sent, deploy };
@@ -105,12 +112,13 @@ beforeAll(async () => {
   guardian = await done("bridge", "key", scratch("prod/trustee-1/guardian.key"));
   save("Guard.json", { abi: [...guardAbi, ...guardedPayoutAbi], bytecode: guardedPayoutBytecode });
   save("Payout.json", { abi: payoutAbi, bytecode: payoutBytecode });
+  await rpc("anvil_setCode", MULTISIG, "0x00");
   const allowances = [{ asset: "native", capacity: "1.5 tokens", refill: "1d" }];
   written = {
     name: "ether",
     source: { chainId, address: source, event: DEPOSIT_EVENT, startBlock: 1 },
     destination: { chainId },
-    guard: { owner: source, delay: "24h", guardians: { anna: guardian }, allowances },
+    guard: { owner: MULTISIG, delay: "24h", guardians: { anna: guardian }, allowances },
   };
 });
 
@@ -156,7 +164,7 @@ describe("deploy", () => {
         { source: { ...source, finality: 4 }, arguments: { confirmationsMax: 5 } },
         "line 8, source.finality",
       ],
-      [{ arguments: { confirmationsMax: 512 } }, "--allow-shallow-finality"],
+      [{ arguments: { confirmationsMax: 512 } }, "--allow-mismatch source.finality"],
       [
         {
           source: { ...source, event: "Dispatch(address,uint32,bytes32,bytes)" },
@@ -257,7 +265,14 @@ describe("with a deployed guard", () => {
 
   test("check names each key that differs, and a guardian without funds", async () => {
     const failed = async (bridge) => {
-      const { code, stdout } = await quorate("bridge", "check", bridge, ...ENDPOINTS, "--json");
+      const { code, stdout } = await quorate(
+        "bridge",
+        "check",
+        bridge,
+        ...ENDPOINTS,
+        ...BASIC,
+        "--json",
+      );
       const names = JSON.parse(stdout).checks.filter(({ level }) => level === "fail");
       return [code, ...names.map(({ name }) => name)];
     };
@@ -284,10 +299,11 @@ describe("with a deployed guard", () => {
     expect(existsSync(home("observer.json"))).toBe(false);
   });
 
-  test("check says what a basic guard lacks, and fails if the file promises approvals", async () => {
-    expect(await done("bridge", "check", file, ...ENDPOINTS)).toMatch(
-      /guard +warn +it is a basic guard/,
-    );
+  test("check fails for a basic guard, and configure if the file promises approvals", async () => {
+    expect(await quorate("bridge", "check", file, ...ENDPOINTS, ...UNPROVEN)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/guard +fail +it is a basic guard/),
+    });
     const promising = save("promising.json", {
       ...readJson(file),
       arguments: { approvalsRequired: 1 },
@@ -305,7 +321,7 @@ describe("with a deployed guard", () => {
       deployment,
       source: { ...source, endBlock: 90, where },
     });
-    expect(await configure(ended)).toMatchObject({
+    expect(await configure(ended, "--out", home())).toMatchObject({
       code: 0,
       stderr: expect.stringContaining("fund trustee trustee-1"),
     });
@@ -359,8 +375,7 @@ describe("with a deployed guard", () => {
     const before = readdirSync(node);
     mkdirSync(own());
     copyFileSync(home("guardian.key"), own("guardian.key"));
-    expect((await configure(file, "--dir", node)).stderr).toContain(`add --out ${own()}`);
-    const { code, stderr } = await configure(file, "--dir", node, "--out", own());
+    const { code, stderr } = await configure(file, "--dir", node);
     expect([code, stderr]).toEqual([0, expect.not.stringContaining("in a node's directory")]);
     expect(readdirSync(node)).toEqual(before);
     expect(readJson(own("observer.json")).routes[0].watch.keyFile).toBe("guardian.key");
@@ -423,8 +438,9 @@ describe("with a deployed guard", () => {
 
 describe("a second guard for one source", () => {
   const home = (name = "") => scratch("prod/trustee-3", name);
+  const places = () => ["--dir", home(), "--out", home()];
   const configure = (bridge, ...more) =>
-    quorate("bridge", "configure", "observer", bridge, "--dir", home(), ...ENDPOINTS, ...more);
+    quorate("bridge", "configure", "observer", bridge, ...places(), ...ENDPOINTS, ...more);
   const withSource = (bridge, source) => ({ ...bridge, source: { ...bridge.source, ...source } });
   const TWICE = /source.startBlock: .* from 1, .* from 1 .*paid twice.*source.sharedWith/;
   const refused = { code: 2, stderr: expect.stringMatching(TWICE) };
@@ -571,7 +587,8 @@ describe("an approval guard", () => {
     return { ...written, guard: { ...written.guard, guardians }, ...more };
   }
   const requiring = (approvalsRequired) => withGuardians(4, { arguments: { approvalsRequired } });
-  const check = (file, ...more) => quorate("bridge", "check", file, ...ENDPOINTS, ...more);
+  const check = (file, ...more) =>
+    quorate("bridge", "check", file, ...ENDPOINTS, ...UNPROVEN, ...more);
   beforeAll(async () => {
     const abi = [...guardAbi, ...approvalGuardAbi, ...approvalPayoutAbi];
     artifact = ["--artifact", save("Approval.json", { abi, bytecode: approvalPayoutBytecode })];
@@ -584,11 +601,11 @@ describe("an approval guard", () => {
     for (const [bridge, words, ...flags] of [
       [
         requiring(3),
-        /arguments.approvalsRequired: k = 3 .* t = 3.* all funds.* --allow-few-approvals/,
+        /arguments.approvalsRequired: k = 3 .* t = 3.* all funds.* --allow-mismatch arguments.approvalsRequired/,
       ],
       [withGuardians(4, { arguments: { approvalsRequired_: "2" } }), /k = 2 .* t = 3/],
       [requiring(3), /the charter in force has 3/, "--threshold", "2"],
-      [requiring(0), /at least 1/, "--allow-few-approvals"],
+      [requiring(0), /at least 1/, ...FEW_APPROVALS],
       [requiring("four"), /whole number/],
       [withGuardians(3), /k = 4 needs as many guardians, but guard.guardians has 3/],
       [{ ...written, guard: { ...guard, owner: emil } }, /guard.owner: is also a guardian/],
@@ -635,7 +652,7 @@ describe("an approval guard", () => {
     expect(stderr).toMatch(/Add one more guardian[^]*fund guardian emil: .* an approval/);
     expect(readJson(file).arguments).toEqual({ approvalsRequired: 4 });
     await fund(emil);
-    expect(await check(file)).toMatchObject({
+    expect(await check(file, "--threshold", "3")).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/approvalsRequired +ok +4[^]*not checked/),
     });
@@ -645,35 +662,44 @@ describe("an approval guard", () => {
       ).toMatchObject({ code: 1, stdout: expect.stringContaining("the contract has 4") });
   });
 
-  test("takes a low k with the override, and check warns of it", async () => {
-    const file = await deployed("low.json", requiring(3), ...artifact, "--allow-few-approvals");
+  test("takes a low k with the override, and check fails for it", async () => {
+    const file = await deployed("low.json", requiring(3), ...artifact, ...FEW_APPROVALS);
     const { stdout } = await check(file, "--threshold", "3");
-    expect(stdout).toMatch(/warn +k = 3 is not above[^]*set-approvals 4/);
+    expect(stdout).toMatch(/fail +k = 3 is not above[^]*set-approvals 4/);
     expect(stdout).not.toContain("one more guardian");
   });
 
-  test("a strict file needs a known threshold, and an owner that is not a trustee", async () => {
+  test("a guard needs a known threshold, and an owner that is not a trustee", async () => {
     const owner = /0x\w{40}\b/.exec(readFileSync(scratch("prod/trustee-2/card.json"), "utf8"))[0];
     const usual = withGuardians(5);
-    const lax = { ...usual, guard: { ...usual.guard, owner } };
-    const strict = { ...lax, checks: "strict" };
+    const owned = { ...usual, guard: { ...usual.guard, owner } };
     const OWNER = "guard.owner:? .*account of the trustee trustee-2";
     const { deploy, sent } = await newPayer();
-    const refused = await deploy(save("of-strict/strict.json", strict), ...artifact);
+    const refused = await deploy(save("refused/owned.json", owned), ...artifact);
     expect([refused.code, refused.stderr, await sent()]).toEqual([
       2,
       expect.stringMatching(OWNER),
       0,
     ]);
 
-    const allowing = (...keys) => ["--allow-mismatch", ["checks.deposit", ...keys].join()];
-    const file = await deployed("owned.json", strict, ...artifact, ...allowing("guard.owner"));
-    const cluster = ["--cluster", scratch("prod")];
+    const file = await deployed(
+      "owned.json",
+      owned,
+      ...artifact,
+      "--allow-mismatch",
+      "guard.owner",
+    );
     const linesOf = async (...flags) => (await check(file, ...flags)).stdout;
-    expect(await linesOf(...cluster, ...allowing())).toMatch(/guard.owner +fail +is the account/);
-    expect(await linesOf(...allowing())).toMatch(/approvalsRequired +fail .*Give --threshold/);
-    save("of-owned.json/owned.json", { ...readJson(file), checks: undefined });
-    expect(await linesOf(...cluster)).toMatch(/guard.owner +warn +is the account/);
+    expect(await linesOf("--cluster", scratch("prod"))).toMatch(
+      /guard.owner +fail +is the account/,
+    );
+    expect(await linesOf()).toMatch(/approvalsRequired +fail .*Give --threshold/);
+    const configuring = ["bridge", "configure", "watch", file, ...ENDPOINTS];
+    const key = ["--key", scratch("emil/guardian.key")];
+    expect(await quorate(...configuring, "--dir", scratch("owned"), ...key)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("A single key can take all funds"),
+    });
   });
 
   test("gives a guardian a watch without a node, but not in a trustee's directory", async () => {

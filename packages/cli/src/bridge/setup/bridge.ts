@@ -3,7 +3,7 @@ import { command, flag, group } from "../../shell/command.ts";
 import { reportChecks } from "../../doctor/report.ts";
 import { must } from "../../shell/failure.ts";
 import { THRESHOLD } from "../payments/approval-count.ts";
-import { adviseOnApprovals } from "./approvals.ts";
+import { checkDeployedApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { FILE, placeOf, readBridgeFile } from "../bridge-file.ts";
 import { CLUSTER, checkOwnerKey, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
@@ -11,11 +11,13 @@ import { checkDeployment, checkPlan } from "./compare.ts";
 import { configure } from "./configure.ts";
 import { tellConfirmations } from "./confirmations.ts";
 import { checkCode } from "./counterparts/code.ts";
-import { ALLOW_MISMATCH, applyOverrides, checkCounterparts } from "./counterparts/counterparts.ts";
+import { checkCounterparts } from "./counterparts/counterparts.ts";
 import { checkInstallation } from "./counterparts/installation.ts";
 import { deploy } from "./deploy.ts";
 import { checkAccounts, checkGuardFunds, guardiansOf, tellNext } from "./funds.ts";
 import { key } from "./key.ts";
+import { ALLOW_MISMATCH, applyOverrides } from "./mismatches.ts";
+import { checkRisks } from "./risks.ts";
 import { checkOverlaps } from "./routes/check-overlaps.ts";
 
 const check = command({
@@ -37,16 +39,15 @@ const check = command({
     allowedMismatches: ALLOW_MISMATCH,
   },
   examples: [
-    "quorate bridge check \\",
+    "quorate bridge check --cluster cluster.json \\",
     "  --source-rpc https://a.example,https://b.example,https://c.example \\",
     "  --rpc https://x.example,https://y.example,https://z.example",
   ],
   notes: `It compares the contract's views with the file and with the source, the tokens and an adapter's
 other half, and simulates one deposit. It looks for overlapping routes in the file's directory.
 With --artifact it compares the code, and with --cluster it checks the trustees' accounts.
-With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
-If the file has "checks": "strict", it fails for that, for an unknown threshold, and unless the simulated
-deposit reaches its recipient. With --cluster it then also fails if a trustee's account is the owner.
+It fails for a set-up that can lose the money: see docs/bridge/bridge.md#unsafe-set-ups. For a guard
+it needs the cluster's threshold, from --cluster or --threshold.
 It does not ask the watches: see docs/bridge/bridge.md before you fund a guard.
 Exit code 1 if anything differs, or an account can't pay for one call.`,
   run: async (given, out) => {
@@ -69,8 +70,9 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
     const isSame = [...compared, ...installation].every(({ level }) => level !== "fail");
     const threshold = await presentThreshold(chains, cluster, given.threshold);
     const found = [
+      ...(await checkRisks(access)),
       ...checkOwnerKey(file.bridge, cluster?.trustees),
-      ...adviseOnApprovals(file.bridge, threshold),
+      ...checkDeployedApprovals(file.bridge, threshold),
     ];
     const risks = isSame ? applyOverrides(found, given.allowedMismatches) : [];
     const isSound = isSame && risks.every(({ level }) => level !== "fail");
@@ -78,7 +80,7 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
       out.json ? one : { ...one, name: placeOf(file, one.name) },
     );
     const exitCode = reportChecks([...placed, ...installation, ...funds], out);
-    if (isSound) tellConfirmations(access, { isClusterVerified: cluster !== null }, out);
+    if (isSound) tellConfirmations(access, cluster, out);
     if (!out.json)
       tellNext(out, isSound ? funds : [], [
         isSound

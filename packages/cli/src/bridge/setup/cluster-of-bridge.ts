@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readWords } from "@quorate/chain-evm/internal/bridge";
 import { type Charter, valueBitsOf } from "@quorate/core";
-import { loadClusterFile } from "@quorate/files/internal";
+import { clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
 import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
 import { check, type DoctorCheck, notChecked } from "../../doctor/check.ts";
 import { flag } from "../../shell/command.ts";
@@ -10,7 +10,7 @@ import { COMMAND } from "../../shell/command-name.ts";
 import { must, usageError } from "../../shell/failure.ts";
 import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
 import type { BridgeChains } from "./bridge-chains.ts";
-import { type BridgeFile, isStrict, refusal } from "../bridge-file.ts";
+import { type BridgeFile, refusal } from "../bridge-file.ts";
 import type { Account } from "./funds.ts";
 
 export const CLUSTER = flag(
@@ -31,11 +31,14 @@ export interface BridgeCluster extends ClusterFacts {
   readonly trustees: readonly Account[];
   /** The trustees' accounts in BFT mode, where trustees pay for deliveries. Empty in etcd mode. */
   readonly payers: readonly Account[];
+  /** The fingerprint of `cluster.json`. Null if the operator's directory was read. */
+  readonly fileFingerprint: string | null;
 }
 
 interface FoundCluster extends ClusterFacts {
   readonly charter: Charter;
   readonly hasSubmitter: boolean;
+  readonly fileFingerprint: string | null;
 }
 
 /** Reads `--cluster`. Only the operator has the directory, which may hold secrets. */
@@ -44,14 +47,22 @@ async function readCluster(path: string): Promise<FoundCluster> {
   if (publicFile === null) {
     const { charter, settings, configs } = await openClusterDirectory(directoryOf(path), "chain");
     const { clusterId, chain } = settings;
-    return { clusterId, chain, charter, hasSubmitter: configs.has("submitter") };
+    return {
+      clusterId,
+      chain,
+      charter,
+      hasSubmitter: configs.has("submitter"),
+      fileFingerprint: null,
+    };
   }
-  const { charter, chain, servers } = must(loadClusterFile(publicFile));
+  const file = must(loadClusterFile(publicFile));
+  const { charter, chain, servers } = file;
   return {
     clusterId: charter.clusterId,
     chain: { chainId: charter.chainId, contractAddress: chain.contractAddress },
     charter,
     hasSubmitter: servers !== null,
+    fileFingerprint: clusterFingerprint(file),
   };
 }
 
@@ -143,21 +154,21 @@ export function refuseCharterKeys(file: BridgeFile, trustees: readonly Account[]
 
 /**
  * Finds an owner that is a trustee's charter account. That key is on a node, which faces the network,
- * and the owner can take all funds. It fails in a strict file, and otherwise warns.
+ * and the owner can take all funds.
  * @param trustees undefined without `--cluster`
  */
 export function checkOwnerKey(
   bridge: Bridge,
   trustees: readonly Account[] | undefined,
 ): readonly DoctorCheck[] {
-  if (trustees === undefined && bridge.guard !== undefined && isStrict(bridge))
+  if (trustees === undefined && bridge.guard !== undefined)
     return [notChecked("guard.owner", "whether it is a trustee's account. Give --cluster")];
   const trustee = trustees?.find(({ address }) => address === bridge.guard?.owner);
   if (trustee === undefined) return [];
   return [
     check(
       "guard.owner",
-      isStrict(bridge) ? "fail" : "warn",
+      "fail",
       `is the account of the trustee ${trustee.name}, so a thief who takes that one key can take all funds`,
       "name a multisig",
     ),

@@ -5,9 +5,7 @@ import {
   bareName,
   GuardReader,
   hasCode,
-  hasSelector,
   integerOf,
-  isDelegatedKey,
   NATIVE_ASSET,
   readViews,
   readWord,
@@ -19,9 +17,10 @@ import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../shell/command-name.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "../../doctor/check.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { APPROVALS_ARGUMENT } from "../payments/approval-count.ts";
 import { durationOf } from "../payments/words.ts";
 import { addressOfWord, checkMailboxFilter, readPath } from "./adapter-path.ts";
-import { APPROVALS_ARGUMENT, compareApprovals } from "./approvals.ts";
+import { compareApprovals } from "./approvals.ts";
 import type { BridgeChains, PlannedAllowance } from "./bridge-chains.ts";
 import { type BridgeFile, placeOf, refusal, type Tree } from "../bridge-file.ts";
 
@@ -30,13 +29,6 @@ export interface BridgeAccess {
   readonly chains: BridgeChains;
   readonly allowances: readonly PlannedAllowance[];
 }
-
-/**
- * The minimum advised delay of a guard's held payments. To detect a forged payment, a watch needs
- * the source chain's finality time plus its own safety margin.
- */
-const DELAY_SECONDS_ADVISED = 3_600;
-const SET_RESULT = "setResult(string,string,uint256)";
 
 export const isAddress = (json: unknown): json is string =>
   typeof json === "string" && /^0x[0-9a-f]{40}$/i.test(json);
@@ -66,7 +58,7 @@ export async function checkPlan(
   { file: { bridge }, chains, allowances }: BridgeAccess,
   isSourceFuture = false,
 ): Promise<readonly DoctorCheck[]> {
-  const { source, destination, cluster, guard } = bridge;
+  const { source, destination, cluster } = bridge;
   const checks: DoctorCheck[] = [];
   const lacking = (chainId: number, address: string): string =>
     `chain ${chainId} has no contract at ${address}`;
@@ -116,18 +108,6 @@ export async function checkPlan(
       "fail",
       `deploy it first, with ${COMMAND} cluster deploy-contract`,
     );
-  if (
-    cluster !== undefined &&
-    (await hasSelector(chains.destination, cluster.recorder, SET_RESULT))
-  )
-    checks.push(
-      check(
-        "cluster.recorder",
-        "warn",
-        `${cluster.recorder} is a MockQuorateRecorder, with which anyone can forge a deposit`,
-        "use it only in tests",
-      ),
-    );
   for (const [name, value] of Object.entries(bridge.arguments))
     if (isAddress(value) && !(await hasCode(chains.source, value)))
       await expectCode(
@@ -137,43 +117,9 @@ export async function checkPlan(
         "the source chain has no contract there either",
       );
   checks.push(...checkFinality(source, integerOf(bridge.arguments["confirmationsMax"])));
-  if (guard === undefined) return checks;
-  await expectCode(
-    "guard.owner",
-    guard.owner,
-    "warn",
-    "a multisig must be deployed on this chain too, and a single key can take all funds",
-  );
-  if (await isDelegatedKey(chains.destination, guard.owner))
-    checks.push(
-      check(
-        "guard.owner",
-        "warn",
-        "its code is only a delegation (EIP-7702), so its private key still controls it",
-        "use a multisig, because a single key can take all funds",
-      ),
-    );
-  if (guard.owner === cluster?.recorder || allowances.some(({ asset }) => asset === guard.owner))
-    checks.push(
-      check(
-        "guard.owner",
-        "warn",
-        `${guard.owner} is the recorder or a token, which makes no calls, so a pause would lock the funds for ever`,
-        "name the multisig",
-      ),
-    );
   for (const { key, asset } of allowances)
     if (asset !== NATIVE_ASSET)
       await expectCode(`${key}.asset`, asset, "warn", "so it is not a token");
-  if (guard.delay < DELAY_SECONDS_ADVISED)
-    checks.push(
-      check(
-        "guard.delay",
-        "warn",
-        "the delay leaves the watches little time to detect a theft",
-        "see docs/bridge/theft.md",
-      ),
-    );
   return checks;
 }
 

@@ -9,12 +9,23 @@ import { usageError } from "../../shell/failure.ts";
 import type { KeySettings } from "../../shell/keys/sending-key.ts";
 import { readConfig } from "../../cluster/create/cluster-directory.ts";
 import { type BridgeFile, refusal, type Tree } from "../bridge-file.ts";
+import { quorumFor } from "./providers.ts";
 
 interface Own {
   readonly sourceRpc: readonly string[];
   readonly rpc: readonly string[];
+  /** Whether the user trusts a sole provider in `sourceRpc`, and in `rpc`. */
+  readonly isSourceOwn: boolean | undefined;
+  readonly isOwn?: boolean | undefined;
   readonly apiPort: number | undefined;
   readonly warn: (text: string) => void;
+}
+
+interface OwnObserver extends Own {
+  /** Null for a watch without a node. */
+  readonly node: NodeSettings | null;
+  /** Null for no watch. */
+  readonly key: KeySettings | null;
 }
 
 const groupOf = (json: unknown): Tree => (isRecord(json) ? json : {});
@@ -30,15 +41,10 @@ export const watchIn = (config: Tree, { bridge }: BridgeFile): Tree =>
 
 /**
  * Builds an observer's configuration, adding or updating the route with the bridge's name.
- * @param own `key` is null for no watch, and `node` is null for a watch without a node
  * @throws CliError
  */
-export function observerConfig(
-  file: BridgeFile,
-  own: Own & { readonly node: NodeSettings | null; readonly key: KeySettings | null },
-  before: Tree,
-): Tree {
-  const { name, destination, deployment } = file.bridge;
+export function observerConfig(file: BridgeFile, own: OwnObserver, before: Tree): Tree {
+  const { name, destination } = file.bridge;
   const shared = ["source", "destination", "watch"].filter((key) => key in before);
   if (shared.length > 0)
     throw usageError(
@@ -64,27 +70,35 @@ export function observerConfig(
         `the watch of ${String(other["name"])} uses ${keyOf(own.key)}, and each needs its own key: give --key or --signer`,
       );
   }
-  const { chainId, quiet, leastTipGwei } = destination;
-  const watch = {
-    ...groupOf(old?.["watch"]),
-    rpcUrls: own.rpc,
-    startBlock: deployment?.block,
-    ...own.key,
-    standalone: own.node === null ? true : undefined,
-    ...defined({ quiet, leastTipGwei, mints: file.bridge.guard?.mints }),
-  };
   const route = {
     ...old,
     name,
     source: sourceOf(file, own, old ?? {}),
-    destination: { ...groupOf(old?.["destination"]), chainId, consumer: consumerOf(file) },
-    watch: own.key === null ? undefined : watch,
+    destination: {
+      ...groupOf(old?.["destination"]),
+      chainId: destination.chainId,
+      consumer: consumerOf(file),
+    },
+    watch: own.key === null ? undefined : watchOf(file, own, groupOf(old?.["watch"])),
   };
   return {
     ...(own.node && { node: { url: urlOf(own.node.api), tokenFile: "vote.token" } }),
     ...withApiPort(before, own),
     routes:
       old === undefined ? [...routes, route] : routes.map((one) => (one === old ? route : one)),
+  };
+}
+
+function watchOf({ bridge }: BridgeFile, own: OwnObserver, before: Tree): Tree {
+  const { quiet, leastTipGwei } = bridge.destination;
+  return {
+    ...before,
+    rpcUrls: own.rpc,
+    quorum: quorumFor("--rpc", { urls: own.rpc, isOwn: own.isOwn, configured: before["quorum"] }),
+    startBlock: bridge.deployment?.block,
+    ...own.key,
+    standalone: own.node === null ? true : undefined,
+    ...defined({ quiet, leastTipGwei, mints: bridge.guard?.mints }),
   };
 }
 
@@ -130,11 +144,13 @@ export function relayConfig(
  * block range: deposits before a raised start may have been paid by hand, and those after an end
  * belong to a successor.
  */
-function sourceOf(file: BridgeFile, { sourceRpc, warn }: Own, before: Tree): Tree {
+function sourceOf(file: BridgeFile, { sourceRpc, isSourceOwn, warn }: Own, before: Tree): Tree {
   const { where: _replaced, finality, ...old } = groupOf(before["source"]);
   const written = groupOf(file.tree["source"]);
   const startBlock = Math.max(file.bridge.source.startBlock, Number(old["startBlock"] ?? 0));
-  const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, startBlock };
+  const choice = { urls: sourceRpc, isOwn: isSourceOwn, configured: old["quorum"] };
+  const quorum = quorumFor("--source-rpc", choice);
+  const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, quorum, startBlock };
   for (const key of ["startBlock", "endBlock"].filter((one) => source[one] !== written[one]))
     warn(
       `your source.${key} stays ${String(source[key])}, although ${file.path} covers more blocks`,

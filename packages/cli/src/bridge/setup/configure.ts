@@ -27,6 +27,8 @@ import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compa
 import { observerConfig, readExistingConfig, relayConfig, watchIn } from "./configurations.ts";
 import { writeConfig } from "../../shell/config/write-config.ts";
 import { type Account, checkAccounts, guardiansOf, tellNext, unfunded } from "./funds.ts";
+import { OWN_ENDPOINT, OWN_SOURCE_ENDPOINT, quorumFor } from "./providers.ts";
+import { checkRisks } from "./risks.ts";
 import { chooseObserverDirectory, giveVoteToken } from "./routes/observer-directory.ts";
 import { reportChanges } from "./routes/report-changes.ts";
 import { writeRoutes } from "./routes/write-routes.ts";
@@ -52,9 +54,11 @@ const observer = command({
     directory: flagOr(".", "--dir <dir>", "the trustee's directory, with node.json"),
     home: flag(
       "--out <dir>",
-      "the observer's own directory, which the node must not read (default: that of --dir)",
+      "the observer's own directory, which the node must not read (default: DIR-observer, or DIR if it has an observer.json)",
     ),
     ...ENDPOINTS,
+    isSourceOwn: OWN_SOURCE_ENDPOINT,
+    isOwn: OWN_ENDPOINT,
     key: flag(
       "--key <file>",
       "the guardian's key (default: the route's current key, or guardian.key in the observer's directory)",
@@ -68,9 +72,8 @@ const observer = command({
     "  --source-rpc https://a.example,https://b.example,https://c.example \\",
     "  --rpc https://x.example,https://y.example,https://z.example",
   ],
-  notes: `The directory of --out also gets a copy of vote.token. A node that has never run also gets --rpc, in
-place of the coordinator's endpoints. Repeat the command when the bridge file changes: settings that
-you have added stay.`,
+  notes: `The observer's directory also gets a copy of vote.token. A node that has never run also gets --rpc.
+Repeat the command when the bridge file changes: settings that you have added stay.`,
   run: async (given, out) => {
     const file = readBridgeFile(given.path);
     const nodeFile = join(given.directory, "node.json");
@@ -80,7 +83,7 @@ you have added stay.`,
     refuseCharterKeys(file, trustee);
     for (const { name, detail } of checkOwnerKey(file.bridge, trustee))
       out.warn(`${name} ${detail}`);
-    const directory = chooseObserverDirectory(given, out);
+    const directory = chooseObserverDirectory(given);
     const config = join(directory, "observer.json");
     const before = readExistingConfig(config);
     const headers = chooseHeaders(directory, before);
@@ -103,6 +106,11 @@ you have added stay.`,
       ...before,
       ...headers,
     });
+    const hasRun = existsSync(node.outcomesFile);
+    const nodeChoice = { urls: given.rpc, isOwn: given.isOwn, configured: node.chain.quorum };
+    const nodeChain = hasRun
+      ? null
+      : { rpcUrls: given.rpc, quorum: quorumFor("--rpc", nodeChoice) };
     await writeRoutes(config, written, file, out);
     await copyHeaders(directory, out.note);
     await giveVoteToken(given.directory, directory, written, out);
@@ -113,22 +121,13 @@ you have added stay.`,
       out.warn(
         `the watch of ${file.bridge.name} is removed, so you no longer approve payments or pause a theft. To restore it, repeat the command with ${keyFlag} in place of --without-watch`,
       );
-    if (!existsSync(node.outcomesFile)) {
+    if (nodeChain !== null) {
       await copyHeaders(given.directory, out.note);
-      await updateConfig(
-        nodeFile,
-        "chain",
-        { rpcUrls: given.rpc },
-        headersSetting(given.directory),
-      );
+      await updateConfig(nodeFile, "chain", nodeChain, headersSetting(given.directory));
       out.note(`${nodeFile} has your endpoints: ${given.rpc.map(hostOf).join(", ")}`);
     } else if (node.chain.rpcUrls.some((url) => !given.rpc.includes(url)))
       out.note(`${nodeFile} keeps its own endpoints in chain.rpcUrls, because the node has run`);
     reportChanges(config, before, written, out, given.directory);
-    if (given.sourceRpc.length < 3)
-      out.warn(
-        "name three source endpoints of different providers: with fewer, one can stop your votes, or get you banned",
-      );
 
     const funds = await checkAccounts(access, [
       ...guardian,
@@ -151,6 +150,8 @@ const watch = command({
     path: FILE,
     directory: flagOr(".", "--dir <dir>", "the guardian's directory"),
     ...ENDPOINTS,
+    isSourceOwn: OWN_SOURCE_ENDPOINT,
+    isOwn: OWN_ENDPOINT,
     key: flag(
       "--key <file>",
       "the guardian's key (default: the route's current key, or guardian.key in that directory)",
@@ -191,10 +192,6 @@ This watch approves and pauses, but does not vote or report to a node, so monito
     await copyHeaders(directory, out.note);
     warnIfExposed(key, out);
     reportChanges(config, before, written, out);
-    if (given.sourceRpc.length < 3)
-      out.warn(
-        "name three source endpoints of different providers: with fewer, one can stop or deceive your watch",
-      );
 
     const funds = await checkAccounts(access, [guardian]);
     out.answer({ config, route: file.bridge.name, unfunded: unfunded(funds) }, config);
@@ -211,6 +208,7 @@ const relay = command({
     path: FILE,
     directory: flagOr(".", "--dir <dir>", "the relay's directory"),
     ...ENDPOINTS,
+    isSourceOwn: OWN_SOURCE_ENDPOINT,
     key: flag(
       "--key <file>",
       "the key that pays for gas (default: the current key, or relay.key in that directory)",
@@ -271,7 +269,10 @@ function chooseHeaders(directory: string, before: Tree): Tree {
   return setting;
 }
 
-/** @throws CliError if the chain differs from the file */
+/**
+ * Risks only warn here, because a bridge that already holds money needs its watches and relays.
+ * @throws CliError if the chain differs from the file
+ */
 async function verify(
   file: BridgeFile,
   given: ValuesOf<typeof ENDPOINTS>,
@@ -280,13 +281,14 @@ async function verify(
   const chains = await openChains(file, given, out);
   const access = { file, chains, allowances: await allowancesOf(file, chains) };
   insistOn([...(await checkPlan(access)), ...(await checkDeployment(access))], file, out);
+  for (const { name, detail } of await checkRisks(access)) out.warn(`${name}: ${detail}`);
   return access;
 }
 
 function readNode(file: string): NodeSettings {
   if (!existsSync(file))
     throw usageError(
-      `${file} is missing: copy everything that the coordinator sent into your directory, and give that directory with --dir`,
+      `${file} is missing: first run ${COMMAND} trustee join, and give its directory with --dir`,
     );
   const loaded = loadSettings({ schema: nodeSchema, file, env: process.env });
   if (loaded.ok) return loaded.value;

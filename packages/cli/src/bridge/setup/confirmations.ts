@@ -10,6 +10,7 @@ import type { Output } from "../../shell/terminal.ts";
 import { durationOf } from "../payments/words.ts";
 import { argumentNamed } from "./adapter-path.ts";
 import type { BridgeFile } from "../bridge-file.ts";
+import type { BridgeCluster } from "./cluster-of-bridge.ts";
 import type { BridgeAccess } from "./compare.ts";
 
 type Confirmation = [key: string, statement: string];
@@ -30,14 +31,14 @@ const COMPARED = new Set([
 
 export function tellConfirmations(
   access: BridgeAccess,
-  { isClusterVerified }: { readonly isClusterVerified: boolean },
+  cluster: BridgeCluster | null,
   out: Output,
 ): void {
   const { bridge } = access.file;
   const confirmations = [
     ...onSource(bridge),
     ...onChains(bridge),
-    ...(isClusterVerified ? [] : onCluster(bridge)),
+    ...(cluster === null ? onCluster(bridge) : onClusterFile(cluster)),
     ...onGuard(access),
     ...onArguments(bridge),
     ...onAdapter(access.file),
@@ -107,6 +108,11 @@ function* onCluster({ cluster }: Bridge): Iterable<Confirmation> {
     "cluster.recorder",
     `${withChecksum(cluster.recorder)} is the trustees' recorder, which decides what is paid`,
   ];
+}
+
+function* onClusterFile({ fileFingerprint }: BridgeCluster): Iterable<Confirmation> {
+  if (fileFingerprint !== null)
+    yield ["cluster", `the trustees have joined with the fingerprint ${fileFingerprint}`];
 }
 
 function* onGuard({ file, allowances }: BridgeAccess): Iterable<Confirmation> {

@@ -13,15 +13,15 @@ import { inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";
 import { command, flag, required, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
+import { offerToCancel } from "../../shell/consent.ts";
 import { CliError, must } from "../../shell/failure.ts";
 import { parsedBy } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { shortDeadlineWarning } from "../../cluster/create/bridge-needs.ts";
-import { ALLOW_FEW_APPROVALS, THRESHOLD } from "../payments/approval-count.ts";
+import { THRESHOLD } from "../payments/approval-count.ts";
 import { checkMailboxFilter, plannedPath } from "./adapter-path.ts";
 import {
-  APPROVALS_KEY,
-  adviseOnApprovals,
+  checkDeployedApprovals,
   checkPlannedApprovals,
   withDefaultApprovals,
 } from "./approvals.ts";
@@ -29,7 +29,6 @@ import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
   type BridgeFile,
   FILE,
-  isStrict,
   readBridgeFile,
   refusal,
   saveBridgeFile,
@@ -45,10 +44,7 @@ import {
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { tellConfirmations } from "./confirmations.ts";
 import {
-  ALLOW_MISMATCH,
-  applyOverrides,
   checkCounterparts,
-  isAllowed,
   requireCounterparts,
   UNPROVEN_KEY,
 } from "./counterparts/counterparts.ts";
@@ -63,7 +59,9 @@ import {
   unfunded,
 } from "./funds.ts";
 import { deploySource, INSTALL_DVN } from "./layerzero/deploy-source.ts";
-import { ALLOW_SHALLOW_FINALITY, checkFinalityDepth } from "./layerzero/finality-depth.ts";
+import { checkFinalityDepth } from "./layerzero/finality-depth.ts";
+import { ALLOW_MISMATCH, applyOverrides } from "./mismatches.ts";
+import { checkRisks } from "./risks.ts";
 import { compareWithDeployed, findEarlierConsumers } from "./routes/deployed-routes.ts";
 import { readSuccessor } from "./routes/successor.ts";
 import { sendCreation } from "./send-creation.ts";
@@ -77,7 +75,6 @@ const INPUTS = {
     "deploy QuorateDvnSource on the source chain, for this send library of LayerZero",
     parsedBy(parseEvmAddress),
   ),
-  allowsShallowFinality: ALLOW_SHALLOW_FINALITY,
   cluster: CLUSTER,
   payWith: required(
     "--pay-with <file>",
@@ -89,7 +86,6 @@ const INPUTS = {
   succeeds: flag("--succeeds <file>", "start at the block after the end of this older bridge file"),
   isAnother: toggle("--another", "deploy even if another consumer pays the same deposits"),
   threshold: THRESHOLD,
-  allowsFewApprovals: ALLOW_FEW_APPROVALS,
   allowedMismatches: ALLOW_MISMATCH,
 };
 type Given = ValuesOf<typeof INPUTS>;
@@ -98,7 +94,7 @@ export const deploy = command({
   about: "deploy your compiled guard or other consumer as the bridge file says",
   inputs: INPUTS,
   examples: [
-    "quorate bridge deploy --cluster prod --artifact out/Payout.sol/Payout.json \\",
+    "quorate bridge deploy --cluster prod --artifact out/Treasury.sol/Treasury.json \\",
     "  --pay-with deployer.key \\",
     "  --source-rpc https://a.example,https://b.example,https://c.example \\",
     "  --rpc https://x.example,https://y.example,https://z.example",
@@ -106,7 +102,8 @@ export const deploy = command({
   notes: `It adds "cluster" and "deployment" to the file before it sends. After a crash, repeat it with the
 same key: it never deploys twice. The constructor's parameters are filled by name, from the file and
 its "arguments". For an approval guard, "arguments.approvalsRequired" defaults to the cluster's
-threshold plus one. --threshold is needed only without --cluster, or after a change of charter.`,
+threshold plus one. --threshold is needed only without --cluster, or after a change of charter.
+It refuses a set-up that can lose the money, such as a consumer without an approval guard.`,
   run,
 });
 
@@ -149,7 +146,7 @@ async function run(given: Given, out: Output): Promise<void> {
     withChecksum(deployment?.address ?? ""),
   );
   const steps = [
-    `publish ${file.path}, and hand each trustee its directory of the cluster`,
+    `publish ${file.path}`,
     `each trustee: ${COMMAND} bridge configure observer`,
     `each relay: ${COMMAND} bridge configure relay`,
     ...(file.topic === JOB_TOPIC ? [INSTALL_DVN] : []),
@@ -168,9 +165,8 @@ async function checkAgain(
 ): Promise<void> {
   const { file, chains } = access;
   requireCounterparts(await checkCounterparts(access, given), file, out);
-  if (!isStrict(file.bridge) || given.allowsFewApprovals === true) return;
   const threshold = await presentThreshold(chains, cluster, given.threshold);
-  const risks = adviseOnApprovals(file.bridge, threshold);
+  const risks = [...(await checkRisks(access)), ...checkDeployedApprovals(file.bridge, threshold)];
   insistOn(applyOverrides(risks, given.allowedMismatches), file, out);
 }
 
@@ -197,12 +193,14 @@ async function create(
   const scaled = await withSourceDecimals(planned.file, chains, artifact);
   const file = withDefaultApprovals(scaled, artifact, threshold);
   const access = { ...planned, file };
-  const allowsFew =
-    given.allowsFewApprovals === true ||
-    (isStrict(file.bridge) && isAllowed(APPROVALS_KEY, given.allowedMismatches));
-  const approvals = checkPlannedApprovals(file.bridge, artifact, threshold, allowsFew);
-  insistOn([...(await checkPlan(access, given.isSourceFuture)), ...approvals], file, out);
-  const depth = await checkFinalityDepth(file, chains, given.allowsShallowFinality === true);
+  const { allowedMismatches } = given;
+  const plan = [
+    ...(await checkPlan(access, given.isSourceFuture)),
+    ...applyOverrides(await checkRisks(access), allowedMismatches),
+    ...checkPlannedApprovals(file.bridge, artifact, threshold, allowedMismatches),
+  ];
+  insistOn(plan, file, out);
+  const depth = await checkFinalityDepth(file, chains, allowedMismatches);
   insistOn([...checkMailboxFilter(file, plannedPath(file)), ...depth], file, out);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
@@ -233,7 +231,7 @@ async function create(
   const { data, costWei } = await prepareCreation(access, artifact, creator);
   insistOn(unproven, file, out);
   out.note(describePlan(access, artifact.name, address));
-  tellConfirmations(access, { isClusterVerified: cluster !== null }, out);
+  tellConfirmations(access, cluster, out);
 
   const balanceWei = await chains.destination.balanceWei(creator.address, {});
   const lack = `${withChecksum(creator.address)} has ${inCoins(balanceWei)}, and the deployment may need ${inCoins(costWei)}: fund it`;
@@ -243,7 +241,7 @@ async function create(
     return null;
   }
   if (balanceWei < costWei) throw new CliError(lack);
-  if (!(await out.confirm("Deploy it?"))) throw new CliError("nothing was sent");
+  await offerToCancel("Deploy it?", "nothing was sent", out);
 
   // Save the current head as a lower bound of the deployment's block. It remains valid after a
   // crash.

@@ -7,10 +7,10 @@ import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
 import { wholeNumber } from "../../../shell/options.ts";
 import type { Output } from "../../../shell/terminal.ts";
+import { ALLOW_MISMATCH, isAllowed } from "../../setup/mismatches.ts";
 import {
-  ALLOW_FEW_APPROVALS,
+  APPROVALS_KEY,
   GUARDIANS_MAX,
-  OVERRIDE_ADVICE,
   spareGuardianAdvice,
   THRESHOLD,
   whyTooFew,
@@ -22,6 +22,7 @@ import { printing } from "./print-calls.ts";
 import type { GuardAccess } from "../route-access.ts";
 import { addresses } from "../words.ts";
 
+const OVERRIDE_ADVICE = `To accept that risk, add --allow-mismatch ${APPROVALS_KEY}`;
 const PAUSE_ADVICE =
   "if guardian keys may be stolen, keep the guard paused from before you lower k until you have replaced them. Otherwise they can release a forgery between the two calls";
 
@@ -31,14 +32,14 @@ export const setApprovals = printing(
   {
     required: argument("<k>", "the number of approvals", wholeNumber(1, GUARDIANS_MAX)),
     threshold: THRESHOLD,
-    allowsFew: ALLOW_FEW_APPROVALS,
+    allowedMismatches: ALLOW_MISMATCH,
     releasesHolds: toggle(
       "--release-holds",
       "lower it although open holds then have enough approvals",
     ),
     fromBlock: FROM_BLOCK,
   },
-  async ({ required, threshold, allowsFew, releasesHolds, fromBlock }, access, out) => {
+  async ({ required, threshold, allowedMismatches, releasesHolds, fromBlock }, access, out) => {
     const { required: before, guardians } = await requireApprovalGuard(access, "has no approvals");
     if (required > guardians.length)
       throw new CliError(
@@ -46,7 +47,7 @@ export const setApprovals = printing(
       );
     const isLower = required < before;
     const risk = threshold === undefined ? null : whyTooFew(required, threshold);
-    if (isLower && !allowsFew) {
+    if (isLower && !isAllowed(APPROVALS_KEY, allowedMismatches)) {
       if (threshold === undefined)
         throw usageError(
           `give --threshold with the cluster's present threshold: if k = ${required} is not above it, stolen trustees can approve their own forgery. ${OVERRIDE_ADVICE}`,

@@ -3,23 +3,18 @@
 
 import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/chain-evm/internal/bridge";
 import { ChainError, type Hex } from "@quorate/ports";
-import { flag } from "../../../shell/command.ts";
-import { check, type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
+import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import type { Output } from "../../../shell/terminal.ts";
-import { type BridgeFile, isStrict } from "../../bridge-file.ts";
+import type { BridgeFile } from "../../bridge-file.ts";
 import { plannedPath, readPath } from "../adapter-path.ts";
 import { type BridgeAccess, insistOn } from "../compare.ts";
+import { applyOverrides } from "../mismatches.ts";
 import { compareGateways, compareHyperlane, compareLayerZero } from "./adapters.ts";
 import type { Consumer } from "./consumer.ts";
 import { compareSourceEvent } from "./source-event.ts";
 import { compareTokens, type TokenComparison } from "./tokens.ts";
 
-export const ALLOW_MISMATCH = flag(
-  "--allow-mismatch <keys>",
-  "only warn if these checks fail: their keys, separated by commas",
-);
-
-/** The check that fails in a strict file unless a simulated deposit reaches its recipient. */
+/** The check that fails unless a simulated deposit reaches its recipient. */
 export const UNPROVEN_KEY = "checks.deposit";
 
 export interface CounterpartOptions {
@@ -87,7 +82,7 @@ async function compareAll(consumer: Consumer): Promise<readonly DoctorCheck[]> {
   ];
 }
 
-/** Compares the assets. In a strict file, a simulated deposit must also reach its recipient. */
+/** Compares the assets. A simulated deposit must also reach its recipient. */
 async function checkTokens(consumer: Consumer): Promise<readonly DoctorCheck[]> {
   const { checks, whyUnpaid } = await compareTokens(consumer).catch(
     (error: unknown): TokenComparison => {
@@ -96,7 +91,7 @@ async function checkTokens(consumer: Consumer): Promise<readonly DoctorCheck[]> 
       return { checks: [notChecked("arguments", why)], whyUnpaid: why };
     },
   );
-  if (whyUnpaid === null || !isStrict(consumer.file.bridge)) return checks;
+  if (whyUnpaid === null) return checks;
   const unproven = verdicts(UNPROVEN_KEY).fail(
     `nothing shows that a deposit reaches its recipient: ${whyUnpaid}`,
     "docs/bridge/bridge.md says what the simulation needs",
@@ -115,27 +110,4 @@ export async function orNotChecked(
     if (!(error instanceof ChainError)) throw error;
     return [notChecked(key, `${subject} could not be read: ${error.message}`)];
   }
-}
-
-/**
- * Turns each failed check that the user has allowed into a warning.
- * @param allowedMismatches the value of `--allow-mismatch`: comma-separated names of checks
- */
-export function applyOverrides(
-  checks: readonly DoctorCheck[],
-  allowedMismatches: string | undefined,
-): readonly DoctorCheck[] {
-  return checks.map((one) => applyOverride(one, allowedMismatches));
-}
-
-export const isAllowed = (key: string, allowedMismatches = ""): boolean =>
-  allowedMismatches.split(",").some((one) => one.trim() === key);
-
-function applyOverride(one: DoctorCheck, allowedMismatches: string | undefined): DoctorCheck {
-  const { name, level, detail, advice } = one;
-  if (level !== "fail") return one;
-  if (isAllowed(name, allowedMismatches))
-    return check(name, "warn", detail, "allowed by --allow-mismatch");
-  const remedy = advice ?? "deploy with matching values";
-  return { ...one, advice: `${remedy}. If this is intended, add --allow-mismatch ${name}` };
 }

@@ -11,7 +11,8 @@ import {
 import type { DoctorCheck } from "../../../doctor/check.ts";
 import { checkOfFinding } from "../../doctor/installation-look.ts";
 import type { BridgeAccess } from "../compare.ts";
-import { applyOverrides, type CounterpartOptions, orNotChecked } from "./counterparts.ts";
+import { applyOverrides } from "../mismatches.ts";
+import { type CounterpartOptions, orNotChecked } from "./counterparts.ts";
 
 /**
  * Checks that the application is configured to require the deployed adapter. Empty if the consumer

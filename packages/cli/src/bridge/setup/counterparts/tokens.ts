@@ -13,7 +13,7 @@ import { formatAmount } from "@quorate/deposits/internal";
 import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
-import { type BridgeFile, isStrict, withGroups } from "../../bridge-file.ts";
+import { type BridgeFile, withGroups } from "../../bridge-file.ts";
 import { isAddress } from "../compare.ts";
 import { compareBridgeTokens } from "./bridge-tokens.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";
@@ -46,7 +46,7 @@ export interface TokenComparison {
 
 /**
  * Adds the decimals of the deposited asset, if the constructor takes them and the file omits them.
- * A source without `token()` may have decimals of its own, which a strict file does not take.
+ * A source without `token()` may have decimals of its own, which need not be those of its deposits.
  */
 export async function withSourceDecimals(
   file: BridgeFile,
@@ -59,7 +59,7 @@ export async function withSourceDecimals(
   if (!isTaken || argumentNamed(given, SOURCE_DECIMALS) !== undefined) return file;
   const deposited = await findDepositedAsset(file, chains);
   if (deposited === null) return file;
-  if (deposited.address === file.bridge.source.address && isStrict(file.bridge)) return file;
+  if (deposited.address === file.bridge.source.address) return file;
   return withGroups(file, { arguments: { ...given, [SOURCE_DECIMALS]: deposited.decimals } });
 }
 

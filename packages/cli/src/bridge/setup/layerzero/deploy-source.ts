@@ -24,6 +24,7 @@ import { inCoins } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { COMMAND } from "../../../shell/command-name.ts";
+import { offerToCancel } from "../../../shell/consent.ts";
 import { CliError, must, usageError } from "../../../shell/failure.ts";
 import { fields } from "../../../shell/table.ts";
 import type { Output } from "../../../shell/terminal.ts";
@@ -56,7 +57,7 @@ export interface SourceRequest {
   readonly sourceRpc: readonly string[];
   readonly rpc: readonly string[];
   readonly dryRun: boolean | undefined;
-  readonly allowsShallowFinality: boolean | undefined;
+  readonly allowedMismatches: string | undefined;
 }
 
 /** A placeholder for `source.address`, used in memory until the real address is known. */
@@ -124,11 +125,7 @@ async function create(
 ): Promise<BridgeFile | null> {
   const { source } = file.bridge;
   await requireSendLibrary(file, chains, request.sendLibrary);
-  insistOn(
-    await checkFinalityDepth(file, chains, request.allowsShallowFinality === true),
-    file,
-    out,
-  );
+  insistOn(await checkFinalityDepth(file, chains, request.allowedMismatches), file, out);
   const privateKey = await loadKeyFile(request.payWith);
   const payer = { rpcUrls: request.sourceRpc, chainId: source.chainId, privateKey };
   const creator = new ContractCreator(payer, toolDependencies());
@@ -152,7 +149,7 @@ async function create(
     out.answer({ address: address.toLowerCase(), ...creation, costWei, isDryRun: true }, address);
     return null;
   }
-  if (!(await out.confirm("Deploy it?"))) throw new CliError("nothing was sent");
+  await offerToCancel("Deploy it?", "nothing was sent", out);
   const startBlock = source.startBlock || (await newestBlockNumber(chains.source));
   const saved = await saveBridgeFile(
     withGroups(file, { source: { ...sourceOf(file.tree), address, startBlock } }),

@@ -1,15 +1,10 @@
 import { finalizedDepth, integerOf } from "@quorate/chain-evm/internal/bridge";
-import { toggle } from "../../../shell/command.ts";
 import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
 import type { BridgeFile } from "../../bridge-file.ts";
+import { applyOverrides } from "../mismatches.ts";
 import { finalityProblem } from "@quorate/observer/internal";
-
-export const ALLOW_SHALLOW_FINALITY = toggle(
-  "--allow-shallow-finality",
-  "deploy a DVN although finalized blocks have fewer confirmations than it vouches for",
-);
 
 /**
  * Checks that finalized blocks are deep enough. A DVN tells LayerZero that each packet has
@@ -20,9 +15,9 @@ export const ALLOW_SHALLOW_FINALITY = toggle(
 export async function checkFinalityDepth(
   { bridge }: BridgeFile,
   { source }: BridgeChains,
-  isAllowed: boolean,
+  allowedMismatches: string | undefined,
 ): Promise<readonly DoctorCheck[]> {
-  const { warn, fail, skip } = verdicts("source.finality");
+  const { fail, skip } = verdicts("source.finality");
   const vouched = Number(integerOf(argumentNamed(bridge.arguments, "confirmationsMax")) ?? 0);
   const problem = finalityProblem(bridge.source.finality, vouched);
   if (problem !== null) return [fail(problem)];
@@ -31,6 +26,6 @@ export async function checkFinalityDepth(
   if (!depth.ok) return [skip(`the depth of a finalized block is unknown: ${depth.problem}`)];
   if (depth.value >= vouched) return [];
   const detail = `a finalized block of chain ${bridge.source.chainId} has ${depth.value} confirmations, but arguments.confirmationsMax is ${vouched}, so the DVN would vouch for blocks that its observers have not waited for`;
-  const advice = `set source.finality to ${vouched} or more, or lower confirmationsMax. To rely on the chain's finality instead, add --allow-shallow-finality`;
-  return [isAllowed ? warn(detail) : fail(detail, advice)];
+  const advice = `set source.finality to ${vouched} or more, or lower confirmationsMax`;
+  return applyOverrides([fail(detail, advice)], allowedMismatches);
 }

@@ -5,30 +5,33 @@ import { isRecord } from "@quorate/core";
 import { replaceFile } from "@quorate/settings";
 import { usageError } from "../../../shell/failure.ts";
 import { observerDirectoryOf, SEPARATE_KEYS_PAGE } from "../../../shell/keys/directories.ts";
-import { shellWord } from "../../../shell/shell-word.ts";
 import type { Output } from "../../../shell/terminal.ts";
 import type { Tree } from "../../bridge-file.ts";
 
 const TOKEN = "vote.token";
 
 /**
- * Chooses the directory of `observer.json`, and guards against creating a second such file. A
- * second file would lack the first one's routes and route history, so overlaps would go undetected.
+ * Chooses the directory of `observer.json` and the guardian's key: beside the node's, unless an
+ * observer already lives in the node's. A second such file would lack the first one's routes and
+ * route history, so overlaps would go undetected.
  * @param given `directory` is the node's, and `home` is the value of `--out`
  * @throws CliError
  */
-export function chooseObserverDirectory(
-  { directory, home }: { readonly directory: string; readonly home: string | undefined },
-  out: Output,
-): string {
+export function chooseObserverDirectory({
+  directory,
+  home,
+}: {
+  readonly directory: string;
+  readonly home: string | undefined;
+}): string {
   const hasObserver = (place: string): boolean => existsSync(join(place, "observer.json"));
   if (home === undefined) {
     const usual = observerDirectoryOf(directory);
-    if (hasObserver(usual) || existsSync(join(usual, "guardian.key")))
-      out.warn(
-        `${usual} looks like this trustee's observer, but the command uses ${directory}. To use the observer's own directory, add --out ${shellWord(usual)}`,
-      );
-    return directory;
+    if (!hasObserver(directory)) return usual;
+    if (!hasObserver(usual)) return directory;
+    throw usageError(
+      `both ${directory} and ${usual} have an observer.json: give --out with the directory of the one that runs`,
+    );
   }
   if (hasObserver(directory) && !hasObserver(home))
     throw usageError(

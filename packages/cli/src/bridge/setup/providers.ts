@@ -1,0 +1,42 @@
+// `bridge configure` writes no configuration in which one provider decides alone what a chain holds.
+
+import { hostOf } from "@quorate/core";
+import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
+import { toggle } from "../../shell/command.ts";
+import { usageError } from "../../shell/failure.ts";
+
+export const OWN_SOURCE_ENDPOINT = toggle(
+  "--own-source-endpoint",
+  "trust a sole provider in --source-rpc, because it is a chain node that you run",
+);
+
+export const OWN_ENDPOINT = toggle(
+  "--own-endpoint",
+  "trust a sole provider in --rpc, because it is a chain node that you run",
+);
+
+const OPT_OUTS = { "--source-rpc": "--own-source-endpoint", "--rpc": "--own-endpoint" } as const;
+
+interface Choice {
+  readonly urls: readonly string[];
+  /** Whether the user has given the flag that trusts a sole provider. */
+  readonly isOwn: boolean | undefined;
+  /** The quorum in the existing configuration. */
+  readonly configured: unknown;
+}
+
+/**
+ * The quorum to write beside a list of endpoints. A quorum of 1 ends with the second provider.
+ * @throws CliError if one provider on another machine would decide alone
+ */
+export function quorumFor(
+  flag: keyof typeof OPT_OUTS,
+  { urls, isOwn, configured }: Choice,
+): unknown {
+  if (distinctEndpoints(urls).length > 1) return configured === 1 ? undefined : configured;
+  if (isOwn || configured === 1) return 1;
+  if (!lacksSecondProvider(urls)) return configured;
+  throw usageError(
+    `nothing was written: ${hostOf(urls[0] ?? "")} is the only provider in ${flag}, so it could invent or hide a deposit or a payment. Give the URLs of two or more providers. If it is a chain node that you run, add ${OPT_OUTS[flag]}`,
+  );
+}
