@@ -212,7 +212,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
 /** The files at a package's top that its folders may import. They import only each other. */
 export const BASE_FILES: Readonly<Record<string, readonly string[]>> = {
   deposits: ["errors.ts", "health.ts", "limits.ts"],
-  observer: ["errors.ts", "limits.ts", "metrics.ts", "runner.ts", "state.ts"],
+  observer: ["errors.ts", "limits.ts", "metrics.ts", "runner.ts", "sole-provider.ts", "state.ts"],
 };
 
 /** Of the packages that `cli` may import, those that the files of a folder may not. */

@@ -13,7 +13,7 @@ import type { Hex } from "@quorate/ports";
 import { type ObserverSettings, readSecret } from "@quorate/settings";
 import { ObserverError } from "./errors.ts";
 import { type ObserverCounters, observerCounters } from "./metrics.ts";
-import { refuseSoleProvider } from "./source/sole-provider.ts";
+import { refuseSoleProvider } from "./sole-provider.ts";
 import type { IntakeDependencies } from "./voting/intake.ts";
 
 export type RouteEnvironment = Environment & Pick<IntakeDependencies, "onLogs">;

@@ -18,7 +18,7 @@ import type { Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { ObserverError } from "../errors.ts";
-import { refuseSoleProvider } from "../source/sole-provider.ts";
+import { refuseSoleProvider } from "../sole-provider.ts";
 import type { WatchedChain } from "./chain-follower.ts";
 import { GuardWitness } from "./guard-witness.ts";
 import type { ApprovingGuardian } from "./guardian.ts";

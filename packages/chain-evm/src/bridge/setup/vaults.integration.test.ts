@@ -1,5 +1,6 @@
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { createWalletClient, http, pad, publicActions, zeroAddress } from "viem";
+import { foundry } from "viem/chains";
 import { afterAll, expect, test } from "vitest";
 import { compileWithKit } from "../../testing/compile-kit.ts";
 
@@ -13,7 +14,9 @@ const anvil = await startAnvil();
 afterAll(() => anvil.stop());
 const [depositor, owner] = anvil.accounts.map(({ address }) => address);
 const transport = http(anvil.rpcUrl, { retryCount: 0 });
-const client = createWalletClient({ transport, pollingInterval: 20 }).extend(publicActions);
+const client = createWalletClient({ chain: foundry, transport, pollingInterval: 20 }).extend(
+  publicActions,
+);
 const mined = async (sending) => client.waitForTransactionReceipt({ hash: await sending });
 const DAY = 86_400;
 

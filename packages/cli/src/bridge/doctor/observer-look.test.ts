@@ -77,6 +77,7 @@ it("doctor names each part of an observer that fails", async () => {
   const observer = await answering(503, { ready: false, reasons: ["source: no quorum"] });
   const expected = [
     "^ok config: observer",
+    "^ok plain text",
     `^ok source ${hosts[0]}: its final block is 100`,
     `^fail source ${hosts[1]}: .*chain`,
     `^fail source ${hosts[2]}: .*source.rpcUrls`,
@@ -105,10 +106,10 @@ it("doctor names a stalled endpoint, and a chain that stands still unless it is 
   ]);
 });
 
-it("doctor warns of a single endpoint, and of a ready observer's failing check", async () => {
+it("doctor accepts a sole endpoint on loopback, and warns of a ready observer's failing check", async () => {
   const observer = await answering(200, { ready: true, checks: [{ name: "aborts", ok: false }] });
   const lines = await doctor(await saveConfig([await chain("0x1")], observer));
-  expect(lines.join("\n")).toMatch(/^warn source .*banned[^]*^warn process: .*aborts/m);
+  expect(lines.join("\n")).toMatch(/^ok source .*old and new logs[^]*^warn process: .*aborts/m);
 });
 
 it("doctor says whether each running watch counts, and what it has refuted", async () => {
@@ -136,14 +137,14 @@ it.each([
   [(_, first) => (first === "finalized" ? null : undefined), /^fail .*source\.finality/],
 ])("doctor reads old and new logs from an observer's endpoint: %#", async (change, line) => {
   const lines = await doctor(await saveConfig([await chain("0x1", change), await chain("0x1")]));
-  expect(lines.slice(1, 3)).toEqual([expect.stringMatching(line), expect.stringMatching(/^ok/)]);
+  expect(lines.slice(2, 4)).toEqual([expect.stringMatching(line), expect.stringMatching(/^ok/)]);
 });
 
 it("doctor looks at each route, and observe refuses an unclear --from-block", async () => {
   const file = await saveConfig([await chain("0x1")]);
   const routes = [{ name: "a" }, { name: "b", source: { chainId: 5 } }];
   await writeFile(file, JSON.stringify({ ...readJson(file), routes }));
-  expect((await doctor(file)).join("\n")).toMatch(/^warn a source [^]*^fail b source .*chain 1/m);
+  expect((await doctor(file)).join("\n")).toMatch(/^ok a source [^]*^fail b source .*chain 1/m);
   const observe = (...words) => quorate("observe", "--config", file, "--from-block", "1", ...words);
   expect(await observe()).toEqual(failure(2, "needs --route. The routes are: a, b"));
   expect(await observe("--route", "c")).toEqual(failure(2, "no route has that name"));

@@ -80,23 +80,18 @@ async function lookAtStandaloneWatch(
   const { clock } = environment;
   const topic = eventTopicOf(source.event);
   if (!topic.ok) return [check("config", "fail", `source.event ${topic.error}`)];
-  const advice = "add endpoints: a single endpoint can make this watch approve a forged hold";
   const checks = await Promise.all([
-    ...source.rpcUrls.map((url) =>
-      checkEndpoint(url, source, { topic: topic.value, clock }, advice),
-    ),
+    ...source.rpcUrls.map((url) => checkEndpoint(url, source, { topic: topic.value, clock })),
     checkHeads("source", source, clock),
     lookAtWatch(settings, environment),
   ]);
   return checks.flat();
 }
 
-/** @param aloneAdvice the advice to print if this is the source's only endpoint */
 export async function checkEndpoint(
   url: string,
   source: ObserverSettings["source"],
   connections: { readonly topic: Hex; readonly clock: Clock },
-  aloneAdvice = "add endpoints: a wrong log from a single endpoint can get this trustee banned",
 ): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts(`source ${hostOf(url)}`);
   const { address, startBlock, finality, timeoutMs } = source;
@@ -132,8 +127,7 @@ export async function checkEndpoint(
       `it can't serve block ${startBlock}, which is source.startBlock: ${oldest.problem}`,
       "a new state file needs that block from a quorum: put endpoints with full history into source.rpcUrls",
     );
-  if (source.rpcUrls.length > 1) return ok(`${detail}, and it serves old and new logs`);
-  return warn(detail, aloneAdvice);
+  return ok(`${detail}, and it serves old and new logs`);
 }
 
 async function checkNode(

@@ -4,6 +4,7 @@ import { ConsumerAt, type ConsumerFacts } from "@quorate/chain-evm/internal/brid
 import { hostOf } from "@quorate/core";
 import { inCoins } from "@quorate/deposits/internal";
 import { type Clock, SILENT } from "@quorate/ports";
+import { lacksSecondProvider } from "@quorate/ports/internal";
 import {
   CHANNEL_CHECK,
   composeRelay,
@@ -49,9 +50,8 @@ export async function lookAtRelay(
   const composed = await probe(async () => composeRelay(settings, outlastingLag(environment)));
   if (!composed.ok) return [check("config", "fail", composed.problem)];
   const { source, destination } = settings;
-  const aloneAdvice = "add endpoints: a log that a single endpoint omits is not paid";
   const checks = await Promise.all([
-    ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value, aloneAdvice)),
+    ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value)),
     ...destination.rpcUrls.map((url) => checkDestination(url, destination, composed.value)),
     checkHeads("source", source, clock),
     checkHeads("destination", destination, clock),
@@ -60,7 +60,7 @@ export async function lookAtRelay(
     checkPayer(settings, composed.value),
     checkProcess(settings.api, "relay --follow", checkDelays),
   ]);
-  return checks.flat();
+  return [...checkProviders(source), ...checks.flat()];
 }
 
 /**
@@ -129,4 +129,11 @@ async function checkPayer(
     return warn(`gas costs ${unaffordableGwei} gwei`, "payments wait: raise sender.feeCapGwei");
   if (balanceWei >= PAYMENTS_FUNDED_MIN * paymentWei) return ok(detail);
   return warn(detail, `fund it: that may pay for only ${balanceWei / paymentWei} payments`);
+}
+
+/** A sole provider can only delay a relay's payments, so the relay starts with one. */
+function checkProviders({ rpcUrls, quorum }: RelaySettings["source"]): readonly DoctorCheck[] {
+  if (!lacksSecondProvider(rpcUrls, quorum)) return [];
+  const detail = "a log that the only provider in source.rpcUrls omits is not paid";
+  return [check("source", "warn", detail, "add another provider")];
 }

@@ -35,8 +35,7 @@ export async function lookAtWatch(
       outlastingLag(environment),
     ),
   );
-  if (!composed.ok)
-    return [check("watch", "fail", composed.problem, "check watch.keyFile and watch.signer")];
+  if (!composed.ok) return [check("watch", "fail", composed.problem)];
   const connections = composed.value;
   const looks = await Promise.all([
     ...watch.rpcUrls.map((url, place) => checkEndpoint(url, place, watch, connections)),
@@ -85,10 +84,10 @@ export function checkRunningWatches(checks: readonly Check[]): readonly DoctorCh
 async function checkEndpoint(
   url: string,
   place: number,
-  { startBlock, timeoutMs, rpcUrls }: WatchSettings,
+  { startBlock, timeoutMs }: WatchSettings,
   { destination, route, clock }: WatchConnections,
 ): Promise<DoctorCheck> {
-  const { ok, warn, fail } = verdicts(`watch ${hostOf(url)}`);
+  const { ok, fail } = verdicts(`watch ${hostOf(url)}`);
   const newest = await probe(async (signal) => {
     const logs = new LogProbe({ url, timeoutMs }, outlastingLag({ clock }), { signal });
     await destination.source.panel.endpoints[place]?.verify({ signal });
@@ -99,9 +98,7 @@ async function checkEndpoint(
     return block;
   });
   if (!newest.ok) return fail(newest.problem, "check watch.rpcUrls and watch.startBlock");
-  const detail = `its newest block is ${newest.value}, and it serves block ${startBlock}`;
-  if (rpcUrls.length > 1) return ok(detail);
-  return warn(detail, "add endpoints: a single endpoint can hide a theft, or cause a pause");
+  return ok(`its newest block is ${newest.value}, and it serves block ${startBlock}`);
 }
 
 async function checkGuardian({ guard, guardian }: WatchConnections): Promise<DoctorCheck> {

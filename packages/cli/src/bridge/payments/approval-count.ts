@@ -18,6 +18,7 @@ export const THRESHOLD = flag(
 export const APPROVALS_ARGUMENT = "approvalsRequired";
 /** The key of k in a bridge file, and for `--allow-mismatch`. */
 export const APPROVALS_KEY = `arguments.${APPROVALS_ARGUMENT}`;
+export const OVERRIDE_ADVICE = `To accept that risk, add --allow-mismatch ${APPROVALS_KEY}`;
 
 /**
  * Explains why the required number of approvals is too low to stop a thief who controls `threshold`

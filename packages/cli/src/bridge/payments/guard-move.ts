@@ -9,12 +9,20 @@ import { timeoutSeconds } from "../../shell/duration-flags.ts";
 import { CliError, must } from "../../shell/failure.ts";
 import { parsedBy } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { whyTooFew } from "./approval-count.ts";
+import { ALLOW_MISMATCH, isAllowed } from "../mismatches.ts";
+import { APPROVALS_KEY, OVERRIDE_ADVICE, whyTooFew } from "./approval-count.ts";
 import { renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
 import { announced, type OwnerCall } from "./owner/owner-calls.ts";
 import { printCalls, SAFE } from "./owner/print-calls.ts";
-import { GUARD, type GuardAccess, openGuard, openSourceOf, SOURCE } from "./route-access.ts";
+import {
+  GUARD,
+  type GuardAccess,
+  openGuard,
+  openSourceOf,
+  refuseSoleProviders,
+  SOURCE,
+} from "./route-access.ts";
 import { address } from "./words.ts";
 
 /**
@@ -28,7 +36,10 @@ export const move = command({
   inputs: {
     recorder: required("--recorder <address>", "the new cluster's recorder", address),
     clusterId: required("--cluster-id <id>", "the new cluster's name", parsedBy(parseClusterId)),
-    charter: flag("--charter <file>", "a charter of the new cluster, to verify those two"),
+    charter: flag(
+      "--charter <file>",
+      "a charter of the new cluster, to verify those two and its threshold",
+    ),
     ...GUARD,
     ...SOURCE,
     fromBlock: FROM_BLOCK,
@@ -39,6 +50,7 @@ export const move = command({
       "how long it searches for the oldest unpaid deposit: in seconds, or such as 1h",
       timeoutSeconds,
     ),
+    allowedMismatches: ALLOW_MISMATCH,
     safe: SAFE,
   },
   examples: [
@@ -49,7 +61,11 @@ Their keys become unspent. It also prints the block from which observers and rel
 in JSON "startBlock". docs/bridge/theft.md has the whole recovery.`,
   run: async ({ recorder, clusterId, charter, fromBlock, skipsCheck, safe, ...given }, out) => {
     const access = await openGuard(given);
-    await checkCluster(access, { recorder, clusterId, charter }, out);
+    const threshold = await checkCluster(access, { recorder, clusterId, charter }, out);
+    if (!isAllowed(APPROVALS_KEY, given.allowedMismatches))
+      await requireEnoughApprovals(access, recorder, threshold);
+    if (!skipsCheck)
+      refuseSoleProviders(access, "have a true payment listed as forged, and paid twice");
     const checked = skipsCheck ? null : await runComparison(access, { fromBlock }, out);
     const paid = checked?.findings.filter(({ kind }) => kind === "paid") ?? [];
     if (checked !== null) out.note(`${renderCheck(checked, out)}\n`);
@@ -87,16 +103,17 @@ in JSON "startBlock". docs/bridge/theft.md has the whole recovery.`,
 /**
  * Checks the new recorder and cluster id. The guard would accept any id, and a recorder stores only
  * fingerprints, so verifying the id needs the charter file.
+ * @returns the charter's threshold, or null without that file
  */
 async function checkCluster(
-  { history, status, block }: GuardAccess,
+  { history, status }: GuardAccess,
   next: {
     readonly recorder: Hex;
     readonly clusterId: string;
     readonly charter: string | undefined;
   },
   out: Output,
-): Promise<void> {
+): Promise<number | null> {
   const { recorder, clusterId } = next;
   if (!(await history.isWideRecorder(recorder)))
     throw new CliError(
@@ -108,19 +125,39 @@ async function checkCluster(
       "the guard has this recorder already: keys that can write to it can still authorize payments",
     );
   if (next.charter === undefined) {
-    if (isSameRecorder && clusterId === status.clusterId) return;
-    return out.warn(
-      `the recorder may not know the cluster id ${clusterId}. With a mistyped one nothing is paid until another move. --charter with the cluster's charter.json verifies it`,
-    );
+    if (!isSameRecorder || clusterId !== status.clusterId)
+      out.warn(
+        `the recorder may not know the cluster id ${clusterId}. With a mistyped one nothing is paid until another move. --charter with the cluster's charter.json verifies it`,
+      );
+    return null;
   }
   const { charter } = must(loadCharter(next.charter));
   if ((await history.charterAt(recorder, charter.epoch)) !== charter.fingerprint)
     throw new CliError(`the recorder ${recorder} does not have the charter of ${next.charter}`);
   if (charter.clusterId !== clusterId)
     throw new CliError(`the recorder's cluster is ${charter.clusterId}, and not ${clusterId}`);
+  return charter.threshold;
+}
+
+/** Refuses a cluster whose stolen trustees could approve their own forgery. */
+async function requireEnoughApprovals(
+  { history, status, block }: GuardAccess,
+  recorder: Hex,
+  threshold: number | null,
+): Promise<void> {
   const required = await history.guard.approvalsRequired(block);
-  const risk = required === null ? null : whyTooFew(required, charter.threshold);
-  if (risk !== null) out.warn(`${risk}. Raise k with \`quorate guard set-approvals\``);
+  if (required === null) return;
+  if (threshold === null) {
+    if (recorder === status.recorder) return;
+    throw new CliError(
+      `give --charter with the new cluster's charter.json: if k = ${required} is not above its threshold, stolen trustees can approve their own forgery. ${OVERRIDE_ADVICE}`,
+    );
+  }
+  const risk = whyTooFew(required, threshold);
+  if (risk !== null)
+    throw new CliError(
+      `${risk}. First raise k with \`quorate guard set-approvals\`. ${OVERRIDE_ADVICE}`,
+    );
 }
 
 /** Finds the start block, and prints the progress, and a warning if the search ends early. */

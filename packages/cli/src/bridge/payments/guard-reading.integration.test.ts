@@ -119,6 +119,8 @@ test("without a quorum, only the status answers from two endpoints, and the othe
   expect((await askWith([up, down, alsoDown], 3, "guard", "status")).code).toBe(1);
 });
 
+const FEW_APPROVALS = ["--allow-mismatch", "arguments.approvalsRequired"];
+
 describe("with --from-block", () => {
   const checkFrom = async (bridge, from, ...faults) =>
     bridge.ask("guard", "check", "--from-block", String(from), "--rpc", await endpoint(...faults));
@@ -199,14 +201,21 @@ describe("an approval guard", () => {
     });
   });
 
-  test("warns of a move to a cluster whose threshold reaches its approvals", async () => {
+  test("refuses a move to a cluster whose threshold reaches its approvals", async () => {
     const bridge = await approvalStage();
     const charter = save(
       "charter.json",
       charterToJson({ charter: cluster.charter, signatures: [] }),
     );
     const flags = ["--recorder", cluster.recorder, "--cluster-id", "first", "--charter", charter];
-    expect((await bridge.ask("guard", "move", ...flags)).stderr).toContain("k = 2 is not above");
+    const move = (...words) => bridge.ask("guard", "move", ...words);
+    const refusal = (text) => ({ code: 1, stdout: "", stderr: expect.stringContaining(text) });
+    expect(await move(...flags)).toEqual(refusal("k = 2 is not above"));
+    expect((await move(...flags, ...FEW_APPROVALS)).code).toBe(0);
+    const { recorder } = await deployCluster("unknown");
+    expect(await move("--recorder", recorder, "--cluster-id", "unknown")).toEqual(
+      refusal("give --charter"),
+    );
   });
 
   test("has a settled deposit treated as paid, also if a forgery had displaced it", async () => {
@@ -226,7 +235,15 @@ describe("an approval guard", () => {
     // The thief's keys still work, so the settlement does not clear the theft.
     expect((await bridge.read("guard", "check")).code).toBe(1);
     const { recorder } = await deployCluster("second");
-    const move = ["move", "--recorder", recorder, "--cluster-id", "second", "--skip-check"];
+    const move = [
+      "move",
+      "--recorder",
+      recorder,
+      "--cluster-id",
+      "second",
+      "--skip-check",
+      ...FEW_APPROVALS,
+    ];
     expect((await bridge.read("guard", ...move)).startBlock).toBe(Number(deposits[2].sourceBlock));
     await bridge.carryOut(...move);
     expect(await bridge.read("guard", "check")).toMatchObject({

@@ -6,15 +6,15 @@ import {
   slipOfAllowance,
   slipOfDelay,
 } from "@quorate/deposits/internal";
-import { lacksSecondProvider } from "@quorate/ports/internal";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";
 import { argument, group, required, toggle } from "../../shell/command.ts";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { ALLOW_MISMATCH, isAllowed } from "../setup/mismatches.ts";
+import { ALLOW_MISMATCH, isAllowed } from "../mismatches.ts";
 import { readApprovalRule } from "./approvals.ts";
 import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
+import { DELAY_SECONDS_MIN, whyNoMultisig } from "./owner/safe-settings.ts";
 import { check, renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
 import { exportDeposits } from "./guard-export.ts";
@@ -25,7 +25,7 @@ import { status } from "./guard-status.ts";
 import { withdraw } from "./owner/guard-withdraw.ts";
 import { announced, atOnce } from "./owner/owner-calls.ts";
 import { printing } from "./owner/print-calls.ts";
-import { type GuardAccess, SOURCE } from "./route-access.ts";
+import { type GuardAccess, openChain, refuseSoleProviders, SOURCE } from "./route-access.ts";
 import {
   address,
   addresses,
@@ -87,11 +87,7 @@ async function requireNoForgery(
     throw new CliError(
       "resuming after a theft would let it continue, and the payments cannot be compared with the source: give --source-rpc or --config. --skip-check prints the call anyway",
     );
-  const { rpcUrls, quorum } = access.route.source;
-  if (lacksSecondProvider(rpcUrls, quorum))
-    throw new CliError(
-      "a sole provider of the source chain could hide a theft: give --source-rpc the URLs of two or more providers. --skip-check prints the call anyway",
-    );
+  refuseSoleProviders(access, "hide a theft");
   const checked = await runComparison(access, { fromBlock, isOfPresentCluster: true }, out);
   out.note(`${renderCheck(checked, out)}\n`);
   const obstacle = obstacleToResume(checked);
@@ -198,14 +194,21 @@ const setAllowance = printing(
 const setDelay = printing(
   "sets the delay",
   "quorate guard set-delay 24h",
-  { seconds: argument("<duration>", "such as 24h", secondsUpTo(DELAY_SECONDS_MAX)) },
-  async ({ seconds }, access, out) => {
+  {
+    seconds: argument("<duration>", "such as 24h", secondsUpTo(DELAY_SECONDS_MAX)),
+    allowedMismatches: ALLOW_MISMATCH,
+  },
+  async ({ seconds, allowedMismatches }, access, out) => {
     const { delaySeconds } = access.status;
+    const isShorter = seconds < delaySeconds;
+    if (isShorter && seconds < DELAY_SECONDS_MIN && !isAllowed("guard.delay", allowedMismatches))
+      throw new CliError(
+        `a delay of ${durationOf(seconds)} leaves the watches little time to detect a theft. Set at least ${durationOf(DELAY_SECONDS_MIN)}, or add --allow-mismatch guard.delay`,
+      );
     const change = `delay ${durationOf(delaySeconds)} → ${durationOf(seconds)}`;
     const slip = slipOfDelay(seconds, delaySeconds);
     if (slip !== null) out.warn(`${slip}: ${change}`);
     const data = guardCalls.setDelay(seconds);
-    const isShorter = seconds < delaySeconds;
     return isShorter ? await announced(access, data, change) : [atOnce(access, data, change)];
   },
 );
@@ -223,9 +226,10 @@ const setOwner = printing(
       throw new CliError(
         `${owner} is a guardian, which cannot own an approval guard. Name another owner, or first replace that guardian`,
       );
-    if (!isAllowed("guard.owner", allowedMismatches) && !(await access.history.hasCode(owner)))
+    const risk = await whyNoMultisig(openChain(access.destination), owner);
+    if (risk !== null && !isAllowed("guard.owner", allowedMismatches))
       throw new CliError(
-        `${owner} has no code on this chain: it is a single key, which could take all funds, or another chain's multisig. Name a multisig on this chain, or add --allow-mismatch guard.owner`,
+        `${risk}. Name a multisig on chain ${access.destination.chainId}, or add --allow-mismatch guard.owner`,
       );
     const change = `owner ${access.status.owner} → ${owner}`;
     return await announced(access, guardCalls.takeOwnership(owner), change, owner);

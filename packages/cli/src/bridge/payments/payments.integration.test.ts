@@ -631,7 +631,11 @@ describe("quorate guard", () => {
       carryOut("set-allowance", "native", "--capacity", capacity, "--refill", refill);
     expect(await allowance("50", "24h")).toEqual(["setAllowance"]);
     expect(await allowance("40", "1h")).toEqual(["announce", "setAllowance"]);
-    expect(await carryOut("set-delay", "30m")).toEqual(["announce", "setDelay"]);
+    expect(await ask("guard", "set-delay", "30m")).toEqual(failure(1, "little time"));
+    expect(await carryOut("set-delay", "30m", "--allow-mismatch", "guard.delay")).toEqual([
+      "announce",
+      "setDelay",
+    ]);
     expect(await carryOut("set-delay", "1h")).toEqual(["setDelay"]);
     await carryOut("set-guardians", guardians[1].address, owner.address);
     expect(await bridge.ask("guard", "set-owner", heir.address)).toEqual(failure(1, "single key"));

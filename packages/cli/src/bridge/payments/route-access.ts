@@ -23,7 +23,7 @@ import {
   Units,
 } from "@quorate/deposits/internal";
 import type { FinalityMode, Hex } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
 import { toolDependencies } from "@quorate/provision";
 import {
   describeProblems,
@@ -375,6 +375,23 @@ function routeOfViews(
   if (rpcUrls === null) return null;
   const settings = { chainId, address: origin.source, event: topic, startBlock };
   return { source: sourceWith(settings, rpcUrls), destination, watch: null, topic };
+}
+
+/**
+ * Refuses endpoints of which one provider on another machine would decide alone.
+ * @param danger what that provider could do, such as "hide a theft"
+ * @throws CliError
+ */
+export function refuseSoleProviders({ route, destination }: GuardAccess, danger: string): void {
+  const refuse = (chain: string, option: string): never => {
+    throw new CliError(
+      `a sole provider of ${chain} could ${danger}: give ${option} the URLs of two or more providers`,
+    );
+  };
+  if (route !== null && lacksSecondProvider(route.source.rpcUrls, route.source.quorum))
+    refuse("the source chain", "--source-rpc");
+  if (lacksSecondProvider(destination.rpcUrls, destination.watchQuorum))
+    refuse("the guard's chain", "--rpc");
 }
 
 /**

@@ -12,7 +12,7 @@ import {
   whyTooFew,
 } from "../payments/approval-count.ts";
 import { type BridgeFile, withGroups } from "../bridge-file.ts";
-import { applyOverrides } from "./mismatches.ts";
+import { applyOverrides } from "../mismatches.ts";
 
 const UNKNOWN_THRESHOLD = `the cluster's present threshold is unknown, and k must exceed it. Give --threshold, as ${COMMAND} trustee list shows it`;
 

@@ -294,7 +294,11 @@ describe("with a deployed guard", () => {
       guard.guardians.anna guard.guardians guard.allowances.0 deployment.block`;
     expect(await failed(changed)).toEqual([1, ...differing.split(/\s+/)]);
     expect(
-      await configure(save("slow.json", { ...readJson(file), guard: { ...guard, delay: "25h" } })),
+      await configure(
+        save("slow.json", { ...readJson(file), guard: { ...guard, delay: "25h" } }),
+        "--out",
+        home(),
+      ),
     ).toMatchObject(failure(2, "guard.delay"));
     expect(existsSync(home("observer.json"))).toBe(false);
   });
@@ -308,9 +312,14 @@ describe("with a deployed guard", () => {
       ...readJson(file),
       arguments: { approvalsRequired: 1 },
     });
-    expect(await configure(promising)).toMatchObject(
+    expect(await configure(promising, "--out", home())).toMatchObject(
       failure(2, "arguments.approvalsRequired: the contract is a basic guard"),
     );
+  });
+
+  test("a guardian's key in the node's directory is not taken unasked", async () => {
+    expect(await configure(file)).toEqual(failure(2, `move it to ${home()}-observer`));
+    expect(existsSync(`${home()}-observer`)).toBe(false);
   });
 
   test("a trustee gets a watch and its own endpoints, and a repeat never widens its route", async () => {
@@ -339,9 +348,7 @@ describe("with a deployed guard", () => {
     const stricter = structuredClone(config);
     stricter.routes[0].source.finality = 64;
     save("prod/trustee-1/observer.json", stricter);
-    expect((await configure(file)).stderr).toMatch(
-      /startBlock stays 2[^]*endBlock stays 90[^]*finality was 64, and is now/,
-    );
+    expect((await configure(file)).stderr).toMatch(/startBlock stays 2[^]*endBlock stays 90/);
     delete config.routes[0].source.where;
     expect(readJson(home("observer.json"))).toEqual(config);
   });

@@ -16,7 +16,7 @@ import { checkInstallation } from "./counterparts/installation.ts";
 import { deploy } from "./deploy.ts";
 import { checkAccounts, checkGuardFunds, guardiansOf, tellNext } from "./funds.ts";
 import { key } from "./key.ts";
-import { ALLOW_MISMATCH, applyOverrides } from "./mismatches.ts";
+import { ALLOW_MISMATCH, applyOverrides } from "../mismatches.ts";
 import { checkRisks } from "./risks.ts";
 import { checkOverlaps } from "./routes/check-overlaps.ts";
 

@@ -26,3 +26,24 @@ test("one's own chain nodes get a quorum of 1, which a repeat keeps", () => {
   expect(first.routes).toMatchObject([{ source: { quorum: 1 }, watch: { quorum: 1 } }]);
   expect(observerConfig(file, sole, first)).toEqual(first);
 });
+
+test.each([
+  [undefined, 2, false],
+  [undefined, "safe", false],
+  ["safe", 2, false],
+  [64, 2, false],
+  [64, "safe", false],
+  [2, 64, true],
+  [64, 64, true],
+  [64, undefined, true],
+  ["safe", "finalized", true],
+])("a new file changes the finality from %s to %s: %s", (before, next, isAccepted) => {
+  const fileWith = (finality) => ({
+    ...file,
+    tree: { ...bridge, source: { ...bridge.source, finality } },
+  });
+  const first = observerConfig(fileWith(before), own, {});
+  const repeat = () => observerConfig(fileWith(next), own, first);
+  if (isAccepted) expect(repeat().routes[0].source.finality).toBe(next);
+  else expect(repeat).toThrow("a reorg could undo");
+});

@@ -155,12 +155,22 @@ function sourceOf(file: BridgeFile, { sourceRpc, isSourceOwn, warn }: Own, befor
     warn(
       `your source.${key} stays ${String(source[key])}, although ${file.path} covers more blocks`,
     );
-  const [was, agreed] = [finality, written["finality"] ?? "finalized"].map(String);
-  if (finality !== undefined && was !== agreed)
-    warn(
-      `your source.finality was ${was}, and is now ${agreed}, as in ${file.path}. All trustees need the same: ask the coordinator if that is too weak`,
+  const was = finalityText(finality);
+  const agreed = finalityText(written["finality"]);
+  if ("rpcUrls" in old && mayBeWeaker(agreed, was))
+    throw usageError(
+      `nothing was written: your source.finality is ${was}, but ${file.path} has ${agreed}, so a reorg could undo a paid deposit. If all trustees have agreed on that, first set it in your configuration`,
     );
   return source;
+}
+
+const finalityText = (json: unknown): string =>
+  typeof json === "string" || typeof json === "number" ? String(json) : "finalized";
+
+/** Whether a change of finality may accept a block sooner. A tag and a number are not comparable. */
+function mayBeWeaker(next: string, before: string): boolean {
+  if (next === before || next === "finalized") return false;
+  return !(Number(next) > Number(before));
 }
 
 const consumerOf = ({ tree }: BridgeFile): unknown => groupOf(tree["deployment"])["address"];

@@ -60,7 +60,7 @@ import {
 } from "./funds.ts";
 import { deploySource, INSTALL_DVN } from "./layerzero/deploy-source.ts";
 import { checkFinalityDepth } from "./layerzero/finality-depth.ts";
-import { ALLOW_MISMATCH, applyOverrides } from "./mismatches.ts";
+import { ALLOW_MISMATCH, applyOverrides } from "../mismatches.ts";
 import { checkRisks } from "./risks.ts";
 import { compareWithDeployed, findEarlierConsumers } from "./routes/deployed-routes.ts";
 import { readSuccessor } from "./routes/successor.ts";

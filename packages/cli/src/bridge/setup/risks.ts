@@ -4,19 +4,13 @@
 import {
   DISPATCH_TOPIC,
   finalizedDepth,
-  hasCode,
   hasSelector,
-  isDelegatedKey,
   JOB_TOPIC,
 } from "@quorate/chain-evm/internal/bridge";
 import { type DoctorCheck, notChecked, probe, verdicts } from "../../doctor/check.ts";
+import { DELAY_SECONDS_MIN, whyNoMultisig } from "../payments/owner/safe-settings.ts";
 import type { BridgeAccess } from "./compare.ts";
 
-/**
- * The minimum delay of a guard's held payments. To detect a forged payment, a watch needs the
- * source chain's finality time plus its own safety margin.
- */
-const DELAY_SECONDS_MIN = 3_600;
 const SET_RESULT = "setResult(string,string,uint256)";
 
 /** `approvals.ts` has the risks of a guard's approvals. */
@@ -56,12 +50,8 @@ async function checkOwner(access: BridgeAccess): Promise<readonly DoctorCheck[]>
   const refuse = (detail: string): readonly DoctorCheck[] => [
     verdicts("guard.owner").fail(detail, `name a multisig on chain ${destination.chainId}`),
   ];
-  if (!(await hasCode(access.chains.destination, owner)))
-    return refuse(
-      `chain ${destination.chainId} has no contract at ${owner}. A single key can take all funds, and another chain's multisig cannot resume or withdraw`,
-    );
-  if (await isDelegatedKey(access.chains.destination, owner))
-    return refuse("its code is only a delegation (EIP-7702), so a single key can take all funds");
+  const risk = await whyNoMultisig(access.chains.destination, owner);
+  if (risk !== null) return refuse(risk);
   if (owner === cluster?.recorder || access.allowances.some(({ asset }) => asset === owner))
     return refuse(
       `${owner} is the recorder or a token, which makes no calls, so a pause would lock the funds for ever`,

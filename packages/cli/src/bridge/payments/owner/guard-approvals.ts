@@ -7,10 +7,11 @@ import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
 import { wholeNumber } from "../../../shell/options.ts";
 import type { Output } from "../../../shell/terminal.ts";
-import { ALLOW_MISMATCH, isAllowed } from "../../setup/mismatches.ts";
+import { ALLOW_MISMATCH, isAllowed } from "../../mismatches.ts";
 import {
   APPROVALS_KEY,
   GUARDIANS_MAX,
+  OVERRIDE_ADVICE,
   spareGuardianAdvice,
   THRESHOLD,
   whyTooFew,
@@ -22,7 +23,6 @@ import { printing } from "./print-calls.ts";
 import type { GuardAccess } from "../route-access.ts";
 import { addresses } from "../words.ts";
 
-const OVERRIDE_ADVICE = `To accept that risk, add --allow-mismatch ${APPROVALS_KEY}`;
 const PAUSE_ADVICE =
   "if guardian keys may be stolen, keep the guard paused from before you lower k until you have replaced them. Otherwise they can release a forgery between the two calls";
 

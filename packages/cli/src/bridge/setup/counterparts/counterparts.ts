@@ -8,7 +8,7 @@ import type { Output } from "../../../shell/terminal.ts";
 import type { BridgeFile } from "../../bridge-file.ts";
 import { plannedPath, readPath } from "../adapter-path.ts";
 import { type BridgeAccess, insistOn } from "../compare.ts";
-import { applyOverrides } from "../mismatches.ts";
+import { applyOverrides } from "../../mismatches.ts";
 import { compareGateways, compareHyperlane, compareLayerZero } from "./adapters.ts";
 import type { Consumer } from "./consumer.ts";
 import { compareSourceEvent } from "./source-event.ts";

@@ -11,7 +11,7 @@ import {
 import type { DoctorCheck } from "../../../doctor/check.ts";
 import { checkOfFinding } from "../../doctor/installation-look.ts";
 import type { BridgeAccess } from "../compare.ts";
-import { applyOverrides } from "../mismatches.ts";
+import { applyOverrides } from "../../mismatches.ts";
 import { type CounterpartOptions, orNotChecked } from "./counterparts.ts";
 
 /**

@@ -3,7 +3,7 @@ import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
 import type { BridgeFile } from "../../bridge-file.ts";
-import { applyOverrides } from "../mismatches.ts";
+import { applyOverrides } from "../../mismatches.ts";
 import { finalityProblem } from "@quorate/observer/internal";
 
 /**

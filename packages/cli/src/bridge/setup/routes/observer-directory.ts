@@ -9,6 +9,7 @@ import type { Output } from "../../../shell/terminal.ts";
 import type { Tree } from "../../bridge-file.ts";
 
 const TOKEN = "vote.token";
+const KEY = "guardian.key";
 
 /**
  * Chooses the directory of `observer.json` and the guardian's key: beside the node's, unless an
@@ -27,7 +28,10 @@ export function chooseObserverDirectory({
   const hasObserver = (place: string): boolean => existsSync(join(place, "observer.json"));
   if (home === undefined) {
     const usual = observerDirectoryOf(directory);
-    if (!hasObserver(directory)) return usual;
+    if (!hasObserver(directory)) {
+      if (!hasObserver(usual)) refuseKeyBesideNode(directory, usual);
+      return usual;
+    }
     if (!hasObserver(usual)) return directory;
     throw usageError(
       `both ${directory} and ${usual} have an observer.json: give --out with the directory of the one that runs`,
@@ -52,4 +56,11 @@ export async function giveVoteToken(
   if (!existsSync(from)) return out.warn(`${to} is missing: put a vote token of your node there`);
   await replaceFile(to, await readFile(from, "utf8"));
   out.note(`${to} is a copy of ${from}`);
+}
+
+function refuseKeyBesideNode(directory: string, usual: string): void {
+  if (!existsSync(join(directory, KEY)) || existsSync(join(usual, KEY))) return;
+  throw usageError(
+    `${join(directory, KEY)} is in the node's directory, so an intruder on the node could act as your guardian: move it to ${usual}, or name the observer's directory with --out`,
+  );
 }

@@ -1,7 +1,7 @@
 import { observerSchema } from "@quorate/settings";
 import { expect, test } from "vitest";
-import { composeConnections } from "../compose.ts";
-import { composeWatch } from "../watch/compose-watch.ts";
+import { composeConnections } from "./compose.ts";
+import { composeWatch } from "./watch/compose-watch.ts";
 import { refuseSoleProvider } from "./sole-provider.ts";
 
 const KEYS = ["one", "two", "three"].map((key) => `https://a.example/${key}`);

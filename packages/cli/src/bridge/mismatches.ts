@@ -1,8 +1,8 @@
 // `--allow-mismatch` is the one way to accept a failed check. It lasts for one command, and is not
 // saved in the bridge file, whose author could otherwise silence the owner's `bridge check`.
 
-import { check, type DoctorCheck } from "../../doctor/check.ts";
-import { flag } from "../../shell/command.ts";
+import { check, type DoctorCheck } from "../doctor/check.ts";
+import { flag } from "../shell/command.ts";
 
 export const ALLOW_MISMATCH = flag(
   "--allow-mismatch <keys>",

@@ -1,6 +1,6 @@
 import { hostOf } from "@quorate/core";
 import { lacksSecondProvider } from "@quorate/ports/internal";
-import { ObserverError } from "../errors.ts";
+import { ObserverError } from "./errors.ts";
 
 const DANGERS = {
   source: "invent a deposit",
