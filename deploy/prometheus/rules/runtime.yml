@@ -50,7 +50,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} refuses every token"
-          description: "Its token file is unusable, so no client can vote or read there. Its /ready says why. Repair the file, or its mode: no restart is needed."
+          description: "Its token file is unusable, so no client can vote or read there. Its /ready says why. Repair the file, or its mode. It is read again without a restart. To remove a token, use: quorate token revoke NAME"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TokenFileUnusable"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull

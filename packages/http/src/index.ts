@@ -2,7 +2,6 @@ export { createOnsets } from "./onsets.ts";
 export {
   type TokenFileDependencies,
   type TokenSource,
-  tokenMetrics,
   tokensOf,
 } from "./token-file.ts";
 export type { RouteAccess } from "./api-access.ts";

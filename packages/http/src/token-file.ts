@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import type { Clock, Logger, MetricsFactory } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/ports";
 import { type ApiToken, readTokensFile } from "./api-tokens.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 
@@ -56,13 +56,4 @@ export function tokensOf(path: string, { clock, logger }: TokenFileDependencies)
 function versionOf(path: string): string {
   const stat = statSync(path, { throwIfNoEntry: false });
   return stat === undefined ? "none" : `${stat.ctimeMs}/${stat.size}/${stat.ino}/${stat.mode}`;
-}
-
-/** The gauge behind the alert TokenFileUnusable. */
-export function tokenMetrics(metrics: MetricsFactory, tokens: TokenSource): void {
-  metrics.gauge({
-    name: "api_tokens_usable",
-    help: "1 while the process can read its token file. At 0 it refuses every token.",
-    collect: () => (tokens() instanceof Error ? 0 : 1),
-  });
 }

@@ -31,7 +31,6 @@ import {
   addStaticPage,
   createEventFeed,
   createOpsServer,
-  tokenMetrics,
   tokensOf,
 } from "@quorate/http";
 import { addLedgerRoutes, serveNoLedger } from "@quorate/ledger-io";
@@ -57,6 +56,7 @@ import {
   createTracing,
   diskOf,
   systemClock,
+  tokenMetrics,
   watchDisks,
   watchStorageGrowth,
 } from "@quorate/telemetry";

@@ -27,7 +27,7 @@ import {
   TrustedCharters,
 } from "@quorate/engine";
 import { historyStallGauge } from "@quorate/engine/internal";
-import { addStaticPage, createOpsServer, tokenMetrics } from "@quorate/http";
+import { addStaticPage, createOpsServer } from "@quorate/http";
 import { serveNoLedger } from "@quorate/ledger-io";
 import { ledgerReader, serveLedger } from "@quorate/ledger-io/internal";
 import type {
@@ -69,6 +69,7 @@ import {
   createMetrics,
   createTracing,
   systemClock,
+  tokenMetrics,
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";

@@ -23,3 +23,4 @@ export {
   serve,
   tokensOf,
 } from "@quorate/http";
+export { tokenMetrics } from "./token-metrics.ts";

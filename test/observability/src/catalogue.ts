@@ -25,7 +25,7 @@ import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { relayCounters, relayGauges } from "@quorate/relay/internal";
 import { etcdMetrics } from "@quorate/store-etcd";
 import { postgresMetrics } from "@quorate/store-postgres";
-import { createMetrics, diskMetrics, storageMetrics } from "@quorate/telemetry";
+import { createMetrics, diskMetrics, storageMetrics, tokenMetrics } from "@quorate/telemetry";
 
 export type MetricKind = "counter" | "gauge" | "histogram";
 export type MetricApp = "node" | "submitter" | "observer" | "relay";
@@ -75,6 +75,7 @@ const SOURCES: readonly Source[] = [
     order: "trustees",
     declare: deliveryMetrics,
   },
+  { subject: "API tokens", apps: ["node", "submitter"], declare: (f) => tokenMetrics(f, () => []) },
   { subject: "Disks", apps: ["node"], declare: diskMetrics },
   { subject: "Growth of the stores", apps: ["node", "submitter"], declare: storageMetrics },
   { subject: "Submission and history", apps: ["submitter"], declare: submitterMetrics },
