@@ -33,6 +33,7 @@ import { askRpcCalls } from "./rpc/rpc-calls.ts";
 import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
 import { checkSubmitterCertificate } from "./submitter-certificate.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
+import { checkOpenLedger } from "./versions/open-ledger.ts";
 
 /** The sources of a process's settings: a file, `--set` flags and the environment. */
 export interface Given {
@@ -82,6 +83,7 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
       )),
       ...(await checkCertificates(settings.etcd, clock.nowMs())),
       ...(await checkSubmitterCertificate(settings, clock.nowMs())),
+      ...(await checkOpenLedger(settings)),
     ];
   } catch (error) {
     if (!(error instanceof SettingFileError)) throw error;

@@ -53,3 +53,14 @@ test("doctor prints one line that allows the addresses of all routes, and keeps 
   vi.stubEnv("QUORATE_PLAIN_HOSTS", hosts);
   expect(await checkPlainText(routes)).toMatchObject([{ level: "ok" }]);
 });
+
+test("the line allows the token that a node must get for ledger.sources", async () => {
+  const node = {
+    nodeId: "anna",
+    chain: { rpcUrls: [] },
+    submitter: {},
+    ledger: { sources: ["http://operator:7600"] },
+  };
+  const [{ advice }] = await checkPlainText([node]);
+  expect(advice).toMatch(/ QUORATE_PLAIN_HOSTS=tcp:\/\/operator$/);
+});

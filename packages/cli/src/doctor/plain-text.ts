@@ -29,9 +29,15 @@ export async function checkPlainText(all: readonly ProcessSettings[]): Promise<D
 }
 
 async function exposuresOf(settings: ProcessSettings) {
-  const exposures = findExposures(settings, process.env, hasRpcHeaders);
+  const exposures = findExposures(withLedgerToken(settings), process.env, hasRpcHeaders);
   if (!("postgres" in settings)) return exposures;
   const { postgres } = settings;
   const server = { url: postgres.url, security: securityOf(postgres) };
   return [...exposures, ...(await findUnverifiedServers(server))];
+}
+
+/** Another check tells such a node to get a token, so the line must allow that token too. */
+function withLedgerToken(settings: ProcessSettings): ProcessSettings {
+  if (!("nodeId" in settings) || settings.ledger.sources.length === 0) return settings;
+  return { ...settings, submitter: { ...settings.submitter, tokenFile: "submitter.token" } };
 }
