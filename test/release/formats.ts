@@ -418,6 +418,10 @@ export const SENT: readonly SentFormat[] = [
   },
   { name: "a node's request for abort certificates", tags: { "quorate-abort-request/1": "0.2.0" } },
   {
+    name: "a submitter's request for a ledger tile",
+    tags: { "quorate/ledger-request/v1": "0.7.0" },
+  },
+  {
     name: "gossip, the trustees' log, consensus",
     tags: {
       "quorate/CLUSTER/votes/1": "0.1.0",
