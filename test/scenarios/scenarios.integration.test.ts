@@ -6,7 +6,6 @@ import { json } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CHROMIUM } from "../lib/chromium.ts";
 import { say } from "../lib/command-line.ts";
-import { LATEST } from "../release/lib/releases.ts";
 import { findScenarios } from "./lib/find-scenarios.ts";
 import type { ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
@@ -37,7 +36,7 @@ const short = (await findScenarios()).filter(
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
 /** The longest. It has a lane and a process of its own. */
-const UPGRADE = `upgrade-${LATEST.version}-etcd`;
+const UPGRADE = "upgrade-etcd";
 /** These measure the machine or depend on its speed, so they come last, with no other cluster. */
 const ALONE = ["baseline", "send-before-commit", "storm"];
 

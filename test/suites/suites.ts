@@ -1,4 +1,3 @@
-import { LATEST } from "../release/lib/releases.ts";
 import { KUBERNETES, type Program } from "./programs.ts";
 
 /** One run of an npm script that takes too long for CI. */
@@ -80,7 +79,7 @@ export const SHORTER_COMMANDS: Readonly<Record<string, string>> = {
   "sim-etcd": "sim --seeds 100",
   "sim-log-trustees": "sim:log --seeds 100",
   "sim-blocks-trustees": "sim:log --blocks --seeds 400",
-  release: `scenarios --short migrate-etcd upgrade-0.1.0-etcd upgrade-${LATEST.version}-etcd upgrade-${LATEST.version}-trustees`,
+  release: "scenarios --short migrate-etcd upgrade-etcd upgrade-trustees",
   "bridge-etcd": "scenarios bridge --set deposits=200",
   "bridge-trustees": "scenarios bridge --set deposits=200",
   "profiles-etcd": "scenarios --short profiles",

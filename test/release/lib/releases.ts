@@ -5,7 +5,7 @@ import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { postgresClientEnvironment } from "@quorate/devkit";
-import { type AppName, appCommand } from "@quorate/localcluster";
+import { type AppName, type AppPlace, appCommand } from "@quorate/localcluster";
 import { VERSION } from "@quorate/settings/version";
 import { withoutDev } from "./versions.ts";
 
@@ -188,14 +188,19 @@ const COMMAND_TIMEOUT_MS = 120_000;
 /** Our variables, other than those that locate the servers' programs. */
 const SETTING = /^QUORATE_(?!(ETCD|ETCDCTL|PG_BIN)$)/;
 
-/** A release's `quorate`, typed in a folder. It finds configuration and tokens there. */
-export function commandLine(release: Release, cwd: string) {
+/**
+ * A release's `quorate`, typed in a folder. It finds configuration and tokens there.
+ * @param place a wrapper for the command, and further variables
+ */
+export function commandLine(release: Release, cwd: string, place: AppPlace = {}) {
   /** Resolves with any exit code. */
   const attempt = async (...words: readonly string[]) => {
     const variables = Object.entries(await postgresClientEnvironment());
-    const env = Object.fromEntries(variables.filter(([name]) => !SETTING.test(name)));
-    const args = [...release.programOf("@quorate/cli"), ...words];
-    const running = run(process.execPath, args, { cwd, env, timeout: COMMAND_TIMEOUT_MS });
+    const inherited = Object.fromEntries(variables.filter(([name]) => !SETTING.test(name)));
+    const env = { ...inherited, ...place.env };
+    const program = [process.execPath, ...release.programOf("@quorate/cli")];
+    const [command, ...args] = [...(place.command ?? []), ...program, ...words];
+    const running = run(command, args, { cwd, env, timeout: COMMAND_TIMEOUT_MS });
     const { code = 0, stdout, stderr } = await running.catch((failure) => failure);
     return { code, stdout: String(stdout), output: `${stdout}${stderr}`.trim() };
   };

@@ -19,7 +19,7 @@ import { retiredIds } from "../../scenarios/lib/release/retired-ids.ts";
 import { snapshots } from "../../scenarios/lib/release/snapshots.ts";
 import type { ScenarioContext } from "../../scenarios/lib/scenario.ts";
 import { BATCH_IDS } from "./later-readers.ts";
-import { has, type Release, type Tag } from "./releases.ts";
+import type { Release, Tag } from "./releases.ts";
 
 /** Logs, and the folders that add no format. */
 const LEFT_OUT = /(\.log|-shm|\/\.gitignore|\/trustee-[234]|\/submitter-2)$/;
@@ -34,7 +34,7 @@ export async function writeClusterData(
   const drill = await startOldCluster(context, order, tag);
   const { old, cluster, nodes } = drill;
   await makeHistory(drill);
-  if (has(tag, "rules-2")) await useLaterFormats(drill);
+  await useOtherFormats(drill);
   // A receipt, and a proposal that stays open.
   await expectBound(drill, nodes[0], RESULT.txId);
   await drill.cli(old, nodes[0]).run("trustee", "threshold", "4");
@@ -46,7 +46,7 @@ export async function writeClusterData(
 }
 
 /** Votes that share a proof, and then a snapshot, or a retired id and observers with open events. */
-async function useLaterFormats(drill: OldCluster): Promise<void> {
+async function useOtherFormats(drill: OldCluster): Promise<void> {
   const { oldApi, nodes, stage } = drill;
   const votes = BATCH_IDS.map((txId, i) => ({ txId, value: String(2n ** 256n - 1n - BigInt(i)) }));
   await Promise.all(nodes.map((node) => oldApi.createNodeClient(node).voteBatch(votes)));

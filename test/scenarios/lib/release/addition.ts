@@ -1,7 +1,7 @@
 import type { OldCluster } from "./old-cluster.ts";
 
 /**
- * A feature that came after the first release, and that a drill carries through the upgrade.
+ * A feature that a drill carries through the upgrade.
  * The call has the old release use it, before the backup is made.
  */
 export type Addition = (drill: OldCluster) => Promise<AdditionSteps>;

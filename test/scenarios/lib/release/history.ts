@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
-import { has, type Release } from "../../../release/lib/releases.ts";
+import type { Release } from "../../../release/lib/releases.ts";
 import { checkLedger } from "../check/ledger.ts";
 import { epochIn } from "../check/log-files.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
@@ -27,7 +27,7 @@ export async function makeHistory(drill: OldCluster): Promise<void> {
   await banOffender(drill);
   await stage.reached(RESULT.txId, "confirmed");
   // After the change of charter it could take a day.
-  if (has(drill.old, "approvals")) await awaitFinalAbort(drill);
+  await awaitFinalAbort(drill);
   await removeOffender(drill);
   await stage.vote(LATER_RESULT.txId, nodes, LATER_RESULT.value);
   for (const txId of OPEN) await stage.vote(txId, nodes.slice(0, 2));
@@ -106,7 +106,10 @@ export async function exportFiles(drill: OldCluster): Promise<void> {
   const headers = { authorization: `Bearer ${token}` };
   const answer = await fetch(`${url}/api/v1/transactions/${LATER_RESULT.txId}/proof`, { headers });
   await writeFile(path("result.proof"), (await answer.json()).proof);
-  await writeFile(path("ledger.policy"), await (await fetch(`${url}/ledger/policy`)).text());
+  await writeFile(
+    path("ledger.policy"),
+    await (await fetch(`${url}/ledger/policy`, { headers })).text(),
+  );
 
   if (drill.order === "etcd") await backUp(drill);
 }
@@ -133,16 +136,6 @@ const UNFINISHED = 2;
 
 /** A release's `quorate audit` must pass on the ledger, compared with the chain. */
 export async function audit(drill: OldCluster, release: Release, ...flags: readonly string[]) {
-  const { code, output } = await attemptAudit(drill, release, ...flags);
-  if (code !== 0) throw new Error(`the audit by ${release.version}: ${output}`);
-}
-
-/** Resolves with any verdict. */
-export async function attemptAudit(
-  drill: OldCluster,
-  release: Release,
-  ...flags: readonly string[]
-) {
   const source = ledgerSource(drill);
   const trusted = ["--charter", drill.path("charter.json"), "--rpc", drill.cluster.places.rpcUrl];
   const { attempt } = drill.cli(release, source);
@@ -153,5 +146,5 @@ export async function attemptAudit(
     return last.code !== UNFINISHED;
   };
   await drill.until("a verdict", hasVerdict).catch(() => {});
-  return last;
+  if (last.code !== 0) throw new Error(`the audit by ${release.version}: ${last.output}`);
 }

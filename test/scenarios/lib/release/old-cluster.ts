@@ -4,13 +4,11 @@ import { type LocalApp, startLocalServers } from "@quorate/localcluster";
 import {
   buildRelease,
   commandLine,
-  has,
   type Release,
   type Tag,
 } from "../../../release/lib/releases.ts";
 import { Stage } from "../attack/stage.ts";
 import { PacedChain } from "../bridge/paced-chain.ts";
-import type { ClusterOptions } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
 
 export type Order = "etcd" | "trustees";
@@ -24,22 +22,11 @@ const DEADLINE_MS = 1_200_000;
 const BLOCK_MS = 200;
 const WAIT = { timeoutMs: 120_000, pollMs: 250 };
 
-/** An observer needs 256 bits, and a retired id a collector that looks often. */
-export const optionsOf = (tag: Tag): ClusterOptions => ({
-  ...(has(tag, "wide-values") && { valueBits: 256 }),
-  ...(has(tag, "retired-ids") && { submitterSettings: { retention: { intervalMs: 2_000 } } }),
-});
-
 /**
  * Starts a cluster of five trustees, with t = 3, that an old release has created: keys,
  * configurations, contract and stores. It has servers of its own, because a restore replaces them.
  */
-export async function startOldCluster(
-  context: ScenarioContext,
-  order: Order,
-  tag: Tag,
-  options: ClusterOptions = optionsOf(tag),
-) {
+export async function startOldCluster(context: ScenarioContext, order: Order, tag: Tag) {
   const old = await buildRelease(tag, context.say);
   const { startCluster } = await old.load("localcluster/src/index.ts");
   const servers = await startLocalServers({
@@ -63,7 +50,9 @@ export async function startOldCluster(
     protocol: { deadlineMs: DEADLINE_MS },
     nodeSettings: order === "trustees" ? { consensus: { turnMs: 5_000 } } : {},
     stepsDirectory: null,
-    ...options,
+    // An observer needs 256 bits, and a retired id a collector that looks often.
+    valueBits: 256,
+    submitterSettings: { retention: { intervalMs: 2_000 } },
     startCluster: (parameters) =>
       startCluster({ ...parameters, programOf: (app) => installed.programOf(app) }),
   });

@@ -1,16 +1,6 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
-import { isSince } from "../../../release/lib/releases.ts";
-import {
-  ABORTED,
-  attemptAudit,
-  audit,
-  certifierFlags,
-  evidenceId,
-  LATER_RESULT,
-  RESULT,
-} from "./history.ts";
+import { ABORTED, audit, certifierFlags, evidenceId, LATER_RESULT, RESULT } from "./history.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
 
 // What a user of the old release does, against whichever release runs.
@@ -91,9 +81,7 @@ export async function useOldCommandLine(drill: OldCluster, txId: string): Promis
   await stage.vote(txId, others, "42");
   assert.match(await ask("vote", txId, "42", "--wait"), /CONFIRMED/);
   assert.match(await ask("tx", RESULT.txId), new RegExp(RESULT.value));
-  // Since 0.5.0, `status` lists healthy trustees only with this flag.
-  const everything = isSince(old, "0.5.0") ? ["--all"] : [];
-  assert.match(await ask("status", ...everything), /trustee-4/);
+  assert.match(await ask("status", "--all"), /trustee-4/);
   assert.match(await ask("bans"), new RegExp(OFFENDER));
   assert.match(await ask("receipts"), /already_voted/);
   assert.match(await ask("evidence", "list"), /DOUBLE_VOTING/);
@@ -124,18 +112,4 @@ export async function useOldReaders(drill: OldCluster): Promise<void> {
     READING_COMMANDS.map((words) => drill.cli(old, nodes[1]).run(...words)),
   );
   assert.match(trustees, /trustee-4/);
-}
-
-/** The same under rules that the old release can't read. They must fail as the upgrade guide warns, and change nothing. */
-export async function expectOldReadersRefuse(drill: OldCluster): Promise<void> {
-  const { old, nodes, path } = drill;
-  assert.match((await attemptAudit(drill, old)).output, /FAIL \(RULES\)/);
-  const charters = path(nodes[1].name, "charters.json");
-  const before = await readFile(charters, "utf8");
-  for (const words of READING_COMMANDS) {
-    const { code, output } = await drill.cli(old, nodes[1]).attempt(...words);
-    assert.notEqual(code, 0, output);
-    assert.match(output, /charters\.json/);
-  }
-  assert.equal(await readFile(charters, "utf8"), before);
 }

@@ -75,10 +75,7 @@ class GuardedRoute {
     const [payer, guardian, owner] = cluster.servers.anvil.accounts.slice(-3);
     const { anvil, options } = await startSource(drill);
     // A deployed guard is never upgraded, so it has the old release's bytecode.
-    const { deployGuardedBridge } = await old.load(
-      "chain-evm/src/internal-bridge.ts",
-      "chain-evm/src/internal.ts",
-    );
+    const { deployGuardedBridge } = await old.load("chain-evm/src/internal-bridge.ts");
     const bridge: GuardedBridge = await deployGuardedBridge({
       ...options,
       owner: owner.address,
