@@ -3,10 +3,19 @@ import { fixturesOf, readFixture, readGzipped } from "./lib/fixtures.ts";
 import { fileReadersOf } from "./lib/readers.ts";
 import { CURRENT, RELEASED } from "./lib/releases.ts";
 
+// Readings of settings include each release's defaults. These keys have lost theirs, and no
+// fixture's file states them. `surface.test.ts` asks for the upgrade step of a changed default.
+const FORMER_DEFAULTS = new Set(["hasDefaultFeeCap", "voteHistory"]);
+const withoutFormerDefaults = (reading: unknown) =>
+  JSON.parse(JSON.stringify(reading), (key, value) =>
+    FORMER_DEFAULTS.has(key) ? undefined : value,
+  );
+
 describe.each(RELEASED)("data of $version opens whole", (tag) => {
   const released = readGzipped(fixturesOf(tag).readings);
 
   test.each(Object.entries(fileReadersOf(tag)))("%s", async (name, reader) => {
-    expect(await readFixture(tag, CURRENT, reader)).toMatchObject(released[name]);
+    const expected = withoutFormerDefaults(released[name]);
+    expect(await readFixture(tag, CURRENT, reader)).toMatchObject(expected);
   });
 });
