@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { REMEDIES } from "@quorate/api";
 import {
   type Bytes32,
   type Charter,
@@ -256,7 +257,10 @@ async function report(
   const { contractAddress } = file.chain;
   const isFounder = file.charter.byPeerId.has(plan.peerId);
   const found = await diagnose({ file: config, set: [], env: process.env }, systemClock());
-  const checks = found.map((one) => (isFounder ? one : forLaterTrustee(one, plan)));
+  const needsRestart = plan.use === "started" && written.length > 0;
+  const checks = found
+    .map((one) => (isFounder ? one : forLaterTrustee(one, plan)))
+    .map((one) => (needsRestart ? beforeRestart(one) : one));
   const start = `${COMMAND} node --config ${shellWord(config)}`;
   const rules = acceptedRules(file.charter, settings);
   const { nodeId } = member;
@@ -288,7 +292,7 @@ async function report(
           `fix each failed check, and repeat them: ${COMMAND} doctor --config ${shellWord(config)}`,
         ]),
     ...(pays ? [`fund ${member.evmAddress}, which pays for deliveries`] : []),
-    plan.use === "started" && written.length > 0 ? `restart the node: ${start}` : start,
+    needsRestart ? `restart the node: ${start}` : start,
   ];
   out.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
   return code;
@@ -304,4 +308,11 @@ function forLaterTrustee(found: DoctorCheck, { settings, use }: Plan): DoctorChe
     "the first charter lacks this key, and the node learns later charters once it runs",
     "start it. If no trustee has proposed your card yet, send it to one",
   );
+}
+
+/** A running node reports problems under its earlier settings, which the new ones may have fixed. */
+function beforeRestart(found: DoctorCheck): DoctorCheck {
+  if (!Object.hasOwn(REMEDIES, found.name)) return found;
+  const advice = "the node still runs with its earlier settings: restart it, and check again";
+  return check(found.name, "warn", found.detail, advice);
 }
