@@ -1,0 +1,199 @@
+// Follows docs/operate/upgrade.md on a cluster that needs each of its steps.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { waitUntil } from "@quorate/devkit";
+import type { DoctorCheck } from "../../../packages/cli/src/doctor/check.ts";
+import { buildRelease, CURRENT, LATEST, type Release } from "../../release/lib/releases.ts";
+import type { Order } from "../lib/release/old-cluster.ts";
+import {
+  find,
+  foundCluster,
+  joinCommand,
+  type RemoteCluster,
+  SUBMITTER,
+  SUBMITTER_LISTEN,
+} from "../lib/release/remote/found-cluster.ts";
+import type { Party } from "../lib/release/remote/party.ts";
+import { HERE, OPERATOR } from "../lib/release/remote/site.ts";
+import { type Backend, backendOf, voteSteadily } from "../lib/release/remote/steady-votes.ts";
+import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
+
+const ORDERS: readonly Order[] = ["etcd", "trustees"];
+const WAIT = { timeoutMs: 120_000, pollMs: 1_000 };
+/** This trustee fetches the ledger without a token, which the last release allows. */
+const TOKENLESS = "ben";
+/** These declare their sole provider their own. The others add a second one. */
+const ownsEndpoint = ({ name }: Party): boolean => name === "cleo" || name === "dora";
+
+export const scenarios: readonly Scenario[] = ORDERS.map((order) => ({
+  name: `upgrade-steps-${order}`,
+  summary: `a cluster of ${LATEST.version} in ${order === "etcd" ? "etcd" : "BFT"} mode, with its servers beyond loopback, follows the upgrade page: doctor names each step, and no vote is lost`,
+  short: false,
+  ...(order === "etcd" && { needs: "etcd" as const }),
+  minutesMax: 20,
+  play: (context) => followUpgradePage(context, order),
+}));
+
+async function followUpgradePage(context: ScenarioContext, order: Order): Promise<ScenarioOutcome> {
+  // Bundling blocks this process, so it must not fall into the load.
+  for (const app of ["node", "submitter", "cli"] as const) CURRENT.programOf(`@quorate/${app}`);
+  const old = await buildRelease(LATEST, context.say);
+  const cluster = await foundCluster(context, order, old);
+  const { nodes, submitter } = cluster;
+  const parties = submitter === null ? nodes : [...nodes, submitter];
+  const tokenless = submitter && nodes.find(({ name }) => name === TOKENLESS);
+  const link = (await tokenless?.readConfig())?.submitter;
+  await tokenless?.configure("submitter", { url: undefined, tokenFile: undefined });
+  await Promise.all(parties.map((party) => party.restart(old)));
+
+  const backends = await Promise.all(nodes.map((node) => backendOf(node, old)));
+  const votes = voteSteadily(context, backends);
+  const expectWork = async (): Promise<void> => {
+    const txId = await votes.next();
+    const wait = { until: ["CONFIRMED"], timeoutMs: WAIT.timeoutMs };
+    assert.equal((await backends[0].transaction(txId, wait))?.status, "CONFIRMED", txId);
+  };
+  await expectWork();
+
+  for (const party of parties)
+    await doSteps(cluster, party, party === tokenless ? link.tokenFile : null);
+  // A supervisor may restart the old release after the steps.
+  await nodes.at(-1).restart(old);
+  for (const party of parties) {
+    if (party === submitter) await expectInLedger(context, nodes, [await votes.next()]);
+    await replace(party, CURRENT);
+    await expectWork();
+  }
+  // The page's rollback begins with the submitter.
+  const rolledBack = parties.slice(submitter === null ? -1 : -2);
+  for (const party of rolledBack.toReversed()) await replace(party, old);
+  await expectWork();
+  await expectInLedger(context, nodes, [await votes.next()]);
+  for (const party of rolledBack) await replace(party, CURRENT);
+  if (submitter !== null) {
+    await expectInLedger(context, nodes, [await votes.next()]);
+    await moveToHttps(cluster, submitter);
+    await expectWork();
+  }
+
+  assert.deepEqual(await votes.stop(), [], "votes were refused");
+  await expectInLedger(context, nodes, [...votes.values.keys()]);
+  for (const backend of backends) await expectResults(context, backend, votes.values);
+  for (const party of parties) await expectHealthy(context, party);
+  await expectAuditPasses(context, cluster);
+  return { problems: [], detail: { results: votes.values.size, votes: 3 * votes.values.size } };
+}
+
+/** The checks of the new `doctor` that a process does not pass. */
+async function findings(party: Party): Promise<readonly DoctorCheck[]> {
+  const words = ["doctor", "--config", party.configFile, "--json"];
+  const { stdout } = await party.cli(CURRENT).attempt(...words);
+  return JSON.parse(stdout).checks.filter(({ level }) => level !== "ok");
+}
+
+const failedNames = (checks: readonly DoctorCheck[]): Set<string> =>
+  new Set(checks.filter(({ level }) => level === "fail").map(({ name }) => name));
+
+/** A running process may report a transient problem, so the check is repeated. */
+async function expectHealthy({ signal }: ScenarioContext, party: Party): Promise<void> {
+  let checks: readonly DoctorCheck[] = [];
+  const passes = async (): Promise<boolean> => {
+    checks = await findings(party);
+    return failedNames(checks).size === 0 && !checks.some(({ name }) => name === "open ledger");
+  };
+  await waitUntil(passes, { ...WAIT, what: "doctor", signal }).catch((cause) => {
+    throw new Error(`doctor fails for ${party.name}: ${JSON.stringify(checks)}`, { cause });
+  });
+}
+
+/**
+ * Does the steps that come before the upgrade, while the old release runs. `doctor` must name each
+ * of them, and find nothing else afterwards.
+ * @param tokenFile the submitter's token, if the configuration lacks it
+ */
+async function doSteps({ site, submitter }: RemoteCluster, party: Party, tokenFile: string | null) {
+  const checks = await findings(party);
+  const said = `${party.name}: ${JSON.stringify(checks)}`;
+  const steps = ["plain text", "providers", ...(tokenFile === null ? [] : ["submitter token"])];
+  // The checks that would send a credential in plain text fail too, until the steps are done.
+  assert.ok(failedNames(checks).isSupersetOf(new Set(steps)), said);
+  assert.match(said, party === submitter ? /upgrade the submitters last/ : /"open ledger"/);
+
+  party.env["QUORATE_PLAIN_HOSTS"] = find(/QUORATE_PLAIN_HOSTS=(tcp:[^\s"]+)/, said);
+  if (tokenFile !== null) await party.configure("submitter", { tokenFile });
+  if (!ownsEndpoint(party)) await party.configure("chain", { rpcUrls: site.providers });
+  const left = await findings(party);
+  const later = ownsEndpoint(party) ? ["providers"] : [];
+  assert.deepEqual(failedNames(left), new Set(later), `${party.name}: ${JSON.stringify(left)}`);
+}
+
+/** The last release refuses `chain.quorum`, so that setting comes and goes with the new one. */
+async function replace(party: Party, release: Release): Promise<void> {
+  if (ownsEndpoint(party))
+    await party.configure("chain", { quorum: release === CURRENT ? 1 : undefined });
+  await party.restart(release);
+}
+
+/** The steps of "Move the submitter to HTTPS" in docs/operate/etcd.md. */
+async function moveToHttps({ directory, nodes }: RemoteCluster, submitter: Party): Promise<void> {
+  const place = ["--submitter-url", `https://${SUBMITTER}`, "--submitter-listen", SUBMITTER_LISTEN];
+  const deployed = await submitter.cli(CURRENT).run("cluster", "deploy", directory, ...place);
+  await submitter.restart(CURRENT);
+  for (const node of nodes) {
+    assert.ok(node.env["QUORATE_PLAIN_HOSTS"].includes(OPERATOR));
+    await node.cli(CURRENT).run(...joinCommand(directory, deployed), "--dir", ".");
+    // The chain's providers still have no TLS.
+    node.env["QUORATE_PLAIN_HOSTS"] = `tcp://${HERE}`;
+    await node.restart(CURRENT);
+  }
+}
+
+/** Each node's own copy of the ledger must get these results. */
+async function expectInLedger(
+  { signal }: ScenarioContext,
+  nodes: readonly Party[],
+  txIds: readonly string[],
+): Promise<void> {
+  for (const node of nodes) {
+    const hasAll = async (): Promise<boolean> => {
+      const { stdout } = await node.cli(CURRENT).attempt("export", "--config", node.configFile);
+      const listed = new Set(stdout.match(/pay-\d+/g));
+      return txIds.every((txId) => listed.has(txId));
+    };
+    await waitUntil(hasAll, { ...WAIT, what: `${txIds.at(-1)} in ${node.name}'s ledger`, signal });
+  }
+}
+
+/** The feed, which is read from the chain, must list each id once with its value. */
+async function expectResults(
+  { signal }: ScenarioContext,
+  backend: Backend,
+  values: ReadonlyMap<string, string>,
+): Promise<void> {
+  let facts: string[] = [];
+  const isComplete = async (): Promise<boolean> => {
+    const feed = backend.outcomes({ follow: false, signal });
+    facts = await Array.fromAsync(feed, ({ kind, txId, value }) => `${kind} ${txId} ${value}`);
+    return facts.length >= values.size;
+  };
+  await waitUntil(isComplete, { ...WAIT, what: `${values.size} outcomes`, signal });
+  const expected = Array.from(values, ([txId, value]) => `result ${txId} ${value}`);
+  assert.deepEqual(facts.toSorted(), expected.toSorted());
+  assert.deepEqual((await backend.bans()).bans, []);
+}
+
+async function expectAuditPasses({ signal }: ScenarioContext, cluster: RemoteCluster) {
+  const [node] = cluster.nodes;
+  const charter = join(cluster.directory, "charter.json");
+  const flags = ["--config", node.configFile, "--charter", charter];
+  // It is unfinished while the checkpoint is newer than the chain's last block.
+  const passes = async (): Promise<boolean> => {
+    const { code, output } = await node
+      .cli(CURRENT)
+      .attempt("audit", ...flags, "--rpc", cluster.site.anvil.rpcUrl);
+    assert.notEqual(code, 1, output);
+    return code === 0;
+  };
+  await waitUntil(passes, { ...WAIT, what: "the audit to pass", signal });
+}
