@@ -5,7 +5,7 @@ import { LIMITS } from "@quorate/core";
 import type { AbortOptions, Logger, ServerSecurity } from "@quorate/ports";
 import { systemErrorCode, TelemetryError } from "@quorate/runtime";
 import { type FastifyInstance, fastify } from "fastify";
-import { guardRoutes } from "./api-access.ts";
+import { guardRoutes } from "./access/api-access.ts";
 import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
 import { refusalOf } from "./http-errors.ts";
@@ -13,9 +13,9 @@ import { keyPairOf, maintainTls } from "./https.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { listenWidely } from "./listeners.ts";
 import { refuseOddShapes } from "./request-shape.ts";
-import { closeRevokedConnections } from "./revocation.ts";
+import { closeRevokedConnections } from "./access/revocation.ts";
 import { sendRefusal } from "./serve-route.ts";
-import type { TokenSource } from "./token-file.ts";
+import type { TokenSource } from "./access/token-file.ts";
 
 export interface HttpServerOptions {
   /** What the log calls the server. Default: api. */

@@ -3,8 +3,8 @@ export {
   type TokenFileDependencies,
   type TokenSource,
   tokensOf,
-} from "./token-file.ts";
-export type { RouteAccess } from "./api-access.ts";
+} from "./access/token-file.ts";
+export type { RouteAccess } from "./access/api-access.ts";
 export { createApiToken, parseTokenList, roleOfToken } from "./api-tokens.ts";
 export { addEventRoute, createEventFeed, type EventFeed } from "./event-feed.ts";
 export { createOpsServer, type OpsServer } from "./ops-server.ts";

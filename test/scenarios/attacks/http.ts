@@ -30,7 +30,7 @@ export const scenarios = [
     without: [
       {
         rule: "loopback needs a token too",
-        module: "http/src/api-access.ts",
+        module: "http/src/access/api-access.ts",
         text: "const token = bearerOf(request);",
         instead: `
         const token = bearerOf(request);

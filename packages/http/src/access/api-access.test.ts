@@ -3,12 +3,12 @@ import { chmodSync, writeFileSync } from "node:fs";
 import { createMetrics } from "@quorate/telemetry";
 import { memoryLogger, scratchFile } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { HTTP_LIMITS } from "./limits.ts";
-import { head, testServer } from "./testing/test-server.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import { head, testServer } from "../testing/test-server.ts";
 import { TOKEN_SUBPROTOCOL } from "./api-access.ts";
-import { EVENTS_SUBPROTOCOL } from "./api-plugins.ts";
-import { type ApiRole, createApiToken, parseTokenList, readTokensFile } from "./api-tokens.ts";
-import { addEventRoute, createEventFeed } from "./event-feed.ts";
+import { EVENTS_SUBPROTOCOL } from "../api-plugins.ts";
+import { type ApiRole, createApiToken, parseTokenList, readTokensFile } from "../api-tokens.ts";
+import { addEventRoute, createEventFeed } from "../event-feed.ts";
 
 const silent = (): void => undefined;
 const logger = memoryLogger();

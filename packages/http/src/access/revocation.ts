@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { FastifyInstance } from "fastify";
-import { HTTP_LIMITS } from "./limits.ts";
+import { HTTP_LIMITS } from "../limits.ts";
 import type { TokenSource } from "./token-file.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import type { Clock, Logger } from "@quorate/ports";
-import { type ApiToken, readTokensFile } from "./api-tokens.ts";
-import { HTTP_LIMITS } from "./limits.ts";
+import { type ApiToken, readTokensFile } from "../api-tokens.ts";
+import { HTTP_LIMITS } from "../limits.ts";
 
 /** Returns the valid tokens, or the reason why they are unknown. No token is accepted then. */
 export type TokenSource = () => readonly ApiToken[] | Error;

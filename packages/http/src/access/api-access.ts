@@ -1,7 +1,7 @@
 import { Refusal, refuse } from "@quorate/api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { type ApiRole, type ApiToken, holderOf } from "./api-tokens.ts";
-import { sendRefusal } from "./serve-route.ts";
+import { type ApiRole, type ApiToken, holderOf } from "../api-tokens.ts";
+import { sendRefusal } from "../serve-route.ts";
 import type { TokenSource } from "./token-file.ts";
 
 /** Who may use a route: "open" needs no token, and a role needs a token that grants it. */

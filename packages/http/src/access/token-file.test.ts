@@ -3,9 +3,9 @@ import { chmodSync, rmSync, writeFileSync } from "node:fs";
 import { NODE_API } from "@quorate/api";
 import { memoryLogger, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { createApiToken, formatTokenList } from "./api-tokens.ts";
-import { HTTP_LIMITS } from "./limits.ts";
-import { head, testServer } from "./testing/test-server.ts";
+import { createApiToken, formatTokenList } from "../api-tokens.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import { head, testServer } from "../testing/test-server.ts";
 import { tokensOf } from "./token-file.ts";
 
 const ada = createApiToken("ada", "vote");
