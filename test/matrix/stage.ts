@@ -140,7 +140,7 @@ export class Stage {
   /** The section `source` of an observer's or a relay's configuration. */
   get sourceSettings() {
     return {
-      rpcUrls: this.source.rpcUrls,
+      ...this.source.endpointSettings,
       chainId: this.route.sourceChainId,
       address: this.route.source,
       event: DEPOSIT_EVENT,

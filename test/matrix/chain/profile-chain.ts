@@ -47,6 +47,12 @@ export class ProfileChain {
     return "ageMs" in finalized ? Math.ceil(finalized.ageMs / blockMs) : finalized.blocksBack;
   }
 
+  /** The endpoints as settings. A profile's sole endpoint is trusted. */
+  get endpointSettings(): { rpcUrls: string[]; quorum?: number } {
+    const { rpcUrls } = this;
+    return rpcUrls.length === 1 ? { rpcUrls, quorum: 1 } : { rpcUrls };
+  }
+
   /** The hosts of the endpoints that have stalled. */
   get stalledHosts(): string[] {
     return this.rpcUrls

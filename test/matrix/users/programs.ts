@@ -5,7 +5,7 @@ import { get } from "node:http";
 import { json } from "node:stream/consumers";
 import { freePort } from "@quorate/devkit";
 import { memoryLogger } from "@quorate/testkit";
-import { expect, onTestFinished } from "vitest";
+import { expect, onTestFinished, vi } from "vitest";
 import { run } from "../../../packages/cli/src/program.ts";
 import { recordingTerminal } from "../../../packages/cli/src/testing/test-terminal.ts";
 import { ScriptedNode } from "../../../packages/observer/src/testing/scripted-node.ts";
@@ -33,6 +33,8 @@ export function relayConfig(stage: Stage, payer = PAYER) {
 
 export function observerConfig(stage: Stage, node = new ScriptedNode()) {
   const url = stage.world.serve("node", async (body, path) => node.reply(path, body));
+  vi.stubEnv("QUORATE_PLAIN_HOSTS", new URL(url).hostname);
+  onTestFinished(() => void vi.unstubAllEnvs());
   return {
     node: { url, tokenFile: stage.save("vote.token", `qrt_vote_${"x".repeat(43)}`) },
     source: stage.sourceSettings,
@@ -43,7 +45,7 @@ export function observerConfig(stage: Stage, node = new ScriptedNode()) {
 
 export function watchConfig(stage: Stage, guardian = PAYER) {
   const watch = {
-    rpcUrls: stage.destination.rpcUrls,
+    ...stage.destination.endpointSettings,
     startBlock: stage.deployedAt,
     keyFile: stage.save("guardian.key", guardian.privateKey),
     ...stage.tipSettings,

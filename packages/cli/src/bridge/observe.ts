@@ -46,7 +46,7 @@ const observe = command({
     "quorate observe --config observer.json --from-block 21000000",
     "quorate observe --config observer.json --route refunds --dry-run",
   ],
-  notes: `The cluster needs --value-bits 256. A configuration:
+  notes: `The cluster needs 256-bit values. A configuration:
   {
     "node": { "url": "http://127.0.0.1:7701", "tokenFile": "vote.token" },
     "source": {

@@ -17,6 +17,7 @@ import { deploy } from "./deploy.ts";
 import { checkAccounts, checkGuardFunds, guardiansOf, tellNext } from "./funds.ts";
 import { key } from "./key.ts";
 import { ALLOW_MISMATCH, applyOverrides } from "../mismatches.ts";
+import { checkProviders } from "./providers.ts";
 import { checkRisks } from "./risks.ts";
 import { checkOverlaps } from "./routes/check-overlaps.ts";
 
@@ -70,6 +71,7 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
     const isSame = [...compared, ...installation].every(({ level }) => level !== "fail");
     const threshold = await presentThreshold(chains, cluster, given.threshold);
     const found = [
+      ...checkProviders(given),
       ...(await checkRisks(access)),
       ...checkOwnerKey(file.bridge, cluster?.trustees),
       ...checkDeployedApprovals(file.bridge, threshold),

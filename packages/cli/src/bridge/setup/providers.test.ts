@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { quorumFor } from "./providers.ts";
+import { checkProviders, quorumFor } from "./providers.ts";
 
 const KEYS = ["https://a.example/one", "https://a.example/two"];
 const TWO = ["https://a.example", "https://b.example"];
@@ -19,4 +19,11 @@ test.each([
   ["a higher one stays", { urls: TWO, configured: 2 }, 2],
 ])("the quorum: %s", (_, choice, quorum) => {
   expect(quorumFor("--rpc", choice)).toBe(quorum);
+});
+
+test("a check through one provider fails", () => {
+  expect(checkProviders({ sourceRpc: TWO, rpc: KEYS })).toMatchObject([
+    { name: "endpoints", level: "fail", detail: expect.stringContaining("in --rpc") },
+  ]);
+  expect(checkProviders({ sourceRpc: ["http://127.0.0.1:8545"], rpc: TWO })).toEqual([]);
 });

@@ -1,7 +1,8 @@
-// `bridge configure` writes no configuration in which one provider decides alone what a chain holds.
+// One provider must not decide alone what a chain holds, for a configuration or for `bridge check`.
 
 import { hostOf } from "@quorate/core";
 import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
+import { type DoctorCheck, verdicts } from "../../doctor/check.ts";
 import { toggle } from "../../shell/command.ts";
 import { usageError } from "../../shell/failure.ts";
 
@@ -39,4 +40,22 @@ export function quorumFor(
   throw usageError(
     `nothing was written: ${hostOf(urls[0] ?? "")} is the only provider in ${flag}, so it could invent or hide a deposit or a payment. Give the URLs of two or more providers. If it is a chain node that you run, add ${OPT_OUTS[flag]}`,
   );
+}
+
+/** Fails for each chain that `bridge check` reads through one provider on another machine. */
+export function checkProviders({
+  sourceRpc,
+  rpc,
+}: {
+  readonly sourceRpc: readonly string[];
+  readonly rpc: readonly string[];
+}): readonly DoctorCheck[] {
+  return Object.entries({ "--source-rpc": sourceRpc, "--rpc": rpc })
+    .filter(([, urls]) => lacksSecondProvider(urls))
+    .map(([flag]) =>
+      verdicts("endpoints").fail(
+        `the only provider in ${flag} could make a wrong contract pass`,
+        "give the URLs of two or more providers",
+      ),
+    );
 }
