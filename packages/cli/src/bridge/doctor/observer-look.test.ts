@@ -84,6 +84,7 @@ it("doctor names each part of an observer that fails", async () => {
     "^fail node: .*node.url",
     "^warn route: the consumer is not verified",
     "^fail process: source: no quorum",
+    "^(ok|warn|fail) free space",
   ];
   expect(await doctor(await saveConfig(hosts, observer))).toEqual(
     expected.map((line) => expect.stringMatching(line)),
@@ -121,7 +122,7 @@ it("doctor says whether each running watch counts, and what it has refuted", asy
   ];
   const observer = await answering(200, { ready: true, checks });
   const lines = await doctor(await saveConfig([await chain("0x1")], observer));
-  expect(lines.slice(-4)).toEqual([
+  expect(lines.slice(-5, -1)).toEqual([
     expect.stringMatching("^ok a watch counts: yes"),
     expect.stringMatching("^warn b watch counts: no.*endpoint 2 is stalled"),
     expect.stringMatching("^fail b watch refuted: a hold"),
