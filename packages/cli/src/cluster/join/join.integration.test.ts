@@ -110,7 +110,7 @@ describe("join writes nothing, and names the cause", () => {
   it.each<[string, Change]>([
     ["does not list this trustee's node key", (json) => json.members.shift()],
     ["but its charter calls it anna", (json) => (json.members[0].nodeId = "eve")],
-    ["format version 2, and this release", (json) => (json.format = "quorate-cluster/2")],
+    ["format version 3, and this release", (json) => (json.format = "quorate-cluster/3")],
     ["but has quorate-card/1", (json) => (json.format = "quorate-card/1")],
     ['unknown key "rpcUrls"', (json) => (json.chain.rpcUrls = [])],
     ["but the contract of its charter is", (json) => (json.charter.threshold = 4)],
