@@ -19,6 +19,6 @@ test("one loop pages logs, and a node, which reads a page a step, shares its spa
   expect(filesWith(/\.onServed\(/)).toEqual([
     "packages/chain-evm/src/bridge/consumer/receipt-reader.ts",
     "packages/chain-evm/src/logs/log-pages.ts",
-    "packages/engine/src/shared/contract/read-recorded.ts",
+    "packages/engine/src/trustee/records/log-reader.ts",
   ]);
 });

@@ -11,8 +11,15 @@ const withoutFormerDefaults = (reading: unknown) =>
     FORMER_DEFAULTS.has(key) ? undefined : value,
   );
 
+/** Up to 0.6.0 a file covered one range of blocks. In each fixture it reaches the deployment. */
+function withHoles(_key, value) {
+  if (value?.fromBlock === undefined || value.throughBlock === undefined) return value;
+  const { fromBlock, hasDeployment = fromBlock === "0n", ...rest } = value;
+  return hasDeployment ? { ...rest, holes: [] } : value;
+}
+
 describe.each(RELEASED)("data of $version opens whole", (tag) => {
-  const released = readGzipped(fixturesOf(tag).readings);
+  const released = JSON.parse(JSON.stringify(readGzipped(fixturesOf(tag).readings)), withHoles);
 
   test.each(Object.entries(fileReadersOf(tag)))("%s", async (name, reader) => {
     const expected = withoutFormerDefaults(released[name]);

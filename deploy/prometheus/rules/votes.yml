@@ -142,6 +142,14 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has found ids with both a record and a final abort"
           description: "The contract holds records for {{ $value }} ids whose abort is final. Treat it as a theft of keys: pause the consumers, and call the other trustees. Make sure that the id was not also paid under a new one."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#OutcomeForged"
+      - alert: FinalityLost
+        expr: finality_lost > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has found that the chain lost final blocks"
+          description: "Programs may have acted on results that the contract no longer holds. The node's check 'finality' names them. Pause the programs that act on results. Then have the lost results delivered again, as the runbook says."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#FinalityLost"
       - alert: OutcomeFeedStalled
         expr: outcome_feed_stalled == 1
         for: 5m

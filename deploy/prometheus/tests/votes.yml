@@ -227,6 +227,20 @@ tests:
       - expr: count(ALERTS{alertname="TransactionAborted", alertstate="firing"})
         eval_time: 9m
         exp_samples: [{ labels: '{}', value: 1 }]
+  - name: 'a lost result fires at once, until it is on the chain again'
+    interval: 15s
+    input_series:
+      - { series: 'finality_lost{kind="result",instance="a"}', values: '0x4 2x4 0x8' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="FinalityLost", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="FinalityLost", alertstate="firing"})
+        eval_time: 75s
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count(ALERTS{alertname="FinalityLost", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
   - name: 'a forged outcome fires at once, and a stalled feed after five minutes'
     interval: 15s
     input_series:

@@ -39,6 +39,8 @@ export const REMEDIES = {
     "Unpaid deposits could go unseen. Fix the cause, which quorate status and the observer's log name.",
   DiskNearlyFull: "Free some space. Never delete a journal.",
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
+  FinalityLost:
+    "Pause the programs that act on results. Then have the lost results delivered again, as the runbook says.",
   GuardChangeAnnounced:
     "Ask the guard's owner whether it meant this call. If not, its keys are stolen, and it must revoke the call.",
   GuardLowBalance: "Fund the guard, unless its holds are forged. See: quorate guard status",
@@ -147,6 +149,7 @@ const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["unjudged records", "RecordsUnjudged"],
   ["outcome feed", "OutcomeFeedStalled"],
   ["forged outcomes", "OutcomeForged"],
+  ["finality", "FinalityLost"],
 ]);
 
 const THEFTS: readonly string[] = ["UnexplainedRecord", "OutcomeForged", "PaymentRefuted"];
@@ -162,8 +165,8 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
     const cause = `${owner}, ${name}: ${detail}`;
     if (ok) return [];
     // A contract record that the trustees never decided suggests stolen keys. It is therefore
-    // critical, even though the node stays ready.
-    const isCritical = !advisory || THEFTS.includes(alert);
+    // critical, even though the node stays ready. So is a record that the chain has lost.
+    const isCritical = !advisory || THEFTS.includes(alert) || alert === "FinalityLost";
     const found = problemOf(isCritical ? "critical" : "warning", alert, cause);
     if (remedyFor(diagnosis) !== undefined) return diagnosed(found, diagnosis);
     const logRemedy = hasLog ? LOG_REMEDY_OF_CHECK.get(name) : undefined;

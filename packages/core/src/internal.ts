@@ -1,6 +1,17 @@
 // Exports for Quorate's own packages only. They may change in any release.
 export { hashesCompiled } from "./bytes.ts";
 export { BlockSpan } from "./chain/block-span.ts";
+export {
+  type BlockRange,
+  type Coverage,
+  cover,
+  describeHoles,
+  holesWithin,
+  lacksBlock,
+  type Rewind,
+  reachesDeployment,
+  rewound,
+} from "./chain/coverage.ts";
 export { newerCharterError } from "./charter/newer-charter.ts";
 export { clipText } from "./clip-text.ts";
 export { beginCard } from "./governance/card.ts";

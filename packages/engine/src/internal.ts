@@ -1,6 +1,7 @@
 export type { CourierPorts } from "./delivery/node-courier.ts";
 export { RollbackDetector } from "./etcd/rollback-detector.ts";
-export { RecordReader } from "./trustee/records/record-reader.ts";
+export { finalityChecks } from "./trustee/records/finality-checks.ts";
+export { RecordFollower } from "./trustee/records/record-follower.ts";
 export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
 export type { OwnLogPorts } from "./wire-ordering.ts";
 export { withLists } from "./shared/tally/with-lists.ts";

@@ -56,7 +56,7 @@ interface CommonDependencies
   readonly openOldIds?: OpenOldIds | undefined;
   /** If omitted, this node does not compare the contract's records with the decisions. */
   readonly review?: ReviewPorts | undefined;
-  /** If omitted, this node keeps no outcome feed. In BFT mode the feed needs `review` too. */
+  /** If omitted, this node keeps no outcome feed. */
   readonly feed?: FeedPorts | undefined;
   /** If omitted, nothing is traced. */
   readonly tracer?: Tracer | undefined;

@@ -108,8 +108,8 @@ export class Dispatcher {
 
   /** Call with ids that this node has seen in the contract at a final block. */
   onConfirmed(txIds: ReadonlySet<TxId>, block: bigint): void {
-    const { recordReader, outcomeFeed, committed, view } = this.#parts;
-    recordReader?.onConfirmed(block);
+    const { follower, outcomeFeed, committed, view } = this.#parts;
+    follower.onConfirmed(block);
     outcomeFeed?.onConfirmed(txIds, block);
     committed.tell({ revision: view.revision, changes: [] }, txIds);
     this.#forgetFinished(txIds);

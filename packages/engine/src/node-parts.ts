@@ -2,10 +2,8 @@ import type { Charters, TxId, Value, Verify } from "@quorate/core";
 import type { ClusterConfig } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
 import { Tasks } from "@quorate/runtime/internal";
-import { INDEXING_JOB } from "./etcd/retirement/spent-keys.ts";
 import type { TrusteeNodeDependencies, TrusteeNodeOptions } from "./node-dependencies.ts";
 import { NodeState } from "./node-state.ts";
-import type { RecordedSpan } from "./shared/contract/read-recorded.ts";
 import { Muted } from "./shared/evidence/muted.ts";
 import { type NodeMetrics, nodeMetrics } from "./shared/monitoring/metrics.ts";
 import { TallyView } from "./shared/tally/tally-view.ts";
@@ -18,7 +16,7 @@ import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
 import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
 import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
-import { READER_JOB, RecordReader } from "./trustee/records/record-reader.ts";
+import { RecordFollower } from "./trustee/records/record-follower.ts";
 import { RecordReview } from "./trustee/records/record-review.ts";
 import { ClaimedIds } from "./trustee/tally/claimed-ids.ts";
 import { CommittedFeed } from "./trustee/tally/committed-feed.ts";
@@ -55,8 +53,7 @@ export interface NodeParts {
   readonly claimed: ClaimedIds | undefined;
   readonly missedAborts: MissedAborts | undefined;
   readonly review: RecordReview | undefined;
-  /** Undefined in etcd mode, which reuses the events read for the local index of recorded ids. */
-  readonly recordReader: RecordReader | undefined;
+  readonly follower: RecordFollower;
   readonly outcomeFeed: OutcomeFeed | undefined;
 }
 
@@ -78,6 +75,16 @@ export function createNodeParts(
   const config = (): ClusterConfig => state.config;
   const sets = (): Charters => state.config.sets;
   const muted = new Muted({ view, config, verify });
+  const follower: RecordFollower = new RecordFollower(options.chain.finality, {
+    chain,
+    clock,
+    logger,
+    problems,
+    file: deps.review?.file,
+    // The index comes last, because it alone may throw.
+    sinks: () => [review, outcomeFeed?.sink, retired?.keys.sink].filter((one) => one !== undefined),
+    onPoll: (outcome) => retired?.keys.onPoll(outcome),
+  });
 
   // The ordering mode. Each mode selects the dependencies that it needs.
   const wired: WiredOrdering = wireOrdering(options, deps, {
@@ -89,7 +96,7 @@ export function createNodeParts(
     muted,
     spans,
     confirmed,
-    onRecorded,
+    follower,
     trusteeSigner: deps.certifier,
     nodeMetrics: metrics,
     lent: { committed, metrics, standingOf: (snapshot) => state.voting.standingOf(snapshot) },
@@ -133,11 +140,10 @@ export function createNodeParts(
     },
   });
 
-  // The readers of the contract's records.
+  // The parts that keep the contract's records, besides etcd mode's index of recorded ids.
+  const keeping = { ...common, follower, outcomes };
   const review =
-    deps.review &&
-    new RecordReview(clusterId, { ...common, ...deps.review, charters, outcomes, rollbacks });
-  const recordReader = review && retired === undefined ? createRecordReader(review) : undefined;
+    deps.review && new RecordReview(clusterId, { ...keeping, ...deps.review, charters, rollbacks });
   const outcomeFeed =
     deps.feed &&
     new OutcomeFeed(
@@ -147,12 +153,11 @@ export function createNodeParts(
         lacksSecondProvider: options.chain.lacksSecondProvider === true,
       },
       {
-        ...common,
+        ...keeping,
         ...deps.feed,
-        outcomes,
         confirmed,
         requestCertificate,
-        readerJob: retired === undefined ? READER_JOB : INDEXING_JOB,
+        onOmitted: (records) => retired?.keys.addOmitted(records),
       },
     );
 
@@ -182,7 +187,7 @@ export function createNodeParts(
     claimed,
     missedAborts,
     review,
-    recordReader,
+    follower,
     outcomeFeed,
   };
 
@@ -193,20 +198,5 @@ export function createNodeParts(
 
   function requestCertificate(txId: TxId): void {
     missedAborts?.note(txId, "listing");
-  }
-
-  function onRecorded(span: RecordedSpan): void {
-    review?.onRecorded(span);
-    outcomeFeed?.onRecorded(span);
-  }
-
-  function createRecordReader(progress: RecordReview): RecordReader {
-    const listener = {
-      get throughBlock(): bigint | null {
-        return progress.throughBlock;
-      },
-      onRecorded,
-    };
-    return new RecordReader(options.chain.finality, { chain, clock, problems, review: listener });
   }
 }

@@ -78,6 +78,7 @@ async function loadState({ deps, parts }: CreatedNode, call: AbortOptions): Prom
   state.oldIds = await oldIdsOf(state.config.set, deps.openOldIds);
   await retired?.open(call);
   await parts.review?.open(call);
+  parts.follower.open();
   await rollbacks?.open(call);
   await parts.response.load(bans);
   view.load(await store.readPresence(call));
@@ -101,6 +102,7 @@ function startTasks({ deps, parts, steps, dispatcher, revision }: LoadedNode): v
   tasks.start("charters", (until) =>
     charters.run((config) => dispatcher.reconfigure(config), until),
   );
+  const keepsRecords = (parts.review ?? parts.outcomeFeed ?? wired.retired) !== undefined;
   const running = {
     bans: parts.response,
     cosigner: steps.cosigner,
@@ -108,7 +110,7 @@ function startTasks({ deps, parts, steps, dispatcher, revision }: LoadedNode): v
     "spent keys": wired.retired,
     review: parts.review,
     rollbacks: wired.rollbacks,
-    records: parts.recordReader,
+    records: keepsRecords ? parts.follower : undefined,
     "outcome feed": parts.outcomeFeed,
     aborts: parts.missedAborts,
     ledger: wired.witness,

@@ -9,6 +9,7 @@ export {
 } from "./journals/outcome-check.ts";
 export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
+export { holesBelow, unbrokenFrom, writeHoles } from "./journals/holes.ts";
 export { refusePrecharterJournal } from "./journals/precharter.ts";
 export { IS_LIVE, SENDER_FILE } from "./journals/sender-format.ts";
 export { OutcomeReader } from "./journals/outcome-reader.ts";

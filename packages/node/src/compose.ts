@@ -177,7 +177,6 @@ export function composeNode(
         finality,
         endpoints: distinctEndpoints(rpcUrls).length,
         lacksSecondProvider: lacksSecondProvider(rpcUrls, settings.chain.quorum),
-        slowsWhenIdle: settings.chain.idlePollMs !== undefined,
       },
       pipeline: { ...PIPELINE, ...settings.pipeline },
       publisher: { ...PUBLISHER, ...settings.publisher },

@@ -28,10 +28,12 @@ export type {
 } from "./servers/continuity.ts";
 export type {
   FeedComparison,
-  FeedCoverage,
   FeedEntry,
   FeedFile,
   FeedOutcome,
   FeedPlace,
+  FeedRewind,
+  FeedSearch,
   FinalRecord,
 } from "./journals/feed-file.ts";
+export type { ChainCursor, CursorFile, KnownBlock } from "./journals/cursor-file.ts";

@@ -19,7 +19,7 @@ export async function writeFeedFile({ load }: Release, path: string): Promise<vo
     file.append({ ...RESULT, key: hash(3), txId: "split", forgedAtMs: 5_000 });
     file.putId(hash(4), "claimed");
     file.putUnnamed({ ...RECORD, key: hash(5) });
-    file.setCoverage({ fromBlock: 3n, throughBlock: 9n, hasDeployment: true });
+    file.setCoverage({ throughBlock: 9n, holes: [{ fromBlock: 4n, throughBlock: 5n }] });
     file.setCompared({ atMs: 6_000, block: 8n });
   });
   await file.close();

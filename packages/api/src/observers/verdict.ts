@@ -30,6 +30,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   PaymentRefuted: "Theft suspected: a payment has no matching deposit",
   UnexplainedRecord: "Theft suspected: the contract has a record without votes",
   OutcomeForged: "Theft suspected: the contract has a record for an aborted id",
+  FinalityLost: "The chain has lost blocks that were final",
   DangerousGuardChange: "A guard's owner has announced a dangerous change",
   GuardPaused: "A bridge is paused",
   EtcdClusterUnhealthy: "etcd does not work",

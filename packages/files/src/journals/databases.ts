@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { SqliteFileError, type SqliteFormat, verifySqlite } from "@quorate/sqlite";
+import { HOLE_TABLE } from "./holes.ts";
 
 const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
 
@@ -27,6 +28,7 @@ export const SPENT_INDEX: SqliteFormat = {
        rollback_at_ms INTEGER NOT NULL,
        suspected_at_ms INTEGER
      );`,
+    HOLE_TABLE,
   ],
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
 };

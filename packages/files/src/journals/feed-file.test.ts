@@ -22,7 +22,7 @@ test("every field outlasts a restart, in a private file that no other cluster op
     { ...MINED, kind: "result", txId: null, reason: null, forgedAtMs: null },
     { ...OMITTED, kind: "abort", txId: "b", value: null, reason: "SPLIT_VOTE", forgedAtMs: 5 },
   ];
-  const coverage = { fromBlock: 3n, throughBlock: 9n, hasDeployment: false };
+  const coverage = { throughBlock: 9n, holes: [{ fromBlock: 3n, throughBlock: 4n }] };
   const first = await open(path);
   expect([first.size(), first.coverage(), first.compared()]).toEqual([0, null, null]);
   for (const outcome of outcomes) first.append(outcome);

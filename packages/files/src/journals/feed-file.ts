@@ -11,8 +11,9 @@ import {
   unwrap,
 } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
-import type { FeedEntry, FeedFile, FinalRecord } from "@quorate/ports/internal";
+import type { FeedEntry, FeedFile, FeedRewind, FinalRecord } from "@quorate/ports/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { HOLE_TABLE, holesBelow, unbrokenFrom, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
 
 const REBUILD =
@@ -59,6 +60,22 @@ export const FEED_FILE: SqliteFormat = {
        has_deployment INTEGER,
        compared_at_ms INTEGER,
        compared_block INTEGER
+     );`,
+  ],
+  additions: [
+    `${HOLE_TABLE}
+     CREATE TABLE IF NOT EXISTS lost (key BLOB PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
+     CREATE TABLE IF NOT EXISTS rewind (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       at_ms INTEGER NOT NULL,
+       after_block INTEGER NOT NULL,
+       position INTEGER,
+       held_at INTEGER NOT NULL
+     );
+     CREATE TABLE IF NOT EXISTS search (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       at_ms INTEGER NOT NULL,
+       after TEXT NOT NULL
      );`,
   ],
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
@@ -164,15 +181,17 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
     coverage: () => {
       const [row] = query("SELECT * FROM feed WHERE through_block IS NOT NULL");
       if (row === undefined) return null;
-      return {
-        fromBlock: BigInt(row["from_block"] as number),
-        throughBlock: BigInt(row["through_block"] as number),
-        hasDeployment: row["has_deployment"] === 1,
-      };
+      const throughBlock = BigInt(row["through_block"] as number);
+      if (row["has_deployment"] === 1) return { throughBlock, holes: [] };
+      // Release 0.6.0 stored block 0 if its search had missed the deployment.
+      const fromBlock = BigInt(row["from_block"] as number) || throughBlock + 1n;
+      return { throughBlock, holes: holesBelow(query, fromBlock) };
     },
-    setCoverage: ({ fromBlock, throughBlock, hasDeployment }) => {
+    setCoverage: (coverage) => {
+      const { throughBlock, holes } = coverage;
       const sql = "UPDATE feed SET from_block = ?, through_block = ?, has_deployment = ?";
-      query(sql, fromBlock, throughBlock, Number(hasDeployment));
+      query(sql, unbrokenFrom(coverage), throughBlock, Number(holes.length === 0));
+      writeHoles(query, holes);
     },
     compared: () => {
       const [row] = query("SELECT * FROM feed WHERE compared_block IS NOT NULL");
@@ -184,6 +203,36 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
     },
     setCompared: ({ atMs, block }) =>
       void query("UPDATE feed SET compared_at_ms = ?, compared_block = ?", atMs, block),
+    search: () => {
+      const [row] = query("SELECT * FROM search");
+      if (row === undefined) return null;
+      return { atMs: row["at_ms"] as number, after: row["after"] as string };
+    },
+    setSearch: (search) => {
+      if (search === null) query("DELETE FROM search WHERE true");
+      else query("REPLACE INTO search VALUES (1, ?, ?)", search.atMs, search.after);
+    },
+
+    rewind: () => query("SELECT * FROM rewind").map(rewindOf)[0] ?? null,
+    setRewind: ({ atMs, afterBlock, position, heldAt }) =>
+      void query("REPLACE INTO rewind VALUES (1, ?, ?, ?, ?)", atMs, afterBlock, position, heldAt),
+    resultsAbove: (block, after, through) => {
+      const sql =
+        "SELECT * FROM entry WHERE position > ? AND position <= ? AND (block > ? OR block IS NULL)";
+      return query(sql, after, through, block)
+        .map(entryOf)
+        .flatMap(({ key, value }) => (value === null ? [] : { key, value }));
+    },
+    unnamedAbove: (block) => query("SELECT * FROM unnamed WHERE block > ?", block).map(recordOf),
+    putLost: ({ key, value }) =>
+      void query("INSERT OR IGNORE INTO lost VALUES (?, ?)", bytesOf(key), value.toString()),
+    deleteLost: (key) => void query("DELETE FROM lost WHERE key = ?", bytesOf(key)),
+    listLost: (limit) =>
+      query("SELECT * FROM lost LIMIT ?", limit).map((row) => ({
+        key: hexOf(row["key"]),
+        value: unwrap(parseWideValue(row["value"])),
+      })),
+    countLost: () => numberIn("SELECT count(*) AS n FROM lost") ?? 0,
 
     putId: (key, txId) => void query("INSERT OR IGNORE INTO id VALUES (?, ?)", bytesOf(key), txId),
     takeId: (key) => {
@@ -235,6 +284,15 @@ async function openFile(
     await log?.close();
     throw error;
   }
+}
+
+function rewindOf(row: Row): FeedRewind {
+  return {
+    atMs: row["at_ms"] as number,
+    afterBlock: BigInt(row["after_block"] as number),
+    position: row["position"] as number | null,
+    heldAt: BigInt(row["held_at"] as number),
+  };
 }
 
 function originOf(row: Row): Omit<FinalRecord, "value"> {

@@ -4,6 +4,7 @@ import { assert, parseWideValue, unwrap } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import type { ReviewFile } from "@quorate/ports/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { HOLE_TABLE, readHoles, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
 
 const RESET = "move it and its -wal file aside: the node then checks only newer records";
@@ -29,6 +30,15 @@ export const REVIEW_FILE: SqliteFormat = {
        lineage TEXT,
        loss_epoch INTEGER NOT NULL DEFAULT 0,
        lapsed_epoch INTEGER NOT NULL DEFAULT 0
+     );`,
+  ],
+  additions: [
+    `${HOLE_TABLE}
+     CREATE TABLE IF NOT EXISTS trail (number INTEGER PRIMARY KEY, hash TEXT NOT NULL);
+     CREATE TABLE IF NOT EXISTS rewind (
+       at_ms INTEGER PRIMARY KEY,
+       shared_block INTEGER,
+       final_block INTEGER NOT NULL
      );`,
   ],
   remedies: { damaged: RESET, other: `check its disk and "charter", or ${RESET}` },
@@ -116,7 +126,32 @@ export function createReviewFile(
         lapsedEpoch: Number(row["lapsed_epoch"]),
       };
     },
-    save: ({ floor, throughBlock, lineage, lossEpoch, lapsedEpoch }, suspects = []) => {
+    holes: () => {
+      // A guest does not migrate the file, whose owner may be an older release.
+      const hasTable = query("SELECT 1 FROM sqlite_schema WHERE name = 'hole'").length > 0;
+      return hasTable ? readHoles(query) : [];
+    },
+    cursor: () => ({
+      trail: query("SELECT * FROM trail ORDER BY number").map((row) => ({
+        number: row["number"] as bigint,
+        hash: row["hash"] as Hex,
+      })),
+      rewinds: query("SELECT * FROM rewind ORDER BY at_ms").map((row) => ({
+        atMs: Number(row["at_ms"]),
+        sharedBlock: row["shared_block"] as bigint | null,
+        final: row["final_block"] as bigint,
+      })),
+    }),
+    setCursor: ({ trail, rewinds }) =>
+      atomically(opened(), () => {
+        query("DELETE FROM trail WHERE true");
+        for (const { number, hash } of trail)
+          query("INSERT INTO trail VALUES (?, ?)", number, hash);
+        query("DELETE FROM rewind WHERE true");
+        for (const { atMs, sharedBlock, final } of rewinds)
+          query("INSERT INTO rewind VALUES (?, ?, ?)", atMs, sharedBlock, final);
+      }),
+    save: ({ floor, throughBlock, lineage, lossEpoch, lapsedEpoch }, suspects = [], holes) => {
       const write = (): void => {
         const insert = "INSERT OR IGNORE INTO suspect VALUES (?, ?, ?, ?, 'unjudged')";
         for (const { key, value, block, txHash } of suspects)
@@ -124,8 +159,9 @@ export function createReviewFile(
         const update =
           "UPDATE progress SET floor = ?, through_block = ?, lineage = ?, loss_epoch = ?, lapsed_epoch = ?";
         query(update, floor, throughBlock, lineage, lossEpoch, lapsedEpoch);
+        if (holes !== undefined) writeHoles(query, holes);
       };
-      if (suspects.length === 0) write();
+      if (suspects.length === 0) atomically(opened(), write);
       else durably(write);
     },
     list: (state, limit) =>

@@ -1,7 +1,7 @@
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { recordKeyOf } from "@quorate/core";
 import { nodeMetrics } from "@quorate/engine";
-import { OutcomeFeed, RecordReader } from "@quorate/engine/internal";
+import { OutcomeFeed, RecordFollower } from "@quorate/engine/internal";
 import { createFeedFile } from "@quorate/files/internal";
 import { ChainError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
@@ -51,7 +51,7 @@ async function setUp(nodeId = "t1") {
     sync: async () => {},
     feed: undefined,
     stop: async () => {},
-    pass: (seconds = 15) => clock.advance(seconds * 1_000),
+    pass: (seconds = 25) => clock.advance(seconds * 1_000),
     get: async (query = {}) =>
       (await server.app.inject({ url: "/v1/outcomes", query, headers: server.headers })).json(),
     names: async (query) => (await world.get(query)).outcomes.map((o) => `${o.kind} ${o.txId}`),
@@ -76,6 +76,8 @@ async function setUp(nodeId = "t1") {
       return { snapshot: { status: null, claim: decision?.value ?? null, decision } };
     },
   };
+  let cursor = { trail: [], rewinds: [] };
+  const cursorFile = { cursor: () => cursor, setCursor: (next) => void (cursor = next) };
   world.start = async () => {
     await world.stop();
     const [logger, metrics] = [memoryLogger(), memoryMetrics()];
@@ -83,6 +85,12 @@ async function setUp(nodeId = "t1") {
     const file = createFeedFile(world.path, { cluster: fingerprint });
     // The simulated clock does not wait for real I/O.
     await file.open().catch(() => {});
+    const follower = new RecordFollower(FINALITY, {
+      ...shared,
+      file: cursorFile,
+      sinks: () => [feed.sink],
+    });
+    follower.open();
     const feed = new OutcomeFeed(
       {
         clusterId,
@@ -103,19 +111,11 @@ async function setUp(nodeId = "t1") {
         isBehind: () => world.isBehind,
         confirmed: (txId) => world.confirmed.get(txId) ?? null,
         requestCertificate: (txId) => world.requested.push(txId),
-        readerJob: "reading the contract's records",
+        follower,
       },
     );
-    // Each process's reader begins at the head, so the feed must close every gap itself.
-    const review = {
-      throughBlock: null,
-      onRecorded: (span) => {
-        review.throughBlock = span.throughBlock;
-        feed.onRecorded(span);
-      },
-    };
     const stopped = new AbortController();
-    const parts = [feed, new RecordReader(FINALITY, { ...shared, review })];
+    const parts = [feed, follower];
     const running = parts.map((part) => part.run(stopped));
     world.stop = async () => {
       stopped.abort();
@@ -489,7 +489,7 @@ test("the answer and the check say why the feed can't advance", async () => {
   rmSync(world.path);
   vi.spyOn(world.chain, "recordedIn").mockResolvedValue({ keys: [], hasDeployment: false });
   await world.start();
-  expect(await failure()).toMatch(/have dropped old logs/);
+  await expectLacking(world, /have dropped old logs/);
 
   await world.stop();
   writeFileSync(world.path, "x".repeat(8_192));
@@ -532,7 +532,9 @@ test.each(["earlier records", "a gap", "the node's own reads"])(
     if (what === "earlier records") rmSync(world.path);
     const charter = await chain.charterInForce(0n);
     vi.spyOn(chain, "charterInForce").mockResolvedValue(charter);
-    vi.spyOn(chain, "finalizedHead").mockResolvedValue({ number: 10n ** 9n });
+    const [{ blockAt }, final] = [chain, { number: 10n ** 9n, hash: "0x01" }];
+    vi.spyOn(chain, "finalizedHead").mockResolvedValue(final);
+    vi.spyOn(chain, "blockAt").mockImplementation(async (at) => (await blockAt(at)) ?? final);
     vi.spyOn(chain, "recordedIn")
       .mockRejectedValueOnce(new Error("the range is too wide"))
       .mockResolvedValue({ keys: [], hasDeployment: false });

@@ -1,6 +1,6 @@
 import { recordKeyOf } from "@quorate/core";
 import { nodeMetrics } from "@quorate/engine";
-import { RecordReader, RecordReview, RollbackDetector } from "@quorate/engine/internal";
+import { RecordFollower, RecordReview, RollbackDetector } from "@quorate/engine/internal";
 import { createReviewFile } from "@quorate/files/internal";
 import { StoreError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
@@ -86,12 +86,16 @@ async function setUp(order = "etcd") {
       hasSubmitter: async () => world.hasSubmitter,
       onRollback: () => review.noteRollback(),
     });
+    const file = createReviewFile(path, OWNER);
+    const sinks = () => [review];
+    const follower = new RecordFollower(FINALITY, { ...shared, chain, file, sinks });
     const review = new RecordReview(cluster.set.clusterId, {
       ...shared,
+      follower,
       ...(order === "etcd" ? { etcd, rollbacks } : { isBehind: () => world.isBehind }),
       store,
       outcomes,
-      file: createReviewFile(path, OWNER),
+      file,
       metrics: nodeMetrics(metrics),
       listDecided: async ({ after }) => {
         const next = world.archived.keys().find((txId) => txId > (after ?? "")) ?? null;
@@ -104,9 +108,10 @@ async function setUp(order = "etcd") {
       }),
     });
     await review.open({});
+    follower.open();
     await rollbacks.open({});
     const stopped = new AbortController();
-    const parts = [review, rollbacks, new RecordReader(FINALITY, { ...shared, chain, review })];
+    const parts = [review, rollbacks, follower];
     const running = parts.map((part) => part.run(stopped));
     Object.assign(world, {
       review,
@@ -345,17 +350,20 @@ test.each([
   expect(world.alarms()).toBe(1);
 });
 
-test("blocks that an older release has read are skipped, and blocks that come twice count once", async () => {
+test("skipped blocks stay in doubt until their logs are read, and blocks that come twice count once", async () => {
   const { review, pass, ...world } = await setUp();
-  const from = review.throughBlock + 100n;
+  const from = review.coverage.throughBlock + 100n;
   const record = (txId, block) => ({ key: keyOf(txId), value: 1n, block });
   const span = { fromBlock: from, throughBlock: from, final: from, keys: [record("a", from)] };
+  world.chain.plant("forged", 1n);
+  world.chain.mine(101);
   world.claim("a", 1n);
   review.onRecorded(span);
-  expect(world.says()).toBe(`a decision explains each final record after block ${from - 1n}`);
+  expect(world.says()).toMatch(/^can't tell.*has not read the records of blocks 2 to 100$/);
   review.onRecorded({ ...span, throughBlock: from + 1n, final: from + 1n });
   await pass();
-  expect(world.alarms()).toBe(0);
+  expect([world.alarms(), review.coverage.holes]).toEqual([1, []]);
+  expect(world.says()).toContain(keyOf("forged"));
 });
 
 test("without its endpoints it says so, and misses nothing afterwards", async () => {

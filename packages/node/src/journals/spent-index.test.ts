@@ -7,7 +7,7 @@ import { createSpentIndex } from "./spent-index.ts";
 
 const OWNER = { cluster: `0x${"11".repeat(32)}` };
 const [A, B, C] = ["00", "bb", "cc"].map((byte) => `0x${byte.repeat(32)}`);
-const COVERAGE = { fromBlock: 0n, throughBlock: 2n ** 63n, currentAtMs: 1_800_000_000_000 };
+const COVERAGE = { holes: [], throughBlock: 2n ** 63n, currentAtMs: 1_800_000_000_000 };
 
 function opened(index) {
   index.open();

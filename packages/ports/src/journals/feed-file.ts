@@ -1,5 +1,7 @@
 import type { AbortReason, TxId, Value } from "@quorate/core";
+import type { Coverage } from "@quorate/core/internal";
 import type { Hex } from "../chain.ts";
+import type { SpentKey } from "./spent-index.ts";
 
 /** A record that the contract holds at a final block. */
 export interface FinalRecord {
@@ -34,12 +36,26 @@ export interface FeedPlace {
 
 export interface FeedEntry extends FeedOutcome, FeedPlace {}
 
-/** The inclusive range of blocks whose records the file holds, listed or unnamed. */
-export interface FeedCoverage {
-  readonly fromBlock: bigint;
-  readonly throughBlock: bigint;
-  /** Whether the range includes the contract's deployment, so that no earlier block has a record. */
-  readonly hasDeployment: boolean;
+/** The last rewind that the feed has applied, and how far it has searched for lost results. */
+export interface FeedRewind {
+  readonly atMs: number;
+  /** Results above this block may be lost. */
+  readonly afterBlock: bigint;
+  /**
+   * The entries up to this position have yet to be compared with the contract. Null before the
+   * comparison has begun, and 0 after its end.
+   */
+  readonly position: number | null;
+  /** The highest block at which the contract has shown one of those results since. */
+  readonly heldAt: bigint;
+}
+
+/** How far an unfinished search of all decided ids has got. */
+export interface FeedSearch {
+  /** When it last advanced, in ms since the Unix epoch. */
+  readonly atMs: number;
+  /** The `after` of its next page. */
+  readonly after: string;
 }
 
 /** When the feed was last known to lack no result that the contract's state holds. */
@@ -75,10 +91,25 @@ export interface FeedFile {
   forgedSince(timeMs: number): readonly FeedEntry[];
   append(outcome: FeedOutcome): void;
 
-  coverage(): FeedCoverage | null;
-  setCoverage(coverage: FeedCoverage): void;
+  /** The blocks whose records the file holds, listed or unnamed. */
+  coverage(): Coverage | null;
+  /** Call it inside `transact`. */
+  setCoverage(coverage: Coverage): void;
   compared(): FeedComparison | null;
   setCompared(comparison: FeedComparison): void;
+  search(): FeedSearch | null;
+  setSearch(search: FeedSearch | null): void;
+
+  rewind(): FeedRewind | null;
+  setRewind(rewind: FeedRewind): void;
+  /** The results after one position and up to another whose block is above `block`, or unknown. */
+  resultsAbove(block: bigint, after: number, through: number): readonly SpentKey[];
+  unnamedAbove(block: bigint): readonly SpentKey[];
+  /** Notes that the contract no longer holds a result. Ignores a known key. */
+  putLost(result: SpentKey): void;
+  deleteLost(key: Hex): void;
+  listLost(limit: number): readonly SpentKey[];
+  countLost(): number;
 
   putId(key: Hex, txId: TxId): void;
   /** Removes the key's id, and returns it. */

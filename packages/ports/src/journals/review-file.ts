@@ -1,5 +1,7 @@
 import type { Value } from "@quorate/core";
+import type { BlockRange } from "@quorate/core/internal";
 import type { Hex } from "../chain.ts";
+import type { CursorFile } from "./cursor-file.ts";
 
 /**
  * A possibly forged record: it is final in the contract, but the node has found no matching
@@ -44,17 +46,25 @@ export interface ReviewProgress {
 
 /**
  * Persists a node's progress in checking the contract's records for forgeries. Each write is
- * atomic, and writes that concern a suspect record are synced to disk.
+ * atomic, and writes that concern a suspect record are synced to disk. Every node has this file, so
+ * it also holds the cursor of the follower.
  */
-export interface ReviewFile {
+export interface ReviewFile extends CursorFile {
   /** Call this before any other method. Idempotent. */
   open(): void;
   progress(): ReviewProgress;
+  /** The ranges between `floor` and `throughBlock` whose records the node has not read. */
+  holes(): readonly BlockRange[];
   /**
    * Stores the progress together with newly found suspects. A suspect whose key is already stored
    * keeps its state.
+   * @param holes if omitted, they stay as they are
    */
-  save(progress: ReviewProgress, suspects?: readonly SuspectRecord[]): void;
+  save(
+    progress: ReviewProgress,
+    suspects?: readonly SuspectRecord[],
+    holes?: readonly BlockRange[],
+  ): void;
   /** Lists the suspect records in this state, oldest first. */
   list(state: SuspectState, limit: number): readonly SuspectRecord[];
   summary(state: SuspectState): { readonly count: number; readonly lastBlock: bigint };

@@ -1,4 +1,5 @@
 import type { Value } from "@quorate/core";
+import type { Coverage } from "@quorate/core/internal";
 import type { Hex } from "../chain.ts";
 import type { SeenEtcd } from "../servers/continuity.ts";
 
@@ -8,14 +9,8 @@ export interface SpentKey {
   readonly value: Value;
 }
 
-/** The inclusive range of blocks whose `Recorded` events are all in the index. */
-export interface SpentCoverage {
-  /**
-   * The first indexed block. It is 0 once the index reaches back to the contract's deployment,
-   * because no event is older.
-   */
-  readonly fromBlock: bigint;
-  readonly throughBlock: bigint;
+/** The blocks whose `Recorded` events are all in the index. */
+export interface SpentCoverage extends Coverage {
   /**
    * When `throughBlock` was last the chain's newest final block, in ms since the Unix epoch. 0
    * means that the index is behind.
@@ -32,10 +27,10 @@ export interface SpentIndex {
   /** Call this before any other method. Idempotent. */
   open(): void;
   get(key: Hex): Value | undefined;
-  /** The range of blocks that the index covers. Null until a block has been read. */
+  /** The blocks that the index covers. Null until a block has been read. */
   coverage(): SpentCoverage | null;
   /**
-   * Stores keys, atomically with the new range of indexed blocks. A key that is already stored
+   * Stores keys, atomically with the new coverage. A key that is already stored
    * keeps its first value.
    */
   add(keys: readonly SpentKey[], coverage?: SpentCoverage): void;

@@ -9,6 +9,7 @@ import {
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { CLUSTER, quietly } from "../../testing/fixtures.ts";
+import { followerOf } from "../../testing/follower.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** A new node. The contract holds 7 for "paid", and etcd knows nothing of it. */
@@ -27,25 +28,23 @@ async function setUp({
   const config = { ...shared.config, dataVersion };
   const chain = new MemoryChain({ cluster: CLUSTER, fault: () => fault }, { clock });
   const files = { index: memorySpentIndex(), journal: memoryVoteJournal(), outcomes: {} };
+  const parts = { chain, clock, ...quietly() };
+  const follower = followerOf(() => ids.keys, { kind: "confirmations", blocks: 0 }, parts);
   const ids = new RetiredIds(
-    {
-      clusterId: CLUSTER.set.clusterId,
-      finality: { kind: "confirmations", blocks: 0 },
-      lacksSecondProvider,
-    },
-    { ...files, store, mark: store, chain, clock, ...quietly(), config: () => config },
+    { clusterId: CLUSTER.set.clusterId, lacksSecondProvider },
+    { ...files, ...parts, follower, store, mark: store, config: () => config },
   );
   await ids.open({});
   if (isFollowed) {
     const stop = new AbortController();
     onTestFinished(() => stop.abort());
     chain.mine(1);
-    void ids.run({ signal: stop.signal });
+    for (const part of [ids, follower]) void part.run(stop);
     await clock.advance(1_000);
     ids.onChanges({ revision: 9n, changes: [{ kind: "claim", txId: "paid", value: 7n }] });
   }
   chain.plant("paid", 7n);
-  await clock.advance(6_000);
+  await clock.advance(21_000);
   const aborted = { record: null, decision: { kind: "ABORT", reason: "SILENT_FAILURE" } };
   const abortOf = (txId) => ({
     version: 0n,

@@ -6,6 +6,7 @@ import {
   type Value,
   type Vote,
 } from "@quorate/core";
+import { reachesDeployment } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type ChangeSet,
@@ -18,7 +19,6 @@ import {
   type VoteJournal,
 } from "@quorate/ports";
 import { Job, runTogether } from "@quorate/runtime";
-import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { Check } from "../../shared/monitoring/readiness.ts";
 import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
@@ -98,12 +98,9 @@ export class RetiredIds {
     this.#deps.index.close();
   }
 
-  /**
-   * The contract's final `Recorded` events that were recently read to fill the local index of
-   * recorded ids.
-   */
-  get events(): FinalEvents {
-    return this.#spent.events;
+  /** The local index of recorded ids, as the follower and the confirmations use it. */
+  get keys(): Pick<SpentKeys, "sink" | "onPoll" | "addOmitted" | "events"> {
+    return this.#spent;
   }
 
   /** Returns the readiness check `spent` if it fails, and otherwise an empty list. */
@@ -236,7 +233,7 @@ export class RetiredIds {
   get #voteCaution(): Caution {
     const { journal, index, config } = this.#deps;
     const mayBeNewcomer = this.#mayBeUpgraded && config().set.epoch > 1;
-    const hasHadIndex = index.coverage()?.fromBlock === 0n;
+    const hasHadIndex = reachesDeployment(index.coverage());
     return {
       mustAsk: journal.hasGaps,
       needsIndex: journal.hasGaps || mayBeNewcomer || hasHadIndex,

@@ -3,6 +3,7 @@ import { ChainError } from "@quorate/ports";
 import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CLUSTER, DAY_MS, quietly } from "../../testing/fixtures.ts";
+import { followerOf } from "../../testing/follower.ts";
 import { overriding } from "../../shared/util/port-overrides.ts";
 import { SpentKeys } from "./spent-keys.ts";
 
@@ -33,22 +34,18 @@ function setUp() {
   });
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  async function start(forMs = 10_000, slowsWhenIdle = false) {
+  async function start(forMs = 10_000) {
+    const parts = {
+      chain: endpoints,
+      clock: overriding(clock, { nowMs: () => clock.nowMs() + state.skewMs }),
+      ...quietly(clock),
+    };
+    const follower = followerOf(() => keys, { kind: "confirmations", blocks: 2 }, parts);
     const keys = new SpentKeys(
-      {
-        clusterId: CLUSTER.set.clusterId,
-        finality: { kind: "confirmations", blocks: 2 },
-        slowsWhenIdle,
-      },
-      {
-        chain: endpoints,
-        index,
-        mark: { readRetiredThrough: async () => state.mark },
-        clock: overriding(clock, { nowMs: () => clock.nowMs() + state.skewMs }),
-        ...quietly(clock),
-      },
+      { clusterId: CLUSTER.set.clusterId },
+      { ...parts, follower, index, mark: { readRetiredThrough: async () => state.mark } },
     );
-    void keys.run({ signal: stop.signal });
+    for (const part of [keys, follower]) void part.run(stop);
     await clock.advance(forMs);
     return keys;
   }
@@ -60,25 +57,25 @@ async function answer(keys, txId, mustAsk = false) {
   return spent.get(txId) ?? (unknown.has(txId) ? "unknown" : "free");
 }
 
-test("an idle index polls every 10 s, and always answers alone", async () => {
+test("an idle index polls every 20 s, and always answers alone", async () => {
   const { clock, state, chain, start } = setUp();
-  const keys = await start(10_000, true);
+  const keys = await start();
   const polls = vi.spyOn(chain, "finalizedHead");
   for (let seconds = 0; seconds < 60; seconds++) {
     await clock.advance(1_000);
     expect(await answer(keys, "new")).toBe("free");
   }
-  expect([polls.mock.calls.length, state.asked]).toEqual([6, 0]);
+  expect([polls.mock.calls.length, state.asked]).toEqual([3, 0]);
 });
 
 test("the index reads back to the deployment, follows final blocks only, and then answers alone", async () => {
   const { clock, state, chain, start } = setUp();
   const keys = await start();
   chain.plant("new", 8n);
-  await clock.advance(6_000);
+  await clock.advance(20_000);
   expect([await answer(keys, "old"), await answer(keys, "new")]).toEqual([7n, "free"]);
   chain.mine(2);
-  await clock.advance(6_000);
+  await clock.advance(20_000);
   expect([await answer(keys, "new"), state.asked, keys.problem()]).toEqual([8n, 0, null]);
 });
 

@@ -1,11 +1,14 @@
 import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
-import type { AbortOptions, Chain, FinalityMode, RetirementMark, SpentIndex } from "@quorate/ports";
+import { describeHoles } from "@quorate/core/internal";
+import type { AbortOptions, Chain, RetirementMark, SpentIndex, SpentKey } from "@quorate/ports";
 import { Job, runTogether } from "@quorate/runtime";
 import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
+import type { PollOutcome, RecordFollower } from "../../trustee/records/record-follower.ts";
+import type { RecordSink } from "../../trustee/records/record-sink.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
 import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
-import { type IndexerDependencies, SpentIndexer } from "./spent-indexer.ts";
+import { SpentRecords } from "./spent-records.ts";
 
 /** What a node needs in etcd mode to recognize ids whose results were removed from etcd. */
 export interface SpentPorts {
@@ -15,16 +18,12 @@ export interface SpentPorts {
 
 export interface SpentKeysOptions {
   readonly clusterId: ClusterId;
-  readonly finality: FinalityMode;
-  /** If true, an index that is up to date polls the chain half as often. */
-  readonly slowsWhenIdle?: boolean | undefined;
 }
 
-export interface SpentKeysDependencies
-  extends SpentPorts,
-    Pick<IndexerDependencies, "onRecorded">,
-    Uses<"clock" | "logger" | "problems"> {
-  readonly chain: Pick<Chain, "finalizedHead" | "recordedIn" | "recordsOf" | "charterInForce">;
+export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger" | "problems"> {
+  readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
+  /** Passes the contract's records to `sink`, and the outcome of each poll to `onPoll`. */
+  readonly follower: Pick<RecordFollower, "problem" | "describeLacking" | "pollNow" | "followTo">;
 }
 
 export interface Lookup {
@@ -45,19 +44,12 @@ export interface Caution {
   readonly needsIndex?: boolean;
 }
 
-export const INDEXING_JOB = "indexing spent keys";
 const JOBS = {
-  indexing: INDEXING_JOB,
+  indexing: "indexing spent keys",
   marking: "reading which results were removed from etcd",
   asking: "asking the contract for spent keys",
 } as const;
 const POLL_MS = 5_000;
-/**
- * With `slowsWhenIdle`, a poll of the chain is skipped if the index was up to date within this
- * time, in ms. The value lies between one and two `POLL_MS`, so an idle node skips every second
- * poll. Confirmations are not delayed, because they read the contract's events themselves.
- */
-const SKIP_POLL_MS = 7_500;
 /**
  * Timeout, in ms, for the contract read before a vote, and for the read of events before a
  * confirmation.
@@ -78,7 +70,7 @@ const ASK_MS = 3_000;
 export class SpentKeys {
   readonly #options: SpentKeysOptions;
   readonly #deps: SpentKeysDependencies;
-  readonly #indexer: SpentIndexer;
+  readonly #records: SpentRecords;
   /**
    * Values read directly from the contract. They may not be final, so they do not enter the index.
    */
@@ -93,33 +85,39 @@ export class SpentKeys {
   #removals = 0;
   #removalsAtMark = 0;
   /**
-   * While true, votes do not wait for the unreachable chain. The indexing job clears it when the
+   * While true, votes do not wait for the unreachable chain. The follower clears it when the
    * chain answers again.
    */
   #isChainAway = false;
-  #isCatchingUp = false;
 
   constructor(options: SpentKeysOptions, dependencies: SpentKeysDependencies) {
     this.#options = options;
     this.#deps = dependencies;
-    this.#indexer = new SpentIndexer(dependencies);
+    this.#records = new SpentRecords(dependencies);
   }
 
   /**
    * Explains why votes currently depend on reading the contract. Null if the index is sufficient.
    */
   problem({ needsIndex = false }: Caution = {}): string | null {
-    const { index } = this.#deps;
+    const { index, follower, problems } = this.#deps;
     const isNeeded = index.hasSeenRetirement() || (needsIndex && this.#isChainAway);
-    if (!isNeeded || this.#indexer.covers(this.#mark ?? 0n)) return null;
+    if (!isNeeded || this.#records.covers(this.#mark ?? 0n)) return null;
     const coverage = index.coverage();
-    const held =
-      coverage === null ? "no block" : `blocks ${coverage.fromBlock} to ${coverage.throughBlock}`;
+    const holes = coverage?.holes ?? [];
+    const except =
+      holes.length === 0
+        ? ""
+        : ` except ${follower.describeLacking(holes) ?? describeHoles(holes)}`;
+    const held = coverage === null ? "no block" : `blocks 0 to ${coverage.throughBlock}${except}`;
     const effect = this.#isChainAway
       ? "votes are refused until the chain endpoints answer"
       : "the node asks the contract before it votes";
-    const failures = this.#deps.problems.ofTasks(Object.values(JOBS));
-    const causes = failures.map(({ text }) => `; ${text}`).join("");
+    const failures = problems.ofTasks(Object.values(JOBS)).map(({ text }) => text);
+    const causes = [follower.problem ?? [], failures]
+      .flat()
+      .map((text) => `; ${text}`)
+      .join("");
     const lack =
       this.#mark === null
         ? "may lack results that etcd no longer has"
@@ -127,15 +125,28 @@ export class SpentKeys {
     return `the index of spent keys holds ${held}, and ${lack}: ${effect}${causes}`;
   }
 
-  /**
-   * Polls the chain's events, and etcd's marker of how far results have been removed, until
-   * aborted.
-   */
+  /** Takes the contract's records from the follower. */
+  get sink(): RecordSink {
+    return this.#records;
+  }
+
+  onPoll(outcome: PollOutcome): void {
+    this.#isChainAway = outcome === "failed";
+    if (outcome !== "failed") this.#deps.problems.advise(JOBS.asking, null);
+    if (outcome === "noFinalBlock") this.#records.onNoFinalBlock();
+  }
+
+  /** Adds final records that the contract's state has shown. They close no hole. */
+  addOmitted(records: readonly SpentKey[]): void {
+    this.#deps.index.add(records);
+  }
+
+  /** Keeps the index current, and polls etcd's marker of removed results, until aborted. */
   run(options: Options): Promise<void> {
     const indexing = {
       name: JOBS.indexing,
-      everyMs: () => (this.#isCatchingUp ? this.#indexer.catchUpPauseMs : POLL_MS),
-      work: (call: Options) => this.#followChain(call),
+      everyMs: () => POLL_MS,
+      work: (call: Options) => this.#refreshIndex(call),
     };
     const marking = {
       name: JOBS.marking,
@@ -150,15 +161,10 @@ export class SpentKeys {
    */
   readonly events: FinalEvents = {
     followTo: (final, { signal }) =>
-      this.#withinAskTime(async (timeout) => {
-        const options = { signal: AbortSignal.any([signal, timeout.signal]) };
-        const through = (): bigint => this.#deps.index.coverage()?.throughBlock ?? final;
-        while (this.#indexer.isFresh && !this.#indexer.isStepping && through() < final)
-          await this.#indexer.step(final, options);
-      }).catch(() => {
-        // The indexing job hits the same failure, and reports it.
-      }),
-    take: (txId) => this.#indexer.takeRecent(recordKeyOf(this.#options.clusterId, txId)),
+      this.#withinAskTime((timeout) =>
+        this.#deps.follower.followTo(final, { signal: AbortSignal.any([signal, timeout.signal]) }),
+      ),
+    take: (txId) => this.#records.takeRecent(recordKeyOf(this.#options.clusterId, txId)),
   };
 
   /** The id's value, if this node knows it without reading the chain. */
@@ -182,13 +188,13 @@ export class SpentKeys {
     const { index } = this.#deps;
     const before = index.lineage();
     if (before === lineage) return;
-    if (before !== null) this.#indexer.expire();
+    if (before !== null) this.#records.expire();
     index.setLineage(lineage);
   }
 
   /** Marks the index as stale, as after a restore. */
   noteRollback(): void {
-    this.#indexer.expire();
+    this.#records.expire();
   }
 
   /** Call when the id's decision has been removed from etcd. */
@@ -207,7 +213,7 @@ export class SpentKeys {
     this.#deps.index.noteRetirement();
     // If etcd has removed results that are newer than the index, persist that the index is stale.
     // etcd could lose its marker of removed results before the index has caught up.
-    if (this.#mark > (this.#deps.index.coverage()?.throughBlock ?? 0n)) this.#indexer.expire();
+    if (this.#mark > (this.#deps.index.coverage()?.throughBlock ?? 0n)) this.#records.expire();
   }
 
   /**
@@ -243,7 +249,7 @@ export class SpentKeys {
   }
 
   get #isTrusted(): boolean {
-    return this.#indexer.isFresh && (this.#mark === null || this.#indexer.covers(this.#mark));
+    return this.#records.isFresh && (this.#mark === null || this.#records.covers(this.#mark));
   }
 
   #indexed(txId: TxId): Value | undefined {
@@ -293,7 +299,7 @@ export class SpentKeys {
     txIds: readonly TxId[],
     { needsIndex }: Caution,
   ): Promise<readonly TxId[]> {
-    if (needsIndex && !this.#indexer.covers(0n)) return txIds;
+    if (needsIndex && !this.#records.covers(0n)) return txIds;
     if (!this.isRetiring) return [];
     try {
       await this.readMark();
@@ -302,24 +308,16 @@ export class SpentKeys {
       return txIds;
     }
     if (!this.isRetiring) return [];
-    if (!this.#indexer.covers(this.#mark ?? 0n)) return txIds;
+    if (!this.#records.covers(this.#mark ?? 0n)) return txIds;
     return txIds.filter((txId) => this.#doubted.has(txId));
   }
 
-  async #followChain(options: Options): Promise<void> {
-    const isSettled = this.#isTrusted && !this.#isChainAway && this.#doubted.size === 0;
-    const isCurrent = !this.#isCatchingUp && this.#indexer.ageMs < SKIP_POLL_MS;
-    if (this.#options.slowsWhenIdle && isSettled && isCurrent) return;
-    const final = await this.#deps.chain
-      .finalizedHead(this.#options.finality, { ...options, agreed: true })
-      .catch((error: unknown) => {
-        this.#isChainAway = true;
-        throw error;
-      });
-    this.#isChainAway = false;
-    this.#deps.problems.advise(JOBS.asking, null);
-    this.#isCatchingUp = await this.#indexer.step(final?.number ?? null, options);
-    if (!this.#isCatchingUp) await this.#resolveDoubts(options);
+  /** Polls sooner than the follower would, while votes depend on reading the contract. */
+  async #refreshIndex(options: Options): Promise<void> {
+    const isSettled = this.#records.isAtHead && !this.#isChainAway && this.#doubted.size === 0;
+    if (isSettled) return;
+    await this.#deps.follower.pollNow(options);
+    if (this.#records.isAtHead && !this.#isChainAway) await this.#resolveDoubts(options);
   }
 
   /**

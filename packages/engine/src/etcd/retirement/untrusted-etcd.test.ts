@@ -8,6 +8,7 @@ import {
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { CLUSTER, quietly } from "../../testing/fixtures.ts";
+import { followerOf } from "../../testing/follower.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** One trustee's disk, an etcd without a mark, and a chain. */
@@ -33,12 +34,14 @@ function setUp({ dataVersion = 3, epoch = 1, hasGaps = false } = {}) {
   async function start({ isIndexing = true } = {}) {
     stop.abort();
     stop = new AbortController();
+    const parts = { chain, clock, ...quietly() };
+    const follower = followerOf(() => ids.keys, { kind: "confirmations", blocks: 0 }, parts);
     const ids = new RetiredIds(
-      { clusterId: CLUSTER.set.clusterId, finality: { kind: "confirmations", blocks: 0 } },
-      { ...disk, store, mark: store, chain, clock, config, ...quietly() },
+      { clusterId: CLUSTER.set.clusterId },
+      { ...disk, ...parts, follower, store, mark: store, config },
     );
     await ids.open({});
-    if (isIndexing) void ids.run({ signal: stop.signal });
+    if (isIndexing) for (const part of [ids, follower]) void part.run(stop);
     await clock.advance(6_000);
     return ids;
   }

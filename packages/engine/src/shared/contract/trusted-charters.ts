@@ -131,6 +131,12 @@ export class TrustedCharters {
     return this.#problem;
   }
 
+  /** The current charter's epoch if the contract is at an earlier one, or else null. */
+  get lostEpoch(): Epoch | null {
+    const epoch = this.#known.at(-1)?.charter.epoch;
+    return epoch !== undefined && (this.#look?.epoch ?? epoch) < epoch ? epoch : null;
+  }
+
   /**
    * Returns the store's configuration, limited to the trusted charters. The version of the epoch
    * key is still the store's newest, so that a forged epoch does not block commits. Asks no

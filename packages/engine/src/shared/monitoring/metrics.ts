@@ -115,6 +115,11 @@ export function nodeMetrics(factory: MetricsFactory) {
       name: "records_unjudged_seconds",
       help: "Time since this node last finished checking every final record of the contract.",
     }),
+    finalityLost: factory.gauge({
+      name: "finality_lost",
+      help: "Results and charters that were final, and that the chain has lost. The kind unknown is 1 while the node can't tell which results a rollback has removed.",
+      labels: ["kind"],
+    }),
     feedEntries: factory.gauge({
       name: "outcome_feed_entries",
       help: "Final results and final aborts that this node's outcome feed lists.",

@@ -1,11 +1,11 @@
 // packages/node/src/http/outcome-route.test.ts covers the whole feed. These tests have many blocks.
 import { Problems } from "@quorate/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { testScope } from "../../testing/fixtures.ts";
 import { FeedRecords } from "./feed-records.ts";
 
-const COVERED = { fromBlock: 1n, throughBlock: 10n, hasDeployment: true };
+const COVERED = { throughBlock: 10n, holes: [] };
 
 /** Each even block has one record, whose key is the block's number. They come newest first. */
 function recordsIn(fromBlock, throughBlock) {
@@ -28,21 +28,29 @@ async function start(coverage) {
       await clock.sleep(100);
     },
   };
-  const chain = {
-    recordedIn: vi.fn(async (from, through) => recordsIn(from, through)),
-    charterInForce: async () => ({}),
+  const follower = {
+    final: {},
+    rewinds: [],
+    isFilling: (holes) => holes.length > 0,
+    fillHoles() {},
   };
   const problems = new Problems({ clock, logger });
-  const records = new FeedRecords({}, { clock, logger, problems, writer, chain, onStored() {} });
+  const records = new FeedRecords({}, { clock, logger, problems, writer, follower, onStored() {} });
   void records.run(testScope());
   await clock.advance(1);
   const pass = (fromBlock, throughBlock, final = throughBlock) =>
-    records.onRecorded({ fromBlock, throughBlock, final, ...recordsIn(fromBlock, throughBlock) });
-  return { clock, writes, writer, chain, records, pass };
+    records.onRecorded({
+      fromBlock,
+      throughBlock,
+      final,
+      headAtMs: final === throughBlock ? clock.monotonicMs() : null,
+      ...recordsIn(fromBlock, throughBlock),
+    });
+  return { clock, writes, writer, records, pass };
 }
 
 test("ranges that arrive during a write are joined, and each record is written once, in order", async () => {
-  const { clock, writes, writer, chain, records, pass } = await start(COVERED);
+  const { clock, writes, writer, records, pass } = await start(COVERED);
   pass(11n, 14n);
   await clock.advance(50);
   pass(15n, 16n);
@@ -57,16 +65,21 @@ test("ranges that arrive during a write are joined, and each record is written o
     ],
     { ...COVERED, throughBlock: 19n },
   ]);
-  expect([records.isComplete, chain.recordedIn.mock.calls]).toEqual([true, []]);
+  expect(records.isComplete).toBe(true);
 });
 
-test("the blocks before a range are read first, and the feed has a gap until then", async () => {
+test("a range that skips blocks leaves a hole, and the feed is incomplete while it is being filled", async () => {
   const { clock, writes, records, pass } = await start(COVERED);
   pass(11n, 12n);
   pass(15n, 16n);
-  expect(records.completeThrough).toBeNull();
   await clock.advance(1_000);
-  expect([writes.flat(), records.completeThrough]).toEqual([[12, 14, 16], 16n]);
+  expect([records.completeThrough, records.waiting]).toEqual([
+    null,
+    expect.stringContaining("blocks 13 to 14"),
+  ]);
+  pass(13n, 14n, 16n);
+  await clock.advance(1_000);
+  expect([writes.flat(), records.completeThrough]).toEqual([[12, 16, 14], 16n]);
 });
 
 test("a feed is complete only near a recent head, and stalled only without progress", async () => {
@@ -76,35 +89,19 @@ test("a feed is complete only near a recent head, and stalled only without progr
     return [records.isComplete, records.completeThrough, records.problem !== null];
   };
   pass(11n, 10n);
-  expect(await after(29_999)).toEqual([true, 10n, false]);
+  expect(await after(44_999)).toEqual([true, 10n, false]);
   pass(11n, 12n, 99n);
   expect(await after(1_000)).toEqual([false, null, false]);
   pass(11n, 12n, 99n);
-  expect(await after(29_000)).toEqual([false, null, true]);
+  expect(await after(44_000)).toEqual([false, null, true]);
 });
 
-test.each([
-  [[1n, 4n], [5n, 6n], 1n],
-  [[1n, 2n], [3n, 6n], 1n],
-  [[5n, 5n], [6n, 6n], 0n],
-])(
-  "a new file that gets %s and %s searches back only for the deployment",
-  async (first, second, fromBlock) => {
-    const { clock, writes, writer, records, pass } = await start(null);
-    expect(records.isFilling).toBe(true);
-    for (const range of [first, second]) pass(...range);
-    await clock.advance(2_000);
-    expect(writer.coverage).toEqual({ fromBlock, throughBlock: 6n, hasDeployment: true });
-    expect([writes.flat().includes(4), records.isFilling]).toEqual([true, false]);
-  },
-);
-
-test("earlier records are no longer awaited once their reads have failed for 30 s", async () => {
-  const { clock, chain, records, pass } = await start(null);
-  chain.recordedIn.mockRejectedValue(new Error("they are pruned"));
-  pass(9n, 10n);
-  await clock.advance(29_000);
-  expect(records.isFilling).toBe(true);
-  await clock.advance(1_000);
-  expect(records.isFilling).toBe(false);
+test("records that a stalled disk can't take are dropped, and leave a hole", async () => {
+  const { clock, writer, pass } = await start(COVERED);
+  for (let block = 11n; block <= 1_011n; block++) pass(block, block);
+  await clock.advance(2_000);
+  expect(writer.coverage).toEqual({
+    throughBlock: 1_011n,
+    holes: [{ fromBlock: 11n, throughBlock: 1_010n }],
+  });
 });

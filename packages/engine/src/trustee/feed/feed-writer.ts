@@ -1,7 +1,7 @@
 import { type AbortReason, type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
-import { RecentCache } from "@quorate/core/internal";
-import type { Hex } from "@quorate/ports";
-import type { FeedCoverage, FeedFile, FeedOutcome, FinalRecord } from "@quorate/ports/internal";
+import { type Coverage, RecentCache, type Rewind, rewound } from "@quorate/core/internal";
+import type { Hex, SpentKey } from "@quorate/ports";
+import type { FeedFile, FeedOutcome, FeedRewind, FinalRecord } from "@quorate/ports/internal";
 import { News } from "@quorate/runtime";
 import type { Uses } from "../../shared/uses.ts";
 
@@ -49,7 +49,8 @@ export class FeedWriter {
   /** The keys of recently listed results. The node confirms each soon, which then needs no query. */
   readonly #listed = new RecentCache<Hex, true>(LISTED_MAX);
   #size = 0;
-  #coverage: FeedCoverage | null = null;
+  #coverage: Coverage | null = null;
+  #rewind: FeedRewind | null = null;
 
   constructor(options: FeedOptions, dependencies: WriterDependencies) {
     this.#options = options;
@@ -61,14 +62,19 @@ export class FeedWriter {
     return this.#size;
   }
 
-  get coverage(): FeedCoverage | null {
+  get coverage(): Coverage | null {
     return this.#coverage;
+  }
+
+  get rewind(): FeedRewind | null {
+    return this.#rewind;
   }
 
   async open(): Promise<void> {
     await this.#deps.file.open();
     this.#size = this.#deps.file.size();
     this.#coverage = this.#deps.file.coverage();
+    this.#rewind = this.#deps.file.rewind();
   }
 
   keyOf(txId: TxId): Hex {
@@ -109,7 +115,7 @@ export class FeedWriter {
   }
 
   /** Lists the records whose ids are known, and keeps the others as unnamed records. */
-  async addRecords(records: readonly FinalRecord[], coverage: FeedCoverage): Promise<void> {
+  async addRecords(records: readonly FinalRecord[], coverage: Coverage): Promise<void> {
     const { file } = this.#deps;
     const listed: Hex[] = [];
     file.transact(() => {
@@ -123,6 +129,37 @@ export class FeedWriter {
       this.#olderIds.delete(key);
     }
     await this.#publish();
+  }
+
+  /** Takes back the coverage of replaced blocks, and notes which results may be lost. */
+  addRewind(rewind: Rewind): void {
+    const { file } = this.#deps;
+    const coverage = this.#coverage && rewound(this.#coverage, rewind);
+    const shared = rewind.sharedBlock ?? 0n;
+    const last = this.#rewind;
+    // An entry keeps its first block. So results that the last rewind has moved to later blocks, or
+    // may yet move, are found only from that rewind's block on.
+    const overlaps =
+      last !== null && (last.position !== 0 || last.heldAt > shared || file.countLost() > 0);
+    const afterBlock = overlaps && last.afterBlock < shared ? last.afterBlock : shared;
+    const next = { atMs: rewind.atMs, afterBlock, position: null, heldAt: 0n };
+    file.transact(() => {
+      if (coverage !== null) file.setCoverage(coverage);
+      file.setRewind(next);
+    });
+    this.#coverage = coverage;
+    this.#rewind = next;
+  }
+
+  /** Stores which results the contract lacks and holds, together with the search's progress. */
+  setLost(lost: readonly SpentKey[], held: readonly SpentKey[], rewind: FeedRewind): void {
+    const { file } = this.#deps;
+    file.transact(() => {
+      for (const result of lost) file.putLost(result);
+      for (const { key } of held) file.deleteLost(key);
+      file.setRewind(rewind);
+    });
+    this.#rewind = rewind;
   }
 
   /**

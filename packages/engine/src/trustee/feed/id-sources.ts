@@ -31,17 +31,32 @@ export function journalIds(journal: Pick<OutcomeJournal, "results">): IdSource {
   };
 }
 
+/** Lets a search of all decided ids continue where an earlier one stopped. */
+export interface Bookmark {
+  /** Null to begin with the first id. */
+  after(): string | null;
+  /** Called once the reader has finished the pages up to `after`. */
+  onRead(after: string): void;
+}
+
 /** The tally's unfinished ids, which are few, and then all ids that have a decision. */
 export function tallyIds(
   store: TransactionLists,
   listDecided: TallyRetirement["listDecided"],
+  bookmark?: Bookmark,
 ): IdSource {
   return {
     name: "the tally",
     async *pages(options) {
       for await (const page of pagesOf(store, "listOpen", options))
         yield page.map(({ txId }) => txId);
-      yield* decidedIds(listDecided, options);
+      let after = bookmark?.after() ?? null;
+      do {
+        const { txIds, next } = await listDecided({ after, limit: PAGE }, options);
+        yield txIds;
+        after = next;
+        if (after !== null) bookmark?.onRead(after);
+      } while (after !== null);
     },
   };
 }
@@ -55,18 +70,6 @@ export function recentIds(store: TransactionLists): IdSource {
         for await (const page of pagesOf(store, list, options)) yield page.map(({ txId }) => txId);
     },
   };
-}
-
-async function* decidedIds(
-  listDecided: TallyRetirement["listDecided"],
-  options: Options,
-): AsyncGenerator<readonly TxId[]> {
-  let after: string | null = null;
-  do {
-    const { txIds, next } = await listDecided({ after, limit: PAGE }, options);
-    yield txIds;
-    after = next;
-  } while (after !== null);
 }
 
 /**

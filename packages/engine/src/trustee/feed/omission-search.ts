@@ -1,13 +1,13 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import type { Chain, RetirementMark } from "@quorate/ports";
-import type { FeedComparison, FeedFile } from "@quorate/ports/internal";
+import type { FeedFile } from "@quorate/ports/internal";
 import { Job, type Running } from "@quorate/runtime";
 import { errorOf } from "@quorate/runtime/internal";
 import { RecentRecords } from "../../shared/contract/recent-records.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FeedRecords } from "./feed-records.ts";
 import type { FeedWriter } from "./feed-writer.ts";
-import type { IdSource } from "./id-sources.ts";
+import type { Bookmark, IdSource } from "./id-sources.ts";
 import { paced } from "./paced.ts";
 
 export interface OmissionDependencies extends Uses<"clock" | "problems"> {
@@ -16,8 +16,8 @@ export interface OmissionDependencies extends Uses<"clock" | "problems"> {
   readonly records: Pick<FeedRecords, "completeThrough" | "addOmitted">;
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly isBehind: () => boolean;
-  /** All ids in the tally. */
-  readonly tally: IdSource;
+  /** All ids in the tally, or those after the bookmark. */
+  readonly tallyFrom: (bookmark: Bookmark) => IdSource;
   /** The ids of about the last day. Set in BFT mode, where the tally keeps every id for ever. */
   readonly recent: IdSource | undefined;
   /** The ledger and the submitter, which also know the results that have left etcd. */
@@ -44,7 +44,10 @@ const REST_FACTOR = 9;
  * that a source knows and the feed lacks.
  *
  * It runs after each start and each gap in the tally's changes. At other times the node reads each
- * result from the contract's state anyway.
+ * result from the contract's state anyway. It also fills the holes whose logs the endpoints refuse.
+ *
+ * In BFT mode the tally has every id, and its search can take hours. So it stores its position.
+ * After a short outage it continues there, and the recent ids cover the outage itself.
  */
 export class OmissionSearch implements Running {
   readonly #deps: OmissionDependencies;
@@ -52,9 +55,11 @@ export class OmissionSearch implements Running {
   readonly #contract: RecentRecords;
   /** The sources that the search has yet to read. Null until it has chosen them. */
   #unread: IdSource[] | null = null;
-  /** Ids whose record the contract's state shows at a block that the feed has not reached. */
-  readonly #notFinal = new Set<TxId>();
+  /** The block at which the contract's state has shown an id's record, until the feed reaches it. */
+  readonly #notFinal = new Map<TxId, bigint>();
   #hasGap = false;
+  /** How many ids this process has compared since it chose the sources. */
+  #compared = 0;
 
   constructor(dependencies: OmissionDependencies) {
     this.#deps = dependencies;
@@ -71,6 +76,12 @@ export class OmissionSearch implements Running {
   get isComplete(): boolean {
     if (this.problem !== null) return true;
     return this.#unread?.every((source) => this.#deps.farSources.includes(source)) ?? false;
+  }
+
+  /** What the search is doing, if it is not complete. */
+  get waiting(): string {
+    const source = this.#unread?.[0]?.name ?? "the tally";
+    return `it checks that the chain endpoints have omitted no result, and has compared ${this.#compared} ids of ${source}`;
   }
 
   /** Why the search fails, or null if it does not. */
@@ -96,10 +107,13 @@ export class OmissionSearch implements Running {
       await this.#read(source, options);
       unread.shift();
     }
-    await this.#compare([...this.#notFinal], options);
+    await this.#compare([...this.#notFinal.keys()], options);
     const block = await this.#awaitBlocks(options);
-    if (this.#unread === unread && this.#notFinal.size === 0)
+    if (this.#unread !== unread || this.#notFinal.size > 0) return;
+    file.transact(() => {
       file.setCompared({ atMs: Math.floor(clock.nowMs()), block });
+      file.setSearch(null);
+    });
   }
 
   /** @returns the final block through which the feed has read all logs */
@@ -114,15 +128,35 @@ export class OmissionSearch implements Running {
 
   /** Chooses the fewest sources that know each id recorded since the last comparison. */
   async #chooseSources(options: Options): Promise<IdSource[]> {
-    const { file, tally, recent, farSources, etcd } = this.#deps;
+    const { file, recent, farSources, etcd } = this.#deps;
     const retiredThrough = (await etcd?.readRetiredThrough(options)) ?? -1n;
     const last = this.#hasGap ? null : file.compared();
-    const near = recent !== undefined && this.#isRecent(last) ? recent : tally;
-    this.#unread = retiredThrough > (last?.block ?? -1n) ? [near, ...farSources] : [near];
-    return this.#unread;
+    const search = this.#hasGap ? null : file.search();
+    const sources: IdSource[] = [];
+    if (recent !== undefined && this.#isRecent(search))
+      sources.push(recent, this.#tallyAfter(search?.after ?? null, sources));
+    else if (recent !== undefined && search === null && this.#isRecent(last)) sources.push(recent);
+    else sources.push(this.#tallyAfter(null, sources));
+    if (retiredThrough > (last?.block ?? -1n)) sources.push(...farSources);
+    this.#compared = 0;
+    this.#unread = sources;
+    return sources;
   }
 
-  #isRecent(last: FeedComparison | null): boolean {
+  /** @param search the sources of the search, whose position is void once a gap has ended it */
+  #tallyAfter(first: string | null, search: readonly IdSource[]): IdSource {
+    const { file, clock, tallyFrom } = this.#deps;
+    let position = first;
+    return tallyFrom({
+      after: () => position,
+      onRead: (after) => {
+        position = after;
+        if (this.#unread === search) file.setSearch({ atMs: Math.floor(clock.nowMs()), after });
+      },
+    });
+  }
+
+  #isRecent(last: { readonly atMs: number } | null): boolean {
     return last !== null && Math.abs(this.#deps.clock.nowMs() - last.atMs) < SHORT_OUTAGE_MS;
   }
 
@@ -144,6 +178,7 @@ export class OmissionSearch implements Running {
 
   async #compare(txIds: readonly TxId[], options: Options): Promise<void> {
     const { writer } = this.#deps;
+    this.#compared += txIds.length;
     const unknown: TxId[] = [];
     for (const txId of txIds)
       if (writer.knows(txId)) this.#notFinal.delete(txId);
@@ -160,11 +195,14 @@ export class OmissionSearch implements Running {
     const held = await this.#contract.recordsOf(txIds, final, options);
     const omitted = txIds.flatMap((txId, i) => {
       const record = held[i] ?? null;
-      const isFinal = record !== null && record.blockNumber <= block;
-      if (record === null || isFinal) this.#notFinal.delete(txId);
-      else this.#notFinal.add(txId);
-      return isFinal ? { txId, value: record.value } : [];
+      // A record that has vanished is awaited until its block is final, because endpoints may lag.
+      const seenAt = record?.blockNumber ?? this.#notFinal.get(txId) ?? block;
+      if (seenAt <= block) this.#notFinal.delete(txId);
+      else this.#notFinal.set(txId, seenAt);
+      return record !== null && seenAt <= block ? { txId, value: record.value } : [];
     });
+    // The chain may have gone back during the read, and a retry then reads its new state.
+    if ((records.completeThrough ?? -1n) < block) return await this.#askContract(txIds, options);
     await records.addOmitted(omitted);
   }
 }

@@ -3,15 +3,16 @@ import type { ChangeSet, Check, OutcomeJournal, TallyFeed, TransactionLists } fr
 import type { FeedEntry, FeedFile, FeedPlace } from "@quorate/ports/internal";
 import { Job, type Running, runTogether } from "@quorate/runtime";
 import { errorOf } from "@quorate/runtime/internal";
-import type { RecordedSpan } from "../../shared/contract/read-recorded.ts";
 import type { Options } from "../../shared/uses.ts";
 import type { ReviewPorts } from "../records/record-review.ts";
+import type { RecordSink } from "../records/record-sink.ts";
 import type { NodeUses } from "../uses.ts";
 import { ABORT_JOBS, FeedAborts } from "./feed-aborts.ts";
-import { FeedRecords, RECORD_JOBS, type RecordsDependencies } from "./feed-records.ts";
+import { FeedRecords, RECORD_JOB, type RecordsDependencies } from "./feed-records.ts";
 import { type FeedOptions, FeedWriter } from "./feed-writer.ts";
 import { IdSearch, SEARCH_JOB } from "./id-search.ts";
-import { type IdSource, journalIds, recentIds, tallyIds } from "./id-sources.ts";
+import { type Bookmark, type IdSource, journalIds, recentIds, tallyIds } from "./id-sources.ts";
+import { LOST_JOB, type LostDependencies, LostResults } from "./lost-results.ts";
 import { type OmissionDependencies, OmissionSearch } from "./omission-search.ts";
 
 /** What a node needs to keep an outcome feed. */
@@ -26,13 +27,13 @@ export interface FeedPorts extends Pick<ReviewPorts, "listDecided" | "isBehind" 
 export interface FeedDependencies
   extends FeedPorts,
     NodeUses<"clock" | "logger" | "problems" | "view" | "metrics"> {
-  readonly chain: RecordsDependencies["chain"] & OmissionDependencies["chain"];
+  readonly chain: LostDependencies["chain"] & OmissionDependencies["chain"];
+  readonly follower: RecordsDependencies["follower"];
+  readonly onOmitted?: RecordsDependencies["onOmitted"];
   readonly store: Pick<TallyFeed, "read"> & TransactionLists;
   readonly outcomes: OutcomeJournal;
   readonly confirmed: (txId: TxId) => Value | null;
   readonly requestCertificate: (txId: TxId) => void;
-  /** The job that reads the contract's new records. Its failure explains why none arrive. */
-  readonly readerJob: string;
 }
 
 export interface OutcomeFeedOptions extends FeedOptions {
@@ -47,6 +48,8 @@ export type FeedRead =
       /** The place of the last entry, or that at which the page began if it is empty. */
       readonly next: FeedPlace;
       readonly isCaughtUp: boolean;
+      /** What the node must finish before it has caught up. Null if more entries follow. */
+      readonly waiting: string | null;
     }
   /** The file has no such place, because it is not the file that had it. */
   | { readonly kind: "outdated" }
@@ -55,8 +58,11 @@ export type FeedRead =
 const JOBS = {
   opening: "opening the outcome feed",
   keeping: "storing the outcome feed's ids",
+  reading: "reading the outcome feed",
 } as const;
-const ALL_JOBS = [JOBS, RECORD_JOBS, ABORT_JOBS].flatMap(Object.values<string>).concat(SEARCH_JOB);
+const ALL_JOBS = [JOBS, ABORT_JOBS]
+  .flatMap(Object.values<string>)
+  .concat(RECORD_JOB, SEARCH_JOB, LOST_JOB);
 
 /** How often ids are written and the status is refreshed, in ms. */
 const KEEP_MS = 5_000;
@@ -78,11 +84,14 @@ const joined = (texts: readonly (string | null)[]): string | null =>
  * changes. It only listens to the rest of the node, so no vote or signature waits for it, and the
  * node runs on if its file fails.
  *
- *     logs, OmissionSearch ─→ FeedRecords ──┐
- *     claims, IdSearch ───── their ids ─────┼─→ FeedWriter ─→ file ─→ read
- *     outcome journal ──────→ FeedAborts ───┘
+ *     follower, OmissionSearch ─→ FeedRecords ──┐
+ *     claims, IdSearch ───────── their ids ─────┼─→ FeedWriter ─→ file ─→ read
+ *     outcome journal ──────────→ FeedAborts ───┤
+ *     rewinds ──────────────────→ LostResults ──┘
  */
 export class OutcomeFeed implements Running {
+  /** The results that the feed lists and the chain has lost. */
+  readonly lost: LostResults;
   readonly #options: OutcomeFeedOptions;
   readonly #deps: FeedDependencies;
   readonly #writer: FeedWriter;
@@ -92,6 +101,8 @@ export class OutcomeFeed implements Running {
   readonly #omissions: OmissionSearch;
   #state: "new" | "open" | "stopped" = "new";
   #forged: readonly FeedEntry[] = [];
+  /** The last read that failed. It is repeated until it succeeds, and is a problem until then. */
+  #failedRead: { readonly after: FeedPlace | null; readonly limit: number } | null = null;
   /** When the present problem began, by the monotonic clock. */
   #problemSinceMs: number | null = null;
   /** When the tally last changed or was up to date, by the monotonic clock. */
@@ -103,7 +114,8 @@ export class OutcomeFeed implements Running {
     const { store, outcomes, listDecided, sources, isBehind = () => false } = dependencies;
     const writer = new FeedWriter(options, dependencies);
     const onStored = (): void => this.#search.wake();
-    const records = new FeedRecords(options, { ...dependencies, writer, onStored });
+    const onRewound = (): void => this.lost.wake();
+    const records = new FeedRecords(options, { ...dependencies, writer, onStored, onRewound });
     const parts = { ...dependencies, writer, records, isBehind };
     const { listAborted } = dependencies;
     const tally = tallyIds(store, listDecided);
@@ -113,7 +125,14 @@ export class OutcomeFeed implements Running {
     this.#records = records;
     this.#aborts = new FeedAborts({ ...parts, listAborted: listAborted ?? listDecided });
     this.#search = new IdSearch({ ...parts, nearSources, farSources: sources });
-    this.#omissions = new OmissionSearch({ ...parts, tally, recent, farSources: sources });
+    const tallyFrom = (bookmark: Bookmark): IdSource => tallyIds(store, listDecided, bookmark);
+    this.#omissions = new OmissionSearch({ ...parts, tallyFrom, recent, farSources: sources });
+    this.lost = new LostResults(parts);
+  }
+
+  /** Takes the contract's records from the follower. */
+  get sink(): RecordSink {
+    return this.#records;
   }
 
   async run(options: Options): Promise<void> {
@@ -140,7 +159,7 @@ export class OutcomeFeed implements Running {
     this.#state = "open";
     const parts = this.#options.lacksSecondProvider
       ? []
-      : [this.#records, this.#aborts, this.#search, this.#omissions];
+      : [this.#records, this.#aborts, this.#search, this.#omissions, this.lost];
     await runTogether([...parts, new Job(keeping, this.#deps)], options);
   }
 
@@ -158,7 +177,7 @@ export class OutcomeFeed implements Running {
     await this.#deps.file.close();
   }
 
-  /** Call with each revision. Like the next four methods, it does not touch the feed's file. */
+  /** Call with each revision. Like the next three methods, it does not touch the feed's file. */
   onChanges(set: ChangeSet): void {
     this.#followedAtMs = this.#deps.clock.monotonicMs();
     for (const change of set.changes)
@@ -172,10 +191,6 @@ export class OutcomeFeed implements Running {
     this.#omissions.onGap();
   }
 
-  onRecorded(span: RecordedSpan): void {
-    this.#records.onRecorded(span);
-  }
-
   /** Call with ids that the contract holds at this final block. */
   onConfirmed(txIds: ReadonlySet<TxId>, block: bigint): void {
     this.#records.onConfirmed(txIds, block);
@@ -187,22 +202,12 @@ export class OutcomeFeed implements Running {
 
   /** @param after null to read from the start */
   read(after: FeedPlace | null, limit: number): FeedRead {
-    const { file } = this.#deps;
     if (this.#state !== "open") return { kind: "unavailable", why: this.#whyClosed() };
     try {
-      const { size } = this.#writer;
-      const position = after?.position ?? 0;
-      const stamp = position <= size ? file.stampAt(position) : undefined;
-      if (stamp === undefined || stamp !== (after?.stamp ?? stamp)) return { kind: "outdated" };
-      const entries = file.entries(position, Math.min(size, position + limit));
-      const next = entries.at(-1) ?? { position, stamp };
-      return {
-        kind: "page",
-        entries,
-        next,
-        isCaughtUp: next.position === size && this.#isComplete,
-      };
+      return this.#readPage(after, limit);
     } catch (error) {
+      this.#failedRead = { after, limit };
+      this.#deps.problems.advise(JOBS.reading, error);
       return { kind: "unavailable", why: errorOf(error).message };
     }
   }
@@ -212,27 +217,27 @@ export class OutcomeFeed implements Running {
     return this.#writer.news.next(options);
   }
 
-  /** Why the feed can't advance, or null if it can. */
+  /** Why the feed can't advance, or which of its results the chain has lost. Otherwise null. */
   get problem(): string | null {
     const { clock, isBehind } = this.#deps;
     const nowMs = clock.monotonicMs();
     const isStuck = nowMs - (this.#followedAtMs ?? nowMs) >= STUCK_MS && isBehind?.() === true;
     const stuck = "this node is behind the log, or has too few peers, so it may lack new aborts";
-    return this.#ownProblem ?? (isStuck ? stuck : null);
+    return joined([this.lost.problem, this.#ownProblem ?? (isStuck ? stuck : null)]);
   }
 
   /** Which outcomes the feed may lack although it advances, or null if there is no such doubt. */
   get lacking(): string | null {
-    return joined([this.#aborts.lacking, this.#omissions.problem]);
+    return joined([this.#records.lacking, this.#aborts.lacking, this.#omissions.problem]);
   }
 
-  /** Leaves out a stuck log, which has a check and an alert of its own. */
+  /** Leaves out a stuck log and lost results, which have their own checks and alerts. */
   get #ownProblem(): string | null {
     if (this.#options.lacksSecondProvider) return SOLE_PROVIDER;
-    const { problems, readerJob } = this.#deps;
+    const { problems, follower } = this.#deps;
     const stale = this.#state === "open" ? this.#records.problem : null;
-    const failures = problems.ofTasks(stale === null ? ALL_JOBS : [...ALL_JOBS, readerJob]);
-    return joined([stale, ...failures.map(({ text }) => text), this.#search.problem]);
+    const failures = problems.ofTasks(ALL_JOBS).map(({ text }) => text);
+    return joined([stale, stale && follower.problem, ...failures, this.#search.problem]);
   }
 
   /**
@@ -255,11 +260,37 @@ export class OutcomeFeed implements Running {
     );
   }
 
-  get #isComplete(): boolean {
+  #readPage(after: FeedPlace | null, limit: number): FeedRead {
+    const { file } = this.#deps;
+    const { size } = this.#writer;
+    const position = after?.position ?? 0;
+    const stamp = position <= size ? file.stampAt(position) : undefined;
+    if (stamp === undefined || stamp !== (after?.stamp ?? stamp)) return { kind: "outdated" };
+    const entries = file.entries(position, Math.min(size, position + limit));
+    const next = entries.at(-1) ?? { position, stamp };
+    const isLast = next.position === size;
+    const waiting = isLast ? this.#whyIncomplete() : null;
+    return { kind: "page", entries, next, isCaughtUp: isLast && waiting === null, waiting };
+  }
+
+  #whyIncomplete(): string | null {
     const { file, isBehind } = this.#deps;
-    const isWritten = file.lastUnnamed() === null && file.size() === this.#writer.size;
-    const parts = [this.#records, this.#aborts, this.#omissions];
-    return isWritten && parts.every(({ isComplete }) => isComplete) && !isBehind?.();
+    if (isBehind?.()) return "it is behind the log";
+    if (!this.#records.isComplete) return this.#records.waiting;
+    if (!this.lost.isCompared) return "it checks whether the chain has lost results";
+    if (this.lost.count > 0) return "lost results must be delivered again";
+    if (file.lastUnnamed() !== null) return "it searches for the ids of results";
+    if (!this.#omissions.isComplete) return this.#omissions.waiting;
+    if (!this.#aborts.isComplete) return "it searches for final aborts";
+    return file.size() === this.#writer.size ? null : "it writes new entries to its disk";
+  }
+
+  #repeatFailedRead(): void {
+    if (this.#failedRead === null) return;
+    const { after, limit } = this.#failedRead;
+    if (this.read(after, limit).kind === "unavailable") return;
+    this.#failedRead = null;
+    this.#deps.problems.advise(JOBS.reading, null);
   }
 
   #whyClosed(): string {
@@ -270,6 +301,7 @@ export class OutcomeFeed implements Running {
   async #keep(): Promise<void> {
     const { file, clock, metrics, isBehind } = this.#deps;
     if (this.#followedAtMs === null || !isBehind?.()) this.#followedAtMs = clock.monotonicMs();
+    this.#repeatFailedRead();
     this.#forged = file.forgedSince(clock.nowMs() - FORGED_MS);
     metrics.feedEntries.set({}, this.#writer.size);
     metrics.feedForged.set({}, this.#forged.length);

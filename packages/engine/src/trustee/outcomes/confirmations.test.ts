@@ -13,6 +13,7 @@ import {
   tx,
   unobserved,
 } from "../../testing/fixtures.ts";
+import { followerOf } from "../../testing/follower.ts";
 import { Tally } from "../../testing/tally.ts";
 import { Confirmations, type Standing } from "./confirmations.ts";
 
@@ -37,11 +38,17 @@ async function start(
   chain.mine(finalizedDepth + 100);
   const [told, aborted, view] = [[] as string[], new Set<string>(), new TallyView()];
   const parts = { chain, store, view, clock, verify: CLUSTER.verify, ...unobserved(clock) };
+  const follower = followerOf(() => spent, FINALIZED, parts);
   const spent = new SpentKeys(
-    { clusterId: CLUSTER.set.clusterId, finality: FINALIZED },
-    { ...parts, index: memorySpentIndex(), mark: { readRetiredThrough: async () => null } },
+    { clusterId: CLUSTER.set.clusterId },
+    {
+      ...parts,
+      follower,
+      index: memorySpentIndex(),
+      mark: { readRetiredThrough: async () => null },
+    },
   );
-  if (followsEvents) void spent.run(tally);
+  if (followsEvents) for (const part of [spent, follower]) void part.run(tally);
   const confirmations = new Confirmations(
     { finality: FINALIZED, endpoints },
     {
@@ -54,7 +61,7 @@ async function start(
   );
   tally.watch((set) => confirmations.onView(view.apply(set)));
   void confirmations.run(tally);
-  await tally.pass(10);
+  await tally.pass(followsEvents ? 200 : 10);
   /** Puts 7 into the contract, and so many blocks on top. */
   const plant = (id: string, blocks: number): void => {
     chain.plant(tx(id), SEVEN);

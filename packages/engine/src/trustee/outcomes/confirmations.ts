@@ -288,7 +288,7 @@ export class Confirmations {
     const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;
     if (this.#options.endpoints < 2 && isDue) await this.#readAgain(final, signal);
     const due = this.#dueIds();
-    if (due.length > 0) await events?.followTo(final.number, { signal });
+    if (due.length > 0) await events?.followTo(final, { signal });
     const others = this.#hasNewHead ? [...this.#awaited.difference(new Set(due))] : [];
     // Most new heads leave the final block as it was, and then the contract's answer is known. The
     // read is not skipped if a client waits for it, or if etcd reports a confirmation.

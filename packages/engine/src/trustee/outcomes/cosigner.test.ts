@@ -358,6 +358,13 @@ describe("one outcome a transaction, for ever", () => {
     expect(await tally.ask(results("same"))).toEqual([0]);
   });
 
+  test("an id whose record the chain has lost is never aborted", async () => {
+    await start(0, { spentValue: (txId) => ({ lost: SEVEN })[txId] });
+    for (const id of ["lost", "unused"]) await tally.vote(id, SPLIT);
+    expect(await tally.ask(aborts("lost"))).toEqual([]);
+    expect(await tally.ask(aborts("unused"))).toEqual([0]);
+  });
+
   test.for([
     [1, 0n],
     [2, 9n],

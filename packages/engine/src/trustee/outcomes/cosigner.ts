@@ -428,6 +428,9 @@ export class Cosigner implements BatchListener {
     for (const txId of unsigned) {
       const snapshot = snapshots.get(txId);
       if (snapshot === undefined || !isAborted(snapshot)) return err(`${txId} is not aborted`);
+      // The chain may have lost the record since, but programs have acted on it.
+      if (this.#deps.spentValue?.(txId) !== undefined)
+        return err(`the contract has held a value for ${txId}`);
       const problem = await this.#whyUnfounded(snapshot, options);
       if (problem !== null) return err(problem);
       const signed = journal.get(txId);

@@ -6,6 +6,16 @@ import {
   unwrap,
   type Value,
 } from "@quorate/core";
+import {
+  type BlockRange,
+  type Coverage,
+  cover,
+  describeHoles,
+  holesWithin,
+  lacksBlock,
+  type Rewind,
+  rewound,
+} from "@quorate/core/internal";
 import type {
   AbortOptions,
   ChangeSet,
@@ -16,11 +26,12 @@ import type {
 } from "@quorate/ports";
 import type { ReviewFile, ReviewProgress, SuspectRecord } from "@quorate/ports/internal";
 import { Job, type Running } from "@quorate/runtime";
-import { min, type RecordedSpan } from "../../shared/contract/read-recorded.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Options } from "../../shared/uses.ts";
 import { growingLru } from "../../shared/util/lru.ts";
 import type { NodeUses } from "../uses.ts";
+import type { FollowerStatus } from "./record-follower.ts";
+import type { RecordedSpan, RecordSink } from "./record-sink.ts";
 import { type ResultSources, storedResults } from "./stored-results.ts";
 
 /** What a node needs to review the contract's records. */
@@ -42,6 +53,7 @@ export interface ReviewDependencies
     ResultSources,
     NodeUses<"clock" | "logger" | "problems" | "config" | "metrics"> {
   readonly charters: Pick<TrustedCharters, "closedAt">;
+  readonly follower: FollowerStatus;
   readonly rollbacks?: Rollbacks | undefined;
 }
 
@@ -89,7 +101,7 @@ const UNJUDGED_MS = 600_000;
  */
 const SUSPICION_MS = 300_000;
 
-const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
 /**
  * Finds final contract records that no decision of the cluster explains. Such a record means that t
@@ -106,9 +118,12 @@ const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
  * A claim (the cluster's commitment to a result) precedes its record, so a current tally that lacks
  * the claim never had it, or has lost it. The tally loses results by garbage collection, a restore
  * of etcd or a restart of the consensus log, but not by a snapshot. Each loss raises the floor: the
- * block up to which records are not judged.
+ * block up to which records are not judged. Blocks above the floor that the node has not read are
+ * holes, and only their logs close them.
  */
-export class RecordReview implements Running {
+export class RecordReview implements Running, RecordSink {
+  /** False while the file fails. */
+  hasRoom = true;
   readonly #clusterId: ClusterId;
   readonly #deps: ReviewDependencies;
   readonly #claims = growingLru<Hex, Value>(CLAIMS_MAX);
@@ -120,6 +135,7 @@ export class RecordReview implements Running {
     lossEpoch: 0,
     lapsedEpoch: 0,
   };
+  #holes: readonly BlockRange[] = [];
   #unjudged = { count: 0, lastBlock: 0n };
   #unexplained: { readonly count: number; readonly first: SuspectRecord } | null = null;
   /**
@@ -127,6 +143,11 @@ export class RecordReview implements Running {
    * to this block that still has no verdict was not found there.
    */
   #searchedThrough: bigint | null = null;
+  /**
+   * The lowest block of the suspects that have arrived since the last search began. Holes and
+   * rewinds bring suspects from blocks that were searched before.
+   */
+  #unsearchedFrom: bigint | null = null;
   /**
    * When the review last reached the final head, and when it last had a verdict on all records.
    * Both by the monotonic clock.
@@ -139,8 +160,9 @@ export class RecordReview implements Running {
     this.#deps = dependencies;
   }
 
-  get throughBlock(): bigint | null {
-    return this.#progress.throughBlock;
+  get coverage(): Coverage | null {
+    const { throughBlock } = this.#progress;
+    return throughBlock === null ? null : { throughBlock, holes: this.#holes };
   }
 
   /** Call after the charters are loaded. */
@@ -148,6 +170,7 @@ export class RecordReview implements Running {
     const { file, clock } = this.#deps;
     file.open();
     this.#progress = file.progress();
+    this.#holes = aboveFloor(file.holes(), this.#progress);
     this.#judgedAtMs = clock.monotonicMs();
     await this.#noteRestore(options);
     this.#refreshStatus();
@@ -179,16 +202,21 @@ export class RecordReview implements Running {
       file.move("unexplained", "unjudged", file.summary("unexplained").lastBlock);
   }
 
-  /** Receives the next final records. It never throws, because voting depends on its caller. */
+  /** It never throws, because voting depends on its caller. */
   onRecorded(span: RecordedSpan): void {
-    const { problems } = this.#deps;
-    try {
-      this.#take(span);
-      this.#refreshStatus();
-      problems.advise(JOBS.noting, null);
-    } catch (error) {
-      problems.advise(JOBS.noting, error);
-    }
+    this.#write(() => this.#take(span));
+  }
+
+  /** The chain's new blocks are checked, even if the floor was above them. Suspects stay suspects. */
+  onRewind(rewind: Rewind): void {
+    const { coverage } = this;
+    if (coverage === null) return;
+    const { throughBlock, holes } = rewound(coverage, rewind);
+    const floor = min(this.#progress.floor, throughBlock);
+    // Memory goes first, so that a failing file can't make the review skip the new blocks.
+    this.#progress = { ...this.#progress, floor, throughBlock };
+    this.#holes = aboveFloor(holes, this.#progress);
+    this.#write(() => this.#save({}));
   }
 
   /**
@@ -213,31 +241,36 @@ export class RecordReview implements Running {
     return [records, { name: "unjudged records", ok: false, detail: verdict, advisory: true }];
   }
 
-  #take({ fromBlock, throughBlock, final, keys }: RecordedSpan): void {
-    const { clock, logger } = this.#deps;
-    const known = this.throughBlock;
-    let floor = known === null ? final : this.#progress.floor;
-    if (known !== null && fromBlock - 1n > max(known, floor)) {
-      // Blocks were skipped, because an older release ran meanwhile or the index of recorded ids
-      // was rebuilt.
-      floor = fromBlock - 1n;
-      logger.warn(
-        "this node has not read the records of some blocks, and will not check them against decisions",
-        {
-          fromBlock: String(known + 1n),
-          throughBlock: String(floor),
-        },
-      );
+  #write(write: () => void): void {
+    const { problems } = this.#deps;
+    try {
+      write();
+      this.#refreshStatus();
+      this.hasRoom = true;
+      problems.advise(JOBS.noting, null);
+    } catch (error) {
+      this.hasRoom = false;
+      problems.advise(JOBS.noting, error);
     }
+  }
+
+  #take(span: RecordedSpan): void {
+    // A new review begins at the final block, because the node may lack older decisions.
+    const before = this.coverage ?? { throughBlock: span.final, holes: [] };
+    const floor = this.coverage === null ? span.final : this.#progress.floor;
     const suspects: SuspectRecord[] = [];
-    for (const { key, value, block = fromBlock, txHash = null } of keys) {
+    for (const { key, value, block = span.fromBlock, txHash = null } of span.keys) {
       const isClaimed = this.#claims.peek(key) === value;
       this.#claims.delete(key);
-      if (!isClaimed && block > max(floor, known ?? 0n))
+      if (!isClaimed && block > floor && lacksBlock(before, block))
         suspects.push({ key, value, block, txHash });
     }
-    if (known === null || throughBlock > known) this.#save({ floor, throughBlock }, suspects);
-    if (this.throughBlock === final) this.#readAtMs = clock.monotonicMs();
+    const { throughBlock, holes } = cover(before, span);
+    const hasNews = throughBlock !== this.#progress.throughBlock || before.holes.length > 0;
+    if (hasNews) this.#save({ floor, throughBlock }, suspects, holes);
+    for (const { block } of suspects)
+      this.#unsearchedFrom = min(block, this.#unsearchedFrom ?? block);
+    if (span.headAtMs !== null) this.#readAtMs = this.#deps.clock.monotonicMs();
   }
 
   async #judge(options: Options): Promise<void> {
@@ -249,9 +282,11 @@ export class RecordReview implements Running {
     file.explain(recent.filter(({ key, value }) => this.#claims.peek(key) === value));
     const { count, lastBlock } = file.summary("unjudged");
     if (count === 0 || isBehind?.()) return;
-    const before = this.#searchedThrough;
+    const before = this.#searchedThrough === null ? null : this.#belowNew(this.#searchedThrough);
     if (this.#mayBeLost && before !== null && lastBlock <= before) return;
 
+    this.#searchedThrough = before;
+    this.#unsearchedFrom = null;
     await this.#search(lastBlock, options);
     // Check whether the tally has lost results, for example in an etcd restore. Do this after the
     // search, or a result that was lost during the search would make its record look forged.
@@ -268,7 +303,13 @@ export class RecordReview implements Running {
     // In BFT mode an alarm needs two searches: after a partition, a delayed heartbeat can make the
     // node look current once.
     const certainThrough = isBehind === undefined ? lastBlock : before;
-    if (!this.#isAfterLoss && certainThrough !== null) this.#raiseAlarm(certainThrough);
+    if (!this.#isAfterLoss && certainThrough !== null)
+      this.#raiseAlarm(this.#belowNew(certainThrough));
+  }
+
+  /** Lowers a block until no suspect at or below it has arrived since the last search began. */
+  #belowNew(block: bigint): bigint {
+    return this.#unsearchedFrom === null ? block : min(block, this.#unsearchedFrom - 1n);
   }
 
   /**
@@ -367,10 +408,16 @@ export class RecordReview implements Running {
       });
   }
 
-  #save(changes: Partial<ReviewProgress>, suspects: readonly SuspectRecord[] = []): void {
+  #save(
+    changes: Partial<ReviewProgress>,
+    suspects: readonly SuspectRecord[] = [],
+    unread = this.#holes,
+  ): void {
     const progress = { ...this.#progress, ...changes };
-    this.#deps.file.save(progress, suspects);
+    const holes = aboveFloor(unread, progress);
+    this.#deps.file.save(progress, suspects, holes);
     this.#progress = progress;
+    this.#holes = holes;
   }
 
   /** Reloads the status from the file, where an operator may have acknowledged records. */
@@ -379,7 +426,8 @@ export class RecordReview implements Running {
     const [first] = file.list("unexplained", 1);
     this.#unexplained = first ? { first, count: file.summary("unexplained").count } : null;
     this.#unjudged = file.summary("unjudged");
-    if (this.#unjudged.count === 0 && this.#isCurrent) this.#judgedAtMs = clock.monotonicMs();
+    const hasReadAll = this.#isCurrent && this.#holes.length === 0;
+    if (this.#unjudged.count === 0 && hasReadAll) this.#judgedAtMs = clock.monotonicMs();
     metrics.recordsUnexplained.set({}, this.#unexplained?.count ?? 0);
     metrics.recordsUnjudgedSeconds.set({}, Math.floor(this.#unjudgedMs() / 1_000));
   }
@@ -413,6 +461,10 @@ export class RecordReview implements Running {
     if (throughBlock === null) return "this node has read no final block yet";
     if (!this.#isCurrent)
       return `this node has read the records only through block ${throughBlock}${waiting}`;
+    if (this.#holes.length > 0) {
+      const holes = this.#deps.follower.describeLacking(this.#holes) ?? describeHoles(this.#holes);
+      return `this node has not read the records of ${holes}${waiting}`;
+    }
     if (count === 0) return null;
     if (this.#awaitsSubmitter)
       return `etcd may have gone back while this node was offline, which only a running submitter can tell${waiting}`;
@@ -424,4 +476,9 @@ export class RecordReview implements Running {
   #keyOf(txId: TxId): Hex {
     return recordKeyOf(this.#clusterId, txId);
   }
+}
+
+function aboveFloor(holes: readonly BlockRange[], progress: ReviewProgress): BlockRange[] {
+  const { floor, throughBlock } = progress;
+  return holesWithin(holes, { fromBlock: floor + 1n, throughBlock: throughBlock ?? floor });
 }

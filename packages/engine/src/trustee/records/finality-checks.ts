@@ -1,0 +1,43 @@
+import type { Check } from "@quorate/ports";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+import type { LostResults } from "../feed/lost-results.ts";
+import type { NodeUses } from "../uses.ts";
+import type { FollowerStatus } from "./record-follower.ts";
+
+export interface FinalityDependencies extends NodeUses<"clock" | "metrics"> {
+  readonly follower: FollowerStatus;
+  readonly charters: Pick<TrustedCharters, "lostEpoch">;
+  /** Undefined on a node without an outcome feed. */
+  readonly lost: LostResults | undefined;
+}
+
+/**
+ * A rewind whose results have not been compared with the contract is reported from `after` until
+ * `until` ms later. The comparison normally takes seconds, but needs a working outcome feed.
+ */
+const UNCOMPARED_MS = { after: 60_000, until: 86_400_000 } as const;
+
+/**
+ * Returns a failing check for each kind of loss that a rollback of the chain has caused, and
+ * refreshes their metric. They are advisory, because the node must stay in service for the repair.
+ */
+export function finalityChecks(dependencies: FinalityDependencies): Check[] {
+  const { follower, charters, lost, clock, metrics } = dependencies;
+  const last = follower.rewinds.at(-1);
+  const ageMs = last === undefined ? 0 : clock.nowMs() - last.atMs;
+  const isUncompared =
+    ageMs >= UNCOMPARED_MS.after && ageMs < UNCOMPARED_MS.until && lost?.isCompared !== true;
+  // Without a rewind, an older charter only means that the endpoints lag.
+  const epoch = last === undefined ? null : charters.lostEpoch;
+  metrics.finalityLost.set({ kind: "result" }, lost?.count ?? 0);
+  metrics.finalityLost.set({ kind: "charter" }, Number(epoch !== null));
+  metrics.finalityLost.set({ kind: "unknown" }, Number(isUncompared));
+  const details = [
+    lost?.problem,
+    epoch !== null && `charter ${epoch} was final, but is no longer on the chain`,
+    isUncompared &&
+      `final blocks after block ${last?.sharedBlock ?? 0n} are no longer on the chain, and the node can't tell yet which results they held`,
+  ].filter((detail) => typeof detail === "string");
+  if (details.length === 0) return [];
+  return [{ name: "finality", ok: false, advisory: true, detail: details.join("; ") }];
+}

@@ -1,0 +1,22 @@
+import type { Rewind } from "@quorate/core/internal";
+import type { Hex } from "../chain.ts";
+
+/** A block that was final when the node read it. */
+export interface KnownBlock {
+  readonly number: bigint;
+  readonly hash: Hex;
+}
+
+/** What a node remembers of the chain that it follows. Both lists are short, and oldest first. */
+export interface ChainCursor {
+  readonly trail: readonly KnownBlock[];
+  readonly rewinds: readonly Rewind[];
+}
+
+/** Stores the cursor of the follower of the contract's records. */
+export interface CursorFile {
+  /** Both lists are empty in a new file. */
+  cursor(): ChainCursor;
+  /** Atomic. A crash may undo it. */
+  setCursor(cursor: ChainCursor): void;
+}
