@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
-import { ABORTED, audit, certifierFlags, evidenceId, LATER_RESULT, RESULT } from "./history.ts";
+import { CURRENT } from "../../../release/lib/releases.ts";
+import {
+  ABORTED,
+  audit,
+  auditAt,
+  certifierFlags,
+  evidenceId,
+  LATER_RESULT,
+  RESULT,
+} from "./history.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
 
 // What a user of the old release does, against whichever release runs.
@@ -107,7 +116,9 @@ const READING_COMMANDS = [["trustee", "list"], ["proposals"]];
 /** The old auditor, and the old commands that read stored data themselves. */
 export async function useOldReaders(drill: OldCluster): Promise<void> {
   const { old, nodes, path } = drill;
-  await audit(drill, old, "--since", path("ledger-copy"));
+  // The old `audit` sends no token, so it gets a copy of the private ledger.
+  await audit(drill, CURRENT, "--copy", path("later-ledger-copy"));
+  await auditAt(drill, old, path("later-ledger-copy"), "--since", path("ledger-copy"));
   const [trustees] = await Promise.all(
     READING_COMMANDS.map((words) => drill.cli(old, nodes[1]).run(...words)),
   );
