@@ -129,7 +129,7 @@ const GROUPS = {
     }),
   ],
   "Get help:": [
-    words(() => import("./shell/docs.ts"), { docs: "print a page of the manual" }),
+    words(() => import("./shell/docs/docs.ts"), { docs: "print a page of the manual" }),
     words(() => import("./shell/completion/completion.ts"), {
       completion: "print a script that completes this command in a shell",
     }),

@@ -24,7 +24,7 @@ import { namedConfig } from "../shell/find-tokens.ts";
 import { table } from "../shell/table.ts";
 import { readCharterFile, readSavedText } from "../shell/signed-files.ts";
 import type { Output } from "../shell/terminal.ts";
-import { charterServedAt, namedCharter } from "../shell/trusted-charters.ts";
+import { charterServedAt, namedCharter } from "./evidence/trusted-charters.ts";
 
 const EXIT_CODES = { PASS: 0, FAIL: 1, UNFINISHED: 2 } as const;
 const PROGRESS_MS = 2_000;

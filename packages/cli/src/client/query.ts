@@ -8,7 +8,7 @@ import { depositHint } from "./render/deposit-hint.ts";
 import { renderReceipts } from "./render/receipts.ts";
 import { isBlind, renderStatus } from "./render/status.ts";
 import { table } from "../shell/table.ts";
-import { paintGrade } from "../shell/grade.ts";
+import { paintGrade } from "./evidence/grade.ts";
 import { renderTransaction } from "./render/transaction.ts";
 import { healthFromNode } from "../shell/submitter-health.ts";
 import { sayMissing } from "./voting/vote.ts";

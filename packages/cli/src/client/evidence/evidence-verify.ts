@@ -13,7 +13,8 @@ import { argument, command, flag, repeated } from "../../shell/command.ts";
 import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
 import type { Style } from "../../shell/terminal.ts";
-import { localCharter, namedCharter } from "../../shell/trusted-charters.ts";
+import type { CommandContext } from "../../shell/context.ts";
+import { localCharter, namedCharter } from "./trusted-charters.ts";
 
 export type FileVerdict =
   | ({
@@ -72,9 +73,9 @@ export const verifyFiles = command({
   notes: `The charter inside a file may be forged, so a file is good only if you trust each of its charters.
 Without --charter, those are the charters of your configuration, or else of the local cluster.
 Exit code 0: every file is good, 1: one is not, 2: one needs --charter or a newer release.`,
-  run: async ({ files, charter, setFingerprint, cluster }, out) => {
+  run: async ({ files, charter, setFingerprint, cluster }, out, context) => {
     const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];
-    const own = named.length === 0 ? await ownCharters() : null;
+    const own = named.length === 0 ? await ownCharters(context) : null;
     const verdicts = files.map((file) =>
       own === null ? judgeFile(file, new Set(named)) : requireTrust(judgeFile(file, null), own),
     );
@@ -91,8 +92,8 @@ const isUnchecked = (verdict: FileVerdict): boolean =>
   !verdict.ok && (verdict.newer === true || verdict.untrusted === true);
 
 /** The fingerprints of the charters that the user's own process starts from, or has verified. */
-async function ownCharters(): Promise<ReadonlySet<string>> {
-  const first = namedCharter(process.env) ?? (await localCharter(process.env));
+async function ownCharters(context: CommandContext): Promise<ReadonlySet<string>> {
+  const first = namedCharter(process.env) ?? (await localCharter(process.env, context));
   if (first === null) return new Set();
   const { createCharterFile } = await import("@quorate/settings");
   const { charters } = await createCharterFile(first.chartersFile).load();

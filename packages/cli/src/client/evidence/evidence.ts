@@ -6,7 +6,7 @@ import { argument, command, flag, flagOr, group, toggle } from "../../shell/comm
 import { CliError, codeOf, exitCodeIf } from "../../shell/failure.ts";
 import { httpUrl, NODE, parsedBy, wholeNumber } from "../../shell/options.ts";
 import { fields, table } from "../../shell/table.ts";
-import { paintGrade } from "../../shell/grade.ts";
+import { paintGrade } from "./grade.ts";
 import { judgeBytes, sentenceOf, verifyFiles } from "./evidence-verify.ts";
 
 /** Page size of a request for the list of violations. */

@@ -34,13 +34,13 @@ import { DEVELOPMENT_CHAINS, finalityFrom } from "../../shell/chains.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
-import { endpointsFrom, OWN_ENDPOINT } from "../../shell/own-endpoints.ts";
+import { endpointsFrom, OWN_ENDPOINT } from "./own-endpoints.ts";
 import { givenHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
 import { boundsText, charterSummary } from "../../client/render/charter.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../../shell/unsafe-threshold.ts";
+import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "./unsafe-threshold.ts";
 import { readCard } from "../access/card-file.ts";
 import { chooseChain, forDevelopment, hasUsualFactory } from "./chain-choice.ts";
 import {

@@ -6,7 +6,7 @@ import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { openAuthority } from "@quorate/pki";
 import { withoutBrackets } from "@quorate/ports";
 import { replaceFile } from "@quorate/settings";
-import { isDue } from "../../doctor/certificates.ts";
+import { isDue } from "../../doctor/tls/certificates.ts";
 import { CliError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 import { type ClusterDirectory, updateConfig } from "./cluster-directory.ts";

@@ -8,7 +8,7 @@ import { rotatingSecurityOf } from "@quorate/settings/internal";
 import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
-import { checkCertificates } from "../../doctor/certificates.ts";
+import { checkCertificates } from "../../doctor/tls/certificates.ts";
 import { findMemberFaults } from "../../doctor/etcd-look.ts";
 import { saidBy, useScratch } from "../../testing/fixtures.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";

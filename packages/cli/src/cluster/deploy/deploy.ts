@@ -29,7 +29,7 @@ import {
   publicUrlsFrom,
   submitterUrlsOf,
 } from "./submitter.ts";
-import { SUBMITTER_AUTHORITY } from "./submitter-certificate.ts";
+import { SUBMITTER_AUTHORITY } from "../create/submitter-certificate.ts";
 import { checkTransport, ensureHttps } from "./submitter-tls.ts";
 
 const INPUTS = {

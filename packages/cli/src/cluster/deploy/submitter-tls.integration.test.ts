@@ -8,7 +8,7 @@ import { clusterFingerprint, loadClusterFile, parseClusterFile } from "@quorate/
 import { openAuthority } from "@quorate/pki";
 import { loadSettings, nodeSchema, submitterSchema } from "@quorate/settings";
 import { afterEach, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { checkSubmitterCertificate } from "../../doctor/submitter-certificate.ts";
+import { checkSubmitterCertificate } from "../../doctor/tls/submitter-certificate.ts";
 import {
   done,
   failure,

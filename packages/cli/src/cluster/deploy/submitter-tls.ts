@@ -7,21 +7,14 @@ import { existsSync } from "node:fs";
 import { chmod } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { openAuthority } from "@quorate/pki";
-import {
-  isLoopback,
-  PLAIN_HOSTS,
-  plainHostsOf,
-  plainTextRefusal,
-  withoutBrackets,
-} from "@quorate/ports";
+import { isLoopback, PLAIN_HOSTS, plainHostsOf, plainTextRefusal } from "@quorate/ports";
 import { replaceFile } from "@quorate/settings";
-import { certificatesIn } from "../../doctor/certificates.ts";
-import { COMMAND } from "../../shell/command-name.ts";
+import { certificatesIn } from "../../doctor/tls/certificates.ts";
 import { usageError } from "../../shell/failure.ts";
-import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readConfig, updateConfig } from "../create/cluster-directory.ts";
 import { isUsable } from "../create/etcd-credentials.ts";
+import { hostnameOf, isHttps, refusePlainUrl } from "../create/submitter-url.ts";
 import type { EtcdDeployment } from "./deployment.ts";
 import { outcomesOf, type Step } from "./step.ts";
 import {
@@ -41,7 +34,7 @@ import {
   SUBMITTER_AUTHORITY,
   SUBMITTER_CA_FILE,
   submitterPath,
-} from "./submitter-certificate.ts";
+} from "../create/submitter-certificate.ts";
 
 /** Monitoring on the submitter's machine reaches it under these names. */
 const LOCAL_HOSTS = ["localhost", "127.0.0.1", "::1"] as const;
@@ -98,25 +91,6 @@ function checkProxy(url: string, { host, port }: ListenAddress, out: Output): vo
   out.warn(
     `the submitter listens on port ${port} of ${host}, so nodes reach it at ${url} only through a proxy. If you have none, give --submitter-listen ${listenHost}:${portOf(url)}`,
   );
-}
-
-/**
- * For a command that publishes a URL of the submitter, but issues no certificate.
- * @throws CliError if the URL would expose the nodes' tokens, or the certificate does not cover it
- */
-export function checkSubmitterUrl(directory: string, url: string): void {
-  refusePlainUrl(url);
-  if (certificateKindOf(directory) !== "issued") return;
-  if (isHttps(url) && namesAll(directory, [hostnameOf(url)])) return;
-  throw usageError(
-    `the submitter's certificate is not for ${url}. First run: ${COMMAND} cluster deploy ${shellWord(directory)} --submitter-url URL`,
-  );
-}
-
-function refusePlainUrl(url: string): void {
-  const refusal = plainTextRefusal("the nodes' tokens", url, process.env);
-  if (refusal !== null)
-    throw usageError(`${refusal}. For an https:// URL, \`cluster deploy\` issues the certificate`);
 }
 
 /**
@@ -210,6 +184,4 @@ function isDirectHttps(url: string, { host, port }: ListenAddress): boolean {
   return isHttps(url) && !isLoopback(host) && portOf(url) === port && !hasPrefix;
 }
 
-const isHttps = (url: string): boolean => new URL(url).protocol === "https:";
 const portOf = (url: string): number => Number(new URL(url).port || (isHttps(url) ? 443 : 80));
-const hostnameOf = (url: string): string => withoutBrackets(new URL(url).hostname);

@@ -12,7 +12,7 @@ import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../access/card-file.ts";
 import { directoryOf, openClusterDirectory } from "../create/cluster-directory.ts";
-import { checkSubmitterUrl } from "../deploy/submitter-tls.ts";
+import { checkSubmitterUrl } from "../create/submitter-url.ts";
 import { grantAccess } from "./grant-access.ts";
 import {
   CLUSTER_FILE,

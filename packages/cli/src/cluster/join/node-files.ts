@@ -6,7 +6,7 @@ import type { ClusterFile, ClusterMember } from "@quorate/files/internal";
 import { listenAddressFor } from "@quorate/ports";
 import { type PlannedFile, secretFile } from "@quorate/provision";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
-import { SUBMITTER_CA_FILE } from "../deploy/submitter-certificate.ts";
+import { SUBMITTER_CA_FILE } from "../create/submitter-certificate.ts";
 import type { Credentials } from "./box.ts";
 import { SUBMITTER_TOKEN_FILE } from "./publish.ts";
 

@@ -21,7 +21,7 @@ import { readSavedText } from "../../shell/signed-files.ts";
 import { readCard } from "../access/card-file.ts";
 import { openClusterDirectory, readConfig } from "../create/cluster-directory.ts";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
-import { API_CA_FILE, certificateKindOf, submitterPath } from "../deploy/submitter-certificate.ts";
+import { API_CA_FILE, certificateKindOf, submitterPath } from "../create/submitter-certificate.ts";
 import { type Credentials, sealCredentials } from "./box.ts";
 
 export const CLUSTER_FILE = "cluster.json";

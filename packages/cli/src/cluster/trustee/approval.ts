@@ -32,7 +32,7 @@ import { CliError, must, usageError } from "../../shell/failure.ts";
 import { charterSummary, warningsOf } from "../../client/render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { jsonDocument, type Output } from "../../shell/terminal.ts";
-import { refuseUnsafeThreshold, type ThresholdChoice } from "../../shell/unsafe-threshold.ts";
+import { refuseUnsafeThreshold, type ThresholdChoice } from "../create/unsafe-threshold.ts";
 import { checkLogSize, checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
 import { warnOfLeavers } from "./leaving-guardians.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";

@@ -22,7 +22,7 @@ import { describeProgress, describeProposal, progressJson } from "./render-propo
 import { paintTrustee } from "../../client/render/status.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { refuseUnsafeThreshold } from "../../shell/unsafe-threshold.ts";
+import { refuseUnsafeThreshold } from "../create/unsafe-threshold.ts";
 import { type ApproveOptions, offerProposal, showProposal, signProposal } from "./approval.ts";
 import { warnOfGuards, warnOfLeavers } from "./leaving-guardians.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";

@@ -32,7 +32,7 @@ import {
   signerUrlWord,
 } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
-import { endpointsFrom, OWN_ENDPOINT } from "../../shell/own-endpoints.ts";
+import { endpointsFrom, OWN_ENDPOINT } from "../create/own-endpoints.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";

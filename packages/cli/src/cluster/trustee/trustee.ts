@@ -17,7 +17,7 @@ import { argument, command, flag, flagOr, group, repeated, toggle } from "../../
 import { durationIn } from "../../shell/duration-flags.ts";
 import { usageError } from "../../shell/failure.ts";
 import { anyNumber, httpUrls, parsedBy, RULES, rulesFrom } from "../../shell/options.ts";
-import { UNSAFE_THRESHOLD } from "../../shell/unsafe-threshold.ts";
+import { UNSAFE_THRESHOLD } from "../create/unsafe-threshold.ts";
 import { readCard } from "../access/card-file.ts";
 import { joinCluster } from "../join/join.ts";
 import { approveAction } from "./approval.ts";

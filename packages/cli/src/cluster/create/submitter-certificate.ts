@@ -5,9 +5,9 @@ import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { httpOrigin, withoutBrackets } from "@quorate/ports";
-import { certificatesIn } from "../../doctor/certificates.ts";
+import { certificatesIn } from "../../doctor/tls/certificates.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
-import { readConfig } from "../create/cluster-directory.ts";
+import { readConfig } from "./cluster-directory.ts";
 
 /**
  * The folder of the submitter's CA. It is not etcd's CA, so that no certificate of an etcd member

@@ -4,7 +4,7 @@ import { connect } from "node:tls";
 import { hostOf } from "@quorate/core";
 import { type ServerSecurity, tlsProblemOf } from "@quorate/ports";
 import { type NodeSettings, securityOf } from "@quorate/settings";
-import { check, type DoctorCheck, notChecked, probe } from "./check.ts";
+import { check, type DoctorCheck, notChecked, probe } from "../check.ts";
 
 /**
  * A certificate is due for renewal this long before it expires, which leaves time to distribute a

@@ -1,12 +1,12 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { INSTALLATION } from "@quorate/localcluster/apps";
-import { argument, command } from "./command.ts";
+import { argument, command } from "../command.ts";
 import { MOVED_PAGES, RENAMED_SECTIONS, SPLIT_PAGES } from "./docs-moved.ts";
-import { CliError, usageError } from "./failure.ts";
-import { table } from "./table.ts";
+import { CliError, usageError } from "../failure.ts";
+import { table } from "../table.ts";
 
-const ROOT = INSTALLATION ?? join(import.meta.dirname, "../../../..");
+const ROOT = INSTALLATION ?? join(import.meta.dirname, "../../../../..");
 const MANUAL = join(ROOT, "docs");
 /**
  * Matches a heading, or a whole code block so that a `#` line inside it is not taken for a heading.

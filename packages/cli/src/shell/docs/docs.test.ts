@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { done, failure, quorate } from "../testing/fixtures.ts";
+import { done, failure, quorate } from "../../testing/fixtures.ts";
 
 test("the manual's pages are listed, and found by each spelling", async () => {
   expect(await done("docs")).toMatch(/^start\/install +Install$/m);

@@ -1,4 +1,4 @@
-import type { Style } from "./terminal.ts";
+import type { Style } from "../../shell/terminal.ts";
 
 export const paintGrade = (grade: string, style: Style): string =>
   grade === "PROOF" ? style.bad(grade) : style.warn(grade);

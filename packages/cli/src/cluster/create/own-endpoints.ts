@@ -3,8 +3,8 @@
 import { hostOf } from "@quorate/core";
 import { lacksSecondProvider } from "@quorate/ports/internal";
 import type { Endpoints } from "@quorate/provision";
-import { toggle } from "./command.ts";
-import { usageError } from "./failure.ts";
+import { toggle } from "../../shell/command.ts";
+import { usageError } from "../../shell/failure.ts";
 
 export const OWN_ENDPOINT = toggle(
   "--own-endpoint",

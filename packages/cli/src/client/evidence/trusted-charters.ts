@@ -1,8 +1,9 @@
 import { dirname, join, resolve } from "node:path";
 import { type Bytes32, isRecord, parseBytes32 } from "@quorate/core";
 import { readJson } from "@quorate/files";
-import { clusterConfigs, kindIn, namedConfig, peekConfig, urlIn } from "./find-tokens.ts";
-import type { Env } from "./options.ts";
+import type { CommandContext } from "../../shell/context.ts";
+import { clusterConfigs, kindIn, namedConfig, peekConfig, urlIn } from "../../shell/find-tokens.ts";
+import type { Env } from "../../shell/options.ts";
 
 // Finds the charter that a user trusts without naming it. A configuration that merely lies in the
 // working directory never vouches for a file, because both may have come in one archive.
@@ -50,8 +51,10 @@ export function charterServedAt(url: string, env: Env): TrustedCharter | null {
 }
 
 /** The charter of the local cluster in QUORATE_CLUSTER_DIR, or of the one that `dev up` is running. */
-export async function localCharter(env: Env): Promise<TrustedCharter | null> {
-  const { findDevCluster } = await import("../local/dev/state.ts");
+export async function localCharter(
+  env: Env,
+  { findDevCluster }: CommandContext,
+): Promise<TrustedCharter | null> {
   const directory = env["QUORATE_CLUSTER_DIR"] ?? (await findDevCluster());
   if (directory === undefined) return null;
   const isInside = (file: string): boolean => dirname(dirname(file)) === join(directory, ".");

@@ -2,7 +2,7 @@ import { hasRpcHeaders } from "@quorate/chain-evm/internal";
 import { PLAIN_HOSTS, plainHostsOf } from "@quorate/ports";
 import { findExposures, type ProcessSettings, securityOf } from "@quorate/settings";
 import { findUnverifiedServers } from "@quorate/store-postgres/internal";
-import { check, type DoctorCheck } from "./check.ts";
+import { check, type DoctorCheck } from "../check.ts";
 
 const NAME = "plain text";
 

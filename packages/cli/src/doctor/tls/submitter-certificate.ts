@@ -1,7 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import { type NodeSettings, type SubmitterSettings, securityOf } from "@quorate/settings";
 import { certificatesIn, isDue, shownAt } from "./certificates.ts";
-import { type DoctorCheck, probe, verdicts } from "./check.ts";
+import { type DoctorCheck, probe, verdicts } from "../check.ts";
 
 const TIMEOUT_MS = 3_000;
 const RENEWAL =

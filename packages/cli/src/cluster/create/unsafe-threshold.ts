@@ -1,6 +1,6 @@
 import { type Committee, safeThreshold, thresholdDanger } from "@quorate/core";
-import { toggle } from "./command.ts";
-import { usageError } from "./failure.ts";
+import { toggle } from "../../shell/command.ts";
+import { usageError } from "../../shell/failure.ts";
 
 export const UNSAFE_THRESHOLD = toggle(
   "--unsafe-threshold",
