@@ -129,11 +129,14 @@ function watchNode(change: Change, signal: AbortSignal): void {
     void take<{ bans: Ban[] }>("/v1/bans", ({ bans }) => ({
       bans: bans.toSorted((a, b) => (a.bannedAt < b.bannedAt ? 1 : -1)),
     }));
-  const readTransactions = () =>
+  let listsPending = 0;
+  const readTransactions = (): void => {
+    listsPending++;
     void take<Pick<State, "transactions">>("/v1/transactions?limit=100", ({ transactions }) => ({
       transactions,
       hasTransactions: true,
-    }));
+    })).finally(() => listsPending--);
+  };
   let waiting: CommittedEvent[] = [];
   const end = follow({
     onState: (feed) => change(() => ({ feed })),
@@ -162,6 +165,8 @@ function watchNode(change: Change, signal: AbortSignal): void {
     })),
   );
   every(DRAW_INTERVAL_MS, signal, () => {
+    // A list that is on its way may be older than these events, and would overwrite them.
+    if (listsPending > 0) return;
     const events = waiting.splice(0);
     if (events.length === 0) return;
     if (events.some((e) => e.type === "ban" || e.type === "unban")) readBans();
