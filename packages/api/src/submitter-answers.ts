@@ -122,6 +122,18 @@ export const sender = z.object({
   frozen: z.object({ reason: text, since: time }).nullable(),
   liveNonces: z.array(decimal),
   gaps: z.array(decimal),
+  finalNonce: decimal
+    .nullable()
+    .optional()
+    .describe("The highest nonce that the database has as final."),
+  reopened: z
+    .object({
+      nonces: whole.describe("The number of nonces that wait to be mined again."),
+      results: whole.describe("The number of results that wait to be final again."),
+      txIds: z.array(txId).describe("The oldest of those results."),
+    })
+    .optional()
+    .describe("What was final, and was reopened because the chain has lost it."),
   counts,
   chain: z.object({
     latestNonce: decimal.nullable(),

@@ -239,7 +239,7 @@ export class SubmitterDelivery {
       while ((await claims.confirmOnce(options)) > 0);
     });
     const check = job("reading the account's nonce", async (options) => {
-      await refreshAccount(lease, shared, options);
+      await refreshAccount(lease, shared, options, (low) => sender.noteCount(low));
       sender.resume();
     });
     const count = job("counting submissions", (options) => this.#count(options));
@@ -256,8 +256,9 @@ export class SubmitterDelivery {
       exchange: store,
       isPresent: (peerId) => this.view.presence.has(peerId),
       onProgress: () => confirm.wake(),
+      onFrozen: () => check.wake(),
     });
-    const { claims, aborts, certifier, sender, expired } = this.#parts;
+    const { claims, aborts, certifier, sender, expired, lost } = this.#parts;
     const onListed = this.#takeOver(this.#parts);
     // List the open ids from the store, because the in-memory tally cache holds only the newest
     // ones. Later changes already reach the `claims` component, so none is missed. A background
@@ -286,6 +287,7 @@ export class SubmitterDelivery {
           claims,
           aborts,
           expired,
+          lost,
           certifier,
           sender,
           confirm,

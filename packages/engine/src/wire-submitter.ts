@@ -19,6 +19,10 @@ import {
   type SenderOptions,
   SubmissionSender,
 } from "./delivery/sending/submission-sender.ts";
+import { LostDeliveries } from "./submitter/lost-deliveries.ts";
+
+/** How often an idle submitter checks that its highest final block is still on the chain, in ms. */
+const IDLE_CHECK_MS = 60_000;
 
 export interface WiringOptions {
   readonly claims: ClaimsOptions;
@@ -44,7 +48,8 @@ export type SubmitterParts = ReturnType<typeof wireSubmitter>;
  *
  * `claims` and `aborts` verify the outcomes in etcd and store them in PostgreSQL. `certifier`
  * collects t trustees' signatures. `sender` takes a nonce, sends, and follows the transaction until
- * it is final. `expired` aborts the decided results whose charter has expired.
+ * it is final. `expired` aborts the decided results whose charter has expired. `lost` reopens
+ * the deliveries that the chain has lost.
  */
 export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: Dependencies) {
   const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });
@@ -64,13 +69,16 @@ export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: 
       certifier.wake();
     },
   });
-  const sender = new SubmissionSender(lease, options.sender, {
+  const lost = new LostDeliveries(lease, deps);
+  const sending = { ...options.sender, idleCheckMs: IDLE_CHECK_MS };
+  const sender = new SubmissionSender(lease, sending, {
     ...deps,
+    reopenLost: (reason, call) => lost.reopen(reason, call),
     onSent: () => certifier.noteSent(),
     onPaused: () => certifier.notePaused(),
     onUncertified: () => certifier.wake(),
     onUnrecorded: (waiting, final) => expired.noteUnrecorded(waiting, final),
   });
   const expired = new ExpiredClaims(deps);
-  return { claims, aborts, certifier, sender, expired };
+  return { claims, aborts, certifier, sender, expired, lost };
 }

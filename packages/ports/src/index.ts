@@ -105,6 +105,8 @@ export type {
   FencedOutcome,
   FinalizedItem,
   NewAttempt,
+  FinalNonce,
+  Loss,
   NewSubmission,
   Sender,
   SenderLease,

@@ -74,6 +74,8 @@ export interface Submission extends NewSubmission {
   readonly reason: string | null;
   /** Null until the submission is archived. */
   readonly archivedAtMs: number | null;
+  /** True from `reopen` until the result is final again. Such a result is never aborted. */
+  readonly isLost: boolean;
 }
 
 /** One submission with its nonces and their signed transactions, for an operator to inspect. */
@@ -200,6 +202,33 @@ export interface FinalizedItem {
   readonly txHash: Hex | null;
 }
 
+/** A nonce whose transaction was in a final block. */
+export interface FinalNonce {
+  readonly nonce: bigint;
+  /** A block at which the nonce was used. Null if none is stored. */
+  readonly blockNumber: bigint | null;
+}
+
+/** What was final, and is no longer on the chain. */
+export interface Loss {
+  /** Why the sender is frozen. */
+  readonly reason: string;
+  /** The lowest nonce that the chain has not used. Null if no nonce is lost. */
+  readonly fromNonce: bigint | null;
+  /** Results that the contract no longer holds. */
+  readonly txIds: readonly TxId[];
+}
+
+/** What `reopen` has reopened, and is not on the chain again yet. */
+export interface Reopened {
+  /** The number of nonces that wait to be mined again. */
+  readonly nonces: number;
+  /** The number of results that wait to be final again. */
+  readonly results: number;
+  /** The oldest of those results. */
+  readonly txIds: readonly TxId[];
+}
+
 /**
  * Durable state of the account that sends chain transactions: PostgreSQL in the submitter, SQLite
  * in a node. Every write that changes a nonce's state is one transaction that locks the sender's
@@ -300,9 +329,12 @@ export interface SenderStore {
   ): Promise<readonly bigint[]>;
   /**
    * The sender's nonces that are not final (RESERVED, SIGNED or INCLUDED), lowest first, each with
-   * its stored transactions.
+   * its stored transactions. Nonces that `reopen` has reopened are left out while the sender is
+   * frozen.
    */
   liveSlots(sender: Sender, options?: AbortOptions): Promise<readonly Slot[]>;
+  /** The sender's highest final nonce, or null if it has none. */
+  lastFinalNonce(sender: Sender, options?: AbortOptions): Promise<FinalNonce | null>;
   /**
    * Records that a signed transaction was broadcast. This is only informational, so losing the
    * write is harmless.
@@ -413,8 +445,8 @@ export interface SubmissionStore extends SenderStore {
   certificateOf(txId: TxId, options?: AbortOptions): Promise<Certificate | null>;
   /**
    * Permanently records these ids as aborted. They can no longer be queued, and QUEUED ones become
-   * ABORTED. An id that trustees have signed as a result is left unchanged. Call this before asking
-   * any trustee to sign the abort.
+   * ABORTED. An id that trustees have signed as a result, or that was once final, is left
+   * unchanged. Call this before asking any trustee to sign the abort.
    * @returns the ids that are now aborted, including those aborted by an earlier call
    */
   abort(
@@ -449,6 +481,16 @@ export interface SubmissionStore extends SenderStore {
     by: string,
     options?: AbortOptions,
   ): Promise<bigint | null>;
+  /**
+   * Freezes the sender, and in the same transaction reopens what the chain has lost, so that it is
+   * sent again after `unfreeze`. It is the only call that undoes a final state. Idempotent.
+   * - A final nonce becomes SIGNED and keeps its transactions, or RESERVED if it has none.
+   * - A FINALIZED result becomes ASSIGNED if its nonce is live, else CERTIFIED, or QUEUED if it has
+   *   no certificate. It is left unchanged if it is archived, or its certificate is pruned.
+   */
+  reopen(lease: SenderLease, loss: Loss, options?: AbortOptions): Promise<FencedOutcome>;
+  /** @param limit the maximum number of ids in the answer */
+  reopened(sender: Sender, limit: number, options?: AbortOptions): Promise<Reopened>;
   detail(txId: TxId, options?: AbortOptions): Promise<SubmissionDetail | null>;
   /** Finalized submissions whose etcd status has not been confirmed yet, oldest first. */
   unconfirmed(limit: number, options?: AbortOptions): Promise<readonly Submission[]>;

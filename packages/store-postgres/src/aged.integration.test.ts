@@ -118,6 +118,9 @@ async function submit(store, ids) {
   await store.certificateOf(ids[0]);
   for (const order of ["oldest", "newest"]) await store.list({ order, after: null, limit: 50 });
   await store.counts();
+  await store.lastFinalNonce(SENDER);
+  await store.reopen(lease, { reason: "why", fromNonce: nonce, txIds: ids });
+  expect(await store.reopened(SENDER, 5)).toMatchObject({ nonces: 1, results: 8 });
   await store.gaps(SENDER, nonce, 20);
   await store.isLeader(lease);
   await store.senderState(SENDER);

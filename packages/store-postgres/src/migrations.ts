@@ -23,6 +23,7 @@ const SCRIPTS: readonly string[] = [
  */
 const ADDITIONS: readonly string[] = [
   readFileSync(new URL("../../../sql/additions.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../sql/additions-2-reopening.sql", import.meta.url), "utf8"),
 ];
 
 export const ADDITIONS_VERSION: number = ADDITIONS.length;

@@ -8,6 +8,7 @@ import { nonceCalls } from "./submission/nonces.ts";
 import { operatorCalls } from "./submission/operator.ts";
 import { queueCalls } from "./submission/queue.ts";
 import { readCalls } from "./submission/read.ts";
+import { reopeningCalls } from "./submission/reopening.ts";
 import { senderCalls } from "./submission/sender.ts";
 
 /**
@@ -27,6 +28,7 @@ export function createSubmissionStore(pool: Pool): SubmissionStore {
     ...nonceCalls(db),
     ...finalityCalls(db),
     ...operatorCalls(db),
+    ...reopeningCalls(db),
     ...readCalls(db),
   };
 }

@@ -50,8 +50,8 @@ const PART_TIMEOUT_MS = 2_000;
  * large cluster would otherwise cost more queries than its results do.
  */
 const PROBLEMS_PAUSE_MS = 250;
-/** Maximum nonce gaps listed in an answer. */
-const GAPS_SHOWN_MAX = 20;
+/** Maximum nonce gaps, and maximum lost results, listed in an answer. */
+const SHOWN_MAX = 20;
 
 export interface SubmitterApiContext {
   readonly clusterId: string;
@@ -257,7 +257,8 @@ function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
   });
 }
 
-const submissionJson = ({ certificate: _certificate, ...shown }: Submission) => jsonOf(shown);
+const submissionJson = ({ certificate: _certificate, isLost: _isLost, ...shown }: Submission) =>
+  jsonOf(shown);
 
 function accountOf({ address, chain: { chainId, contractAddress }, service }: SubmitterApiContext) {
   return { chainId, address, contractAddress, leading: service.leading };
@@ -271,12 +272,15 @@ async function senderJson(context: SubmitterApiContext) {
   const { submissions, address } = context;
   const sender = { chainId: context.chain.chainId, address };
   const state = await submissions.senderState(sender, within());
+  // Read this before the chain's count, or a delivery in between would look like a lost nonce.
+  const lastFinal = await submissions.lastFinalNonce(sender, within());
   const [chain, counts] = await Promise.all([chainSide(context), submissions.counts(within())]);
   const live = state === null ? [] : await submissions.liveSlots(sender, within());
   const from = chain.latestNonce ?? live[0]?.nonce ?? state?.nextNonce ?? 0n;
-  const gaps = state === null ? [] : await submissions.gaps(sender, from, GAPS_SHOWN_MAX, within());
+  const gaps = state === null ? [] : await submissions.gaps(sender, from, SHOWN_MAX, within());
   const { leaderEpoch = null, nextNonce = null, frozen = null } = state ?? {};
   const nonces = { nextNonce, liveNonces: live.map(({ nonce }) => nonce), gaps };
+  const reopened = await submissions.reopened(sender, SHOWN_MAX, within());
   const known = state !== null;
   const view = jsonOf({
     ...accountOf(context),
@@ -284,6 +288,8 @@ async function senderJson(context: SubmitterApiContext) {
     leaderEpoch,
     frozen,
     ...nonces,
+    finalNonce: lastFinal?.nonce ?? null,
+    reopened,
     counts,
     chain,
   });

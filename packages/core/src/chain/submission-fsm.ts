@@ -52,6 +52,9 @@ export function carriesBatch(kind: AttemptKind): boolean {
  * - FINALIZED: the contract holds it at a final block, whoever delivered it. Terminal.
  * - ABORTED: its charter expired before t trustees signed it. Terminal.
  * - QUARANTINED: it stays here until an operator requeues it.
+ *
+ * These moves and those of a slot assume that final blocks stay. If the chain loses one, the
+ * store's `reopen` undoes final states, and freezes the sender.
  */
 export const SUBMISSION_MOVES: Readonly<Record<SubmissionState, readonly SubmissionState[]>> = {
   QUEUED: ["CERTIFIED", "FINALIZED", "ABORTED", "QUARANTINED"],

@@ -22,7 +22,7 @@ import {
 } from "./certifying/certifier.ts";
 import type { SubmitterUses } from "./uses.ts";
 import type { Options } from "../shared/uses.ts";
-import { leadAccount, refreshAccount } from "./sending/account.ts";
+import { type AccountDependencies, leadAccount, refreshAccount } from "./sending/account.ts";
 import { Finality } from "./sending/finality.ts";
 import { type SenderOptions, SubmissionSender } from "./sending/submission-sender.ts";
 import { type DeliveryMetrics, deliveryMetrics } from "./delivery-metrics.ts";
@@ -31,6 +31,7 @@ import { submitterMetrics } from "../shared/monitoring/metrics.ts";
 import { recoverOnce } from "../shared/util/verify-once.ts";
 import { DueResults } from "./due-results.ts";
 import { RequestedBatches } from "./requested-batches.ts";
+import { RollbackResponse, type Rollbacks } from "./rollback-response.ts";
 import { withSenderSpans } from "./submission-spans.ts";
 
 export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
@@ -63,6 +64,8 @@ export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   readonly onHead?: () => void;
   /** Whether the node waits for a block, so that `onHead` must not be late. */
   readonly awaitsHead?: () => boolean;
+  /** If omitted, the node notices only its own lost nonces, and delivers no lost result again. */
+  readonly rollbacks?: Rollbacks | undefined;
 }
 
 export interface NodeCourierDependencies
@@ -114,6 +117,9 @@ export class NodeCourier implements Courier {
   readonly #leastCost: LeastCost;
   /** Whether the sender's database is open, and sending is not suspended (frozen). */
   #isSending = false;
+  #isFrozen = false;
+  /** The time of the last rollback that the node knew at its start. */
+  #knownRollbackMs: number | null = null;
   /** Whether an endpoint answers and the account can pay for a delivery. */
   #canPay = false;
   #canSign = true;
@@ -142,6 +148,7 @@ export class NodeCourier implements Courier {
   async run(options: Options): Promise<void> {
     const { chain, outcomes, watchResult } = this.#deps;
     outcomes.noteAbility(this.#options.delivers);
+    this.#knownRollbackMs = this.#deps.rollbacks?.lastAtMs() ?? null;
     const onHead = (): void => {
       this.#onHead();
       this.#deps.onHead?.();
@@ -198,8 +205,7 @@ export class NodeCourier implements Courier {
       const account = { ...this.#deps, submissions, reported: { used: 0n }, isKeyShared: true };
       const lead = (call: Options): Promise<SenderLease> => leadAccount(payer, account, call);
       const lease = await untilDone("reading the account's nonce", lead, this.#deps, options);
-      const refresh = (call: Options): Promise<void> => refreshAccount(lease, account, call);
-      await this.#runParts(lease, submissions, refresh, options);
+      await this.#runParts(lease, submissions, account, options);
     } finally {
       this.#isSending = false;
       await submissions.close();
@@ -209,11 +215,11 @@ export class NodeCourier implements Courier {
   async #runParts(
     lease: SenderLease,
     submissions: OwnSenderStore,
-    refreshNonce: (call: Options) => Promise<void>,
+    payer: AccountDependencies,
     options: Options,
   ): Promise<void> {
     const { clusterId, delivers, batchMax, finality } = this.#options;
-    const { chain, outcomes, requests } = this.#deps;
+    const { chain, outcomes, requests, rollbacks } = this.#deps;
     const shared = {
       ...this.#deps,
       submissions,
@@ -233,11 +239,17 @@ export class NodeCourier implements Courier {
       onRecorded: (txIds) => sender.noteRecorded(txIds),
     });
     const wakeCertifier = (): void => certifier.wake();
-    const sender = new SubmissionSender(lease, this.#options, {
+    const sender: SubmissionSender = new SubmissionSender(lease, this.#options, {
       ...shared,
       finality: new Finality(finality, lease.address, chain),
       onUncertified: wakeCertifier,
+      onFrozen: () => {
+        account.wake();
+        review.wake();
+      },
     });
+    const refreshNonce = (call: Options): Promise<void> =>
+      refreshAccount(lease, payer, call, (low) => sender.noteCount(low));
     const onQueued = (txIds: readonly TxId[], readAtMs: number): void => {
       sender.noteQueued(txIds);
       certifier.noteLacking(txIds, readAtMs);
@@ -263,7 +275,15 @@ export class NodeCourier implements Courier {
     this.#onOutcome = () => turn.wake();
     this.#onHead = () => sender.noteHead();
     this.#isSenderIdle = () => sender.isIdle;
-    const paying = delivers ? [sender, account, review] : [];
+    const response =
+      rollbacks &&
+      new RollbackResponse(lease, this.#knownRollbackMs, {
+        ...shared,
+        rollbacks,
+        onRollback: () => sender.noteRollback("a final block is no longer on the chain"),
+        onOffered: () => turn.wake(),
+      });
+    const paying = delivers ? [sender, account, review, ...(response ? [response] : [])] : [];
     await runTogether([turn, certifier, ...paying], options).finally(() => exchange.withdraw());
   }
 
@@ -317,7 +337,7 @@ export class NodeCourier implements Courier {
     this.#canPay = isKnown && leastWei >= costWei;
     this.#reportAbility();
     if (!isKnown) return;
-    this.#deps.outcomes.noteAbility(this.#canPay && this.#canSign);
+    this.#deps.outcomes.noteAbility(this.#canPay && this.#canSign && !this.#isFrozen);
     const text = `the paying account holds ${leastWei} wei, which is too little for any transaction: fund ${signer.address}`;
     problems.set("balance", this.#canPay ? null : text);
   }
@@ -328,6 +348,9 @@ export class NodeCourier implements Courier {
 
   async #reviewStore(lease: SenderLease, store: OwnSenderStore, options: Options): Promise<void> {
     this.#isSending = (await store.senderState(lease, options))?.frozen === null;
+    this.#isFrozen = !this.#isSending;
+    // A frozen trustee takes the last turn, so that one whose sender was reset delivers at once.
+    if (this.#isFrozen) this.#deps.outcomes.noteAbility(false);
     this.#reportAbility();
     await this.#checkQuarantine(store, options);
     await store.prune(options);

@@ -24,6 +24,7 @@ import { BatchSize } from "../delivery/certifying/batch-size.ts";
 import { Finality } from "../delivery/sending/finality.ts";
 import { type SenderOptions, SubmissionSender } from "../delivery/sending/submission-sender.ts";
 import { submitterMetrics } from "../shared/monitoring/metrics.ts";
+import { LostDeliveries } from "../submitter/lost-deliveries.ts";
 import {
   ADDRESS,
   type DatabaseFault,
@@ -105,6 +106,7 @@ export class SenderWorld {
     this.problems = new ReadableProblems(this);
     const { chain, submissions, clock, logger, batchSize, cluster, problems } = this;
     const parts = { chain, signer, submissions, clock, logger, problems, batchSize };
+    const lost = new LostDeliveries(lease, parts);
     const sender = new SubmissionSender(
       lease,
       { ...OPTIONS, ...changes },
@@ -115,6 +117,7 @@ export class SenderWorld {
         clusterId: cluster.set.clusterId,
         charters: { counting: () => this.counting },
         recover: cluster.recover,
+        reopenLost: (reason, call) => lost.reopen(reason, call),
         onProgress: () => {},
         onUncertified: () => void this.certify(),
         onSent: () => void this.pace.push("sent"),
@@ -125,6 +128,7 @@ export class SenderWorld {
     this.#senders.push(sender);
     void this.certify();
     void sender.run(this).catch((error: unknown) => void this.ends.push(error));
+    void lost.run(this).catch(() => {});
     return lease;
   }
 

@@ -8,7 +8,15 @@ import {
   type SlotState,
 } from "@quorate/core";
 import { IS_LIVE } from "@quorate/files/journals";
-import type { Attempt, Hex, NewAttempt, SenderStore, Slot, TakeRequest } from "@quorate/ports";
+import type {
+  Attempt,
+  FinalNonce,
+  Hex,
+  NewAttempt,
+  SenderStore,
+  Slot,
+  TakeRequest,
+} from "@quorate/ports";
 import { refused, type SenderFile } from "./sender-file.ts";
 import type { MovingRow, SubmissionTable } from "./submission-table.ts";
 
@@ -73,6 +81,13 @@ export class SlotTable {
 
   live(): Slot[] {
     return this.#liveRows().map((row) => this.#slotOf(row));
+  }
+
+  lastFinal(): FinalNonce | null {
+    const sql = `SELECT nonce, block_number AS blockNumber FROM slot
+      WHERE account = ? AND NOT ${IS_LIVE} ORDER BY nonce DESC LIMIT 1`;
+    const [row] = this.#file.all<FinalNonce>(sql, this.#account);
+    return row === undefined ? null : { ...row };
   }
 
   countUnmined(): number {
@@ -160,6 +175,8 @@ export class SlotTable {
     const stranger = final.items.find(({ txId }) => !inBatch.has(txId));
     if (stranger) throw refused(`submission ${stranger.txId} is not in the batch of ${nonce}`);
     this.#move(slot, final.state);
+    const sql = `UPDATE slot SET block_number = coalesce(?, block_number) WHERE ${OF_SLOT}`;
+    this.#file.run(sql, final.blockNumber, this.#account, nonce);
     this.#settleResults(slot, final);
     this.#file.run(`DELETE FROM attempt WHERE ${OF_SLOT}`, this.#account, nonce);
   }

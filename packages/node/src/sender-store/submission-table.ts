@@ -270,5 +270,6 @@ export function submissionOf(row: SubmissionRow): Submission {
     reason: row.reason,
     confirmedAtMs: null,
     archivedAtMs: null,
+    isLost: false,
   };
 }

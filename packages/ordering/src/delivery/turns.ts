@@ -33,6 +33,8 @@ export class Turns implements OpenOutcomes {
   /** The results and aborts that await delivery, oldest first. */
   readonly #open = { results: new Map<TxId, Open>(), aborts: new Map<TxId, Open>() };
   readonly #added = { results: 0, aborts: 0 };
+  /** The results that the chain has lost. They stay open although this node has seen them final. */
+  #lost: ReadonlySet<TxId> = new Set();
   #restartedAtMs = Number.NEGATIVE_INFINITY;
   #unconfirmed = this.#open.results.keys();
 
@@ -66,6 +68,16 @@ export class Turns implements OpenOutcomes {
 
   removeResult(txId: TxId): void {
     this.#open.results.delete(txId);
+  }
+
+  setLost(txIds: readonly TxId[]): void {
+    const { tally } = this.#deps.store;
+    const hasVotes = (txId: TxId): boolean => tally.peek(txId).snapshot.votes.size > 0;
+    const lost = new Set(txIds.filter((txId) => this.#lost.has(txId) || hasVotes(txId)));
+    for (const txId of this.#lost.difference(lost))
+      if (tally.peek(txId).snapshot.status !== "SUBMITTED") this.removeResult(txId);
+    for (const txId of lost) this.add("results", txId);
+    this.#lost = lost;
   }
 
   dueResults(limit: number): readonly OpenResult[] {
@@ -142,7 +154,7 @@ export class Turns implements OpenOutcomes {
       const turnAtMs = Math.max(sinceMs, this.#restartedAtMs) + waitMs;
       if (due.length === limit || turnAtMs > nowMs) break;
       if (notBeforeMs > nowMs) continue;
-      if (this.#deps.isDone(txId)) this.#open[kind].delete(txId);
+      if (this.#deps.isDone(txId) && !this.#lost.has(txId)) this.#open[kind].delete(txId);
       else due.push(txId);
     }
     return due;

@@ -36,6 +36,11 @@ export interface OpenOutcomes {
   /** Stops offering these outcomes for delivery by this trustee, until the node restarts. */
   markHandled(txIds: readonly TxId[]): void;
   /**
+   * Offers these results for delivery again, although they were final, until a later call omits
+   * them. An archived id is ignored, because no trustee could sign it without its votes.
+   */
+  setLost(txIds: readonly TxId[]): void;
+  /**
    * Restarts the timers that decide when it is this trustee's turn to deliver, so that the trustees
    * don't all start at once after an outage.
    */

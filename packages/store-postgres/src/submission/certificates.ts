@@ -59,10 +59,11 @@ const INSERT_TOMBSTONES = `
   SELECT DISTINCT tx_id, NULL::numeric FROM unnest($1::text[]) AS tx_id ORDER BY tx_id
   ON CONFLICT (tx_id) DO NOTHING`;
 
+// A queued result with a `finalized_block` was once final, and is never aborted.
 const ABORT_QUEUED = `
   WITH aborting AS (
     SELECT tx_id FROM submission
-    WHERE tx_id = ANY ($1::text[]) AND state = 'QUEUED'
+    WHERE tx_id = ANY ($1::text[]) AND state = 'QUEUED' AND finalized_block IS NULL
     ORDER BY tx_id FOR UPDATE
   )
   UPDATE submission s SET state = 'ABORTED', reason = $2

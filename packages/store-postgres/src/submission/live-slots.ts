@@ -1,7 +1,7 @@
 import type { Slot, SubmissionStore } from "@quorate/ports";
 import { textOf } from "../row.ts";
 import { accountOf, type Calls } from "./calls.ts";
-import { slotsOf } from "./rows.ts";
+import { REOPENED, slotsOf } from "./rows.ts";
 
 // Lists the nonces that are not final. `version` is built from xmin, so it changes with every write
 // to the nonce's row, its certificate or its signed transactions. It includes the server's start
@@ -14,6 +14,8 @@ const LIVE_SLOTS = `
         WHERE a.chain_id = l.chain_id AND a.sender = l.sender AND a.nonce = l.nonce)) AS version
     FROM slot l
     WHERE l.chain_id = $1 AND l.sender = $2 AND l.state IN ('RESERVED', 'SIGNED', 'INCLUDED')
+      AND (l.reason IS DISTINCT FROM ${REOPENED}
+        OR NOT (SELECT frozen FROM sender WHERE chain_id = $1 AND address = $2))
   )
   SELECT l.version, l.sender, l.nonce, l.state, l.gas_limit, l.certificate,
     l.receipt_hash, l.block_number, l.block_hash,

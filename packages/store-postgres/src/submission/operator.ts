@@ -42,10 +42,8 @@ export function operatorCalls(db: Calls) {
     freeze: (sender, reason, options) =>
       db.transaction(options, async (tx) => {
         const row = await lockFrozen(tx, sender);
-        if (row === undefined || booleanOf(row, "frozen")) return row !== undefined;
-        await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
-        await tx.query(LOGGING, LOG, ["FREEZE", subjectOf(sender), null, reason]);
-        return true;
+        if (row !== undefined && !booleanOf(row, "frozen")) await freezeIn(tx, sender, reason);
+        return row !== undefined;
       }),
 
     unfreeze: (sender, by, options) =>
@@ -88,6 +86,12 @@ export function operatorCalls(db: Calls) {
         return "released";
       }),
   } satisfies Partial<SubmissionStore>;
+}
+
+/** Freezes a sender that the caller's transaction has locked, and that is not frozen yet. */
+export async function freezeIn(tx: Queries, sender: Sender, reason: string): Promise<void> {
+  await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
+  await tx.query(LOGGING, LOG, ["FREEZE", subjectOf(sender), null, reason]);
 }
 
 async function lockFrozen(tx: Queries, sender: Sender): Promise<Row | undefined> {

@@ -1,7 +1,7 @@
 import { SUBMISSION_MOVES } from "@quorate/core";
 import type { SubmissionStore } from "@quorate/ports";
 
-import { bigintOf } from "../row.ts";
+import { bigintOf, bigintOrNull } from "../row.ts";
 import { refused } from "../store-error.ts";
 import { accountOf, type Calls } from "./calls.ts";
 import { liveSlotReader } from "./live-slots.ts";
@@ -74,6 +74,11 @@ const GAPS = `
   )
   SELECT first, taken FROM ranges WHERE first < taken ORDER BY first LIMIT $4`;
 
+const LAST_FINAL_NONCE = `
+  SELECT nonce, block_number FROM slot
+  WHERE chain_id = $1 AND sender = $2 AND NOT slot_is_live(state)
+  ORDER BY nonce DESC LIMIT 1`;
+
 /** The store's read-only calls for submissions and slots. */
 export function readCalls(db: Calls) {
   const get: SubmissionStore["get"] = async (txId, options) => {
@@ -108,6 +113,13 @@ export function readCalls(db: Calls) {
     },
 
     liveSlots: liveSlotReader(db),
+
+    lastFinalNonce: async (sender, options) => {
+      const doing = "reading the last final nonce";
+      const [row] = await db.rows(options, doing, LAST_FINAL_NONCE, accountOf(sender));
+      if (row === undefined) return null;
+      return { nonce: bigintOf(row, "nonce"), blockNumber: bigintOrNull(row, "block_number") };
+    },
 
     gaps: async (sender, from, limit, options) => {
       const parameters = [...accountOf(sender), from, limit];

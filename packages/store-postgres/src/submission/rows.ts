@@ -19,6 +19,12 @@ import type {
 import type { Row } from "../row.ts";
 import * as col from "../row.ts";
 
+/** Whether the submission `s` was final, and has been reopened. It then keeps its former block. */
+export const IS_LOST = `(s.state <> 'FINALIZED' AND s.finalized_block IS NOT NULL)`;
+
+/** The `reason` of a reopened nonce, as an SQL literal. It is replaced when the nonce moves on. */
+export const REOPENED = `'its final block left the chain'`;
+
 /**
  * The columns to select for a submission `s` and its nonce's row `l`. Hash and block are the final
  * ones for a FINALIZED submission, and the provisional ones for an INCLUDED one.
@@ -28,7 +34,8 @@ export const SUBMISSION_COLUMNS = `
   s.certificate,
   CASE s.state WHEN 'FINALIZED' THEN s.finalized_tx WHEN 'INCLUDED' THEN l.receipt_hash END AS tx_hash,
   CASE s.state WHEN 'FINALIZED' THEN s.finalized_block WHEN 'INCLUDED' THEN l.block_number END AS block_number,
-  s.tries, s.queued_at, s.finalized_at, s.confirmed_at, s.reason, s.seq`;
+  s.tries, s.queued_at, s.finalized_at, s.confirmed_at, s.reason, s.seq,
+  ${IS_LOST} AS is_lost`;
 
 /**
  * Joins a submission `s` with its nonce's row. OFFSET keeps the planner from hashing the whole
@@ -70,6 +77,7 @@ export function submissionOf(row: Row): Submission {
     confirmedAtMs: col.orNull(col.timeMsOf)(row, "confirmed_at"),
     reason: col.textOrNull(row, "reason"),
     archivedAtMs: col.orNull(col.timeMsOf)(row, "archived_at"),
+    isLost: col.booleanOf(row, "is_lost"),
   };
 }
 

@@ -344,6 +344,15 @@ function inclusionLaws(): void {
 }
 
 function finalityLaws(): void {
+  test("the last final nonce is the highest, with its block", async () => {
+    for (const txId of [A, B, C]) await assigned(txId);
+    await include(5n);
+    expect(await store.lastFinalNonce(SENDER)).toBeNull();
+    await finalize(again(B), 1n);
+    await finalize(recorded(5n, A));
+    expect(await store.lastFinalNonce(SENDER)).toEqual({ nonce: 1n, blockNumber: 9n });
+  });
+
   test("what the nonce did not record goes again, with its certificate and at its place", async () => {
     const { items: batch } = await assigned(A, B, C);
     const later = await certify(D);

@@ -36,6 +36,7 @@ import {
   useWorld,
 } from "./submission-fixture.ts";
 import { senderStoreContract } from "./sender-store.contract.ts";
+import { reopeningLaws } from "./submission-reopening.contract.ts";
 
 const NEIGHBOUR = { ...SENDER, address: addressOf("b2") };
 const QUEUED = { kind: "queued" };
@@ -72,6 +73,7 @@ export function submissionStoreContract(
       beforeEach(async () => void (await lead()));
       describe("leadership and floor", leaderLaws);
       describe("queue", queueLaws);
+      describe("reopening", () => reopeningLaws(() => world));
       describe("a certificate", certificateLaws);
       describe("an aborted id", abortLaws);
       describe("settling and confirming", settlingLaws);

@@ -17,6 +17,7 @@ import type {
 } from "@quorate/ports";
 import { refused } from "../stand-in.ts";
 import {
+  isReopened,
   type OperatorLogEntry,
   type SenderRow,
   SubmissionTables,
@@ -99,6 +100,12 @@ export function createMemorySubmissionStore(
     });
   }
 
+  function freeze(sender: Sender, row: SenderRow, reason: string): void {
+    if (row.frozen !== null) return;
+    row.frozen = { reason, sinceMs: nowMs() };
+    log({ action: "FREEZE", subject: senderKey(sender), by: null, reason });
+  }
+
   /** The nonce that a request may take, or why there is none. */
   function nonceFor(lease: SenderLease, request: TakeRequest): bigint | TakeRefusal {
     const sender = held(lease);
@@ -146,10 +153,23 @@ export function createMemorySubmissionStore(
     freeze: (sender, reason, options) =>
       run("freeze", options, () => {
         const row = senderOf(sender);
-        if (row?.frozen !== null) return row !== undefined;
-        row.frozen = { reason, sinceMs: nowMs() };
-        log({ action: "FREEZE", subject: senderKey(sender), by: null, reason });
-        return true;
+        if (row !== undefined) freeze(sender, row, reason);
+        return row !== undefined;
+      }),
+    reopen: (lease, loss, options) =>
+      underLease("reopen", lease, options, (row) => {
+        freeze(lease, row, loss.reason);
+        tables.reopen(lease, loss);
+      }),
+    reopened: (sender, limit, options) =>
+      run("reopened", options, () => {
+        const lost = tables.inState(SUBMISSION_STATES, sender).filter(({ isLost }) => isLost);
+        const nonces = tables.liveSlots(sender).filter(isReopened).length;
+        return {
+          nonces,
+          results: lost.length,
+          txIds: lost.slice(0, limit).map(({ txId }) => txId),
+        };
       }),
     unfreeze: (sender, by, options) =>
       run("unfreeze", options, () => {
@@ -202,7 +222,7 @@ export function createMemorySubmissionStore(
         if (held(lease) === undefined) return { kind: "fenced" };
         for (const txId of txIds) {
           const row = submissions.get(txId);
-          if (row?.state === "QUEUED") tables.move(row, "ABORTED", reason);
+          if (row?.state === "QUEUED" && !row.isLost) tables.move(row, "ABORTED", reason);
           else if (tombstones.has(txId)) continue;
           else tombstones.set(txId, null);
           aborted.set(txId, { certificate: null });
@@ -250,7 +270,15 @@ export function createMemorySubmissionStore(
         return gaps;
       }),
     liveSlots: (sender, options) =>
-      run("liveSlots", options, () => tables.liveSlots(sender).map(slotOf)),
+      run("liveSlots", options, () => {
+        const isFrozen = senderOf(sender)?.frozen !== null;
+        return tables
+          .liveSlots(sender)
+          .filter((slot) => !isFrozen || !isReopened(slot))
+          .map(slotOf);
+      }),
+    lastFinalNonce: (sender, options) =>
+      run("lastFinalNonce", options, () => tables.lastFinal(sender)),
     noteSent: (hash, _outcome, options) =>
       run("noteSent", options, () => {
         const attempt = tables.attempts.get(hash);

@@ -15,7 +15,9 @@ import type {
   Attempt,
   CertifiedBatch,
   EnqueueOutcome,
+  FinalNonce,
   Hex,
+  Loss,
   NewAttempt,
   NewSubmission,
   Sender,
@@ -67,6 +69,11 @@ interface SlotRow extends Mutable<Omit<Slot, "attempts">> {
 }
 
 const GAPFILL_GAS_LIMIT = 21_000n;
+const REOPENED = "its final block left the chain";
+
+/** Whether the slot has not moved since it was reopened. */
+export const isReopened = ({ history }: SlotRow): boolean =>
+  history.at(-1)?.transition.reason === REOPENED;
 
 export const senderKey = ({ chainId, address }: Sender): string => `${chainId}/${address}`;
 
@@ -120,7 +127,7 @@ export class SubmissionTables {
 
   finalize(row: SubmissionRow, blockNumber: bigint | null, txHash: Hex | null): void {
     this.move(row, "FINALIZED");
-    Object.assign(row, { finalizedAtMs: this.#nowMs(), blockNumber, txHash });
+    Object.assign(row, { finalizedAtMs: this.#nowMs(), blockNumber, txHash, isLost: false });
   }
 
   enqueue(submissions: readonly NewSubmission[], sender: Sender): readonly EnqueueOutcome[] {
@@ -152,7 +159,8 @@ export class SubmissionTables {
     const unsent = { certificate: null, slot: null, txHash: null, blockNumber: null, tries: 0 };
     const open = { reason: null, finalizedAtMs: null, confirmedAtMs: null, archivedAtMs: null };
     const own = { seq: ++this.#sequence, queuedAtMs: this.#nowMs(), slots: new Set<SlotRow>() };
-    this.submissions.set(txId, { ...given, ...unsent, ...open, ...own, state: "QUEUED" });
+    const state = { state: "QUEUED", isLost: false } as const;
+    this.submissions.set(txId, { ...given, ...unsent, ...open, ...own, ...state });
     return { kind: "queued" } as const;
   }
 
@@ -273,6 +281,33 @@ export class SubmissionTables {
     }
   }
 
+  lastFinal(sender: Sender): FinalNonce | null {
+    let last: SlotRow | null = null;
+    for (const slot of this.senders.get(senderKey(sender))?.slots.values() ?? [])
+      if (!isLiveSlot(slot.state) && slot.nonce > (last?.nonce ?? -1n)) last = slot;
+    const blockNumber = last?.history.at(-1)?.transition.blockNumber ?? null;
+    return last && { nonce: last.nonce, blockNumber };
+  }
+
+  reopen(lease: SenderLease, { fromNonce, txIds }: Loss): void {
+    const { slots } = this.#sender(lease);
+    for (const slot of slots.values()) {
+      if (fromNonce === null || slot.nonce < fromNonce || isLiveSlot(slot.state)) continue;
+      this.#setSlot(slot, slot.attempts.length > 0 ? "SIGNED" : "RESERVED", lease, REOPENED, null);
+      slot.included = null;
+    }
+    for (const row of txIds.map((txId) => this.submissions.get(txId))) {
+      if (row?.state !== "FINALIZED" || row.chainId !== lease.chainId) continue;
+      const { slot } = row;
+      if (slot === null || slots.get(slot.nonce) !== slot || !isLiveSlot(slot.state))
+        row.slot = null;
+      const unassigned = row.certificate === null ? "QUEUED" : "CERTIFIED";
+      row.state = row.slot === null ? unassigned : "ASSIGNED";
+      const unpaid = { finalizedAtMs: null, confirmedAtMs: null, txHash: null, blockNumber: null };
+      Object.assign(row, { ...unpaid, isLost: true });
+    }
+  }
+
   #sender(lease: SenderLease): SenderRow {
     const row = this.senders.get(senderKey(lease));
     assert(row !== undefined, "a lease is checked before it is used");
@@ -304,13 +339,24 @@ export class SubmissionTables {
   #moveSlot(
     slot: SlotRow,
     to: SlotState,
-    { leaderEpoch }: SenderLease,
+    lease: SenderLease,
     reason: string,
     blockNumber: bigint | null = null,
   ): void {
+    const isAllowed = slot.history.length === 0 || slotMayMove(slot.state, to);
+    assert(isAllowed, `slot may not move from ${slot.state} to ${to}`);
+    this.#setSlot(slot, to, lease, reason, blockNumber);
+  }
+
+  #setSlot(
+    slot: SlotRow,
+    to: SlotState,
+    { leaderEpoch }: SenderLease,
+    reason: string,
+    blockNumber: bigint | null,
+  ): void {
     const { nonce, history } = slot;
     const from = history.length === 0 ? null : slot.state;
-    assert(from === null || slotMayMove(from, to), `slot may not move from ${from} to ${to}`);
     const transition = { nonce, from, to, leaderEpoch, blockNumber, reason, atMs: this.#nowMs() };
     history.push({ order: ++this.#sequence, transition });
     slot.state = to;

@@ -104,6 +104,7 @@ function gweiOf(wei: string): string {
 /** Describes the submitter's sending account: its nonces, and its submissions by state. */
 export function renderSender(sender: SenderView, style: Style): string {
   const { chain, frozen, counts } = sender;
+  const lost = describeReopened(sender);
   return fields([
     ["sender", `${style.bold(sender.address)} on chain ${sender.chainId}`],
     [
@@ -118,6 +119,7 @@ export function renderSender(sender: SenderView, style: Style): string {
         : style.warn(`unknown: ${chain.problem}`),
     ],
     ["not final", sender.liveNonces.length === 0 ? null : sender.liveNonces.join(", ")],
+    ["lost by the chain", lost && style.bad(lost)],
     ["gaps", sender.gaps.length === 0 ? null : style.bad(sender.gaps.join(", "))],
     [
       "submissions",
@@ -126,4 +128,13 @@ export function renderSender(sender: SenderView, style: Style): string {
         .join(", "),
     ],
   ]);
+}
+
+/** Names what the chain has lost and the sender has reopened. Null if there is nothing. */
+export function describeReopened({ reopened }: SenderView): string | null {
+  if (reopened === undefined || reopened.nonces + reopened.results === 0) return null;
+  const { nonces, results, txIds } = reopened;
+  const more = results > txIds.length ? ", …" : "";
+  const named = results === 0 ? "" : ` (${txIds.join(", ")}${more})`;
+  return `nonces: ${nonces}, results: ${results}${named}`;
 }

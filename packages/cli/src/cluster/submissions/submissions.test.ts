@@ -221,7 +221,18 @@ describe("submissions unfreeze", () => {
     expect(asked.map(({ line }) => line)).toEqual(["GET /v1/sender", "POST /v1/sender/unfreeze"]);
   });
 
+  it("names what the chain has lost, which is sent again without a further flag", async () => {
+    const reopened = { nonces: 1, results: 3, txIds: ["tx-1", "tx-2"] };
+    answers["GET /v1/sender"] = { ...SENDER, reopened };
+    answers["POST /v1/sender/unfreeze"] = { ...unfrozen, reopened };
+    const { code, stdout, stderr } = await submissions(unfreeze);
+    expect(code).toBe(0);
+    expect(stderr).toContain("sent again once unfrozen: nonces: 1, results: 3 (tx-1, tx-2, …)");
+    expect(stdout).toMatch(/^lost by the chain +nonces: 1/m);
+  });
+
   it.each([
+    ["lost nonces that are not reopened", { finalNonce: SENDER.chain.latestNonce }, "as final"],
     ["unknown transactions", { chain: { ...SENDER.chain, pendingNonce: "7" } }, "2 transactions"],
     ["gaps", { gaps: ["4"] }, "nonces 4"],
     ["quarantined ones", { counts: { ...SENDER.counts, QUARANTINED: 3 } }, "3 submissions"],

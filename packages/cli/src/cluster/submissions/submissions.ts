@@ -6,7 +6,12 @@ import { submitterClientFrom } from "../../shell/clients.ts";
 import { command, flag, flagOr, group, required, toggle } from "../../shell/command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../../shell/failure.ts";
 import { SUBMITTER, TX, wholeNumber } from "../../shell/options.ts";
-import { renderSender, renderSubmission, renderSubmissions } from "./render-submission.ts";
+import {
+  describeReopened,
+  renderSender,
+  renderSubmission,
+  renderSubmissions,
+} from "./render-submission.ts";
 import { healthLine, healthOf, unknownHealth } from "../../shell/submitter-health.ts";
 import { differencesOf } from "../../doctor/postgres/differences.ts";
 
@@ -130,6 +135,8 @@ const unfreeze = command({
       );
     const differences = differencesOf(before);
     out.note(`frozen since ${before.frozen.since}: ${before.frozen.reason}`);
+    const lost = describeReopened(before);
+    if (lost !== null) out.note(`lost by the chain, and sent again once unfrozen: ${lost}`);
     for (const difference of differences) out.note(`${out.style.warn("differs:")} ${difference}`);
     if (differences.length === 0)
       out.note("beyond that, nothing differs between the database and the chain");

@@ -7,14 +7,19 @@ export const unknownTransactions = (count: bigint): string =>
  * Lists the ways in which the database may differ from the chain, for an operator who is about to
  * unfreeze the sender.
  */
-export function differencesOf({ nextNonce, gaps, counts, chain }: SenderView): readonly string[] {
+export function differencesOf(sender: SenderView): readonly string[] {
+  const { nextNonce, finalNonce = null, gaps, counts, chain } = sender;
   const { latestNonce, pendingNonce, finalizedBlock } = chain;
   const unknown =
     nextNonce === null || pendingNonce === null ? 0n : BigInt(pendingNonce) - BigInt(nextNonce);
+  const hasLostNonces =
+    finalNonce !== null && latestNonce !== null && BigInt(latestNonce) <= BigInt(finalNonce);
   return [
     (latestNonce === null || finalizedBlock === null) &&
       "the chain could not be asked, so it was not compared with the database",
     unknown > 0n && unknownTransactions(unknown),
+    hasLostNonces &&
+      `the database has nonces up to ${finalNonce} as final, but the chain's next nonce is ${latestNonce}. Unless the endpoints lag, the leading submitter reopens them, and is frozen afterwards`,
     gaps.length > 0 &&
       `nothing was ever signed for nonces ${gaps.join(", ")}, and later ones wait behind them`,
     counts.QUARANTINED > 0 &&

@@ -50,11 +50,13 @@ export async function leadAccount(
 /**
  * Reports a freeze, and nonces that were used outside this database. Skips those nonces unless the
  * sender is frozen.
+ * @param onLowCount called with a transaction count that is below the next nonce
  */
 export async function refreshAccount(
   lease: SenderLease,
   deps: AccountDependencies,
   options: Options,
+  onLowCount?: (count: bigint) => void,
 ): Promise<void> {
   const { chain, submissions } = deps;
   const before = await readState(lease, deps, options);
@@ -62,7 +64,9 @@ export async function refreshAccount(
   // With a shared key, count pending transactions too. Reusing the nonce of a CLI command's
   // transaction would eventually replace it.
   const at = deps.isKeyShared ? "pending" : "latest";
-  if ((await chain.transactionCount(lease.address, at, options)) <= before.nextNonce) return;
+  const count = await chain.transactionCount(lease.address, at, options);
+  if (count < before.nextNonce) onLowCount?.(count);
+  if (count <= before.nextNonce) return;
   const used = await agreedCount(chain, lease.address, at, options);
   // This process may have assigned more nonces since the first read.
   const state = await readState(lease, deps, options);

@@ -1,6 +1,6 @@
 import { ChainError } from "@quorate/ports";
 import { beforeEach, describe, expect, test } from "vitest";
-import { ADDRESS, faultAt, FINALIZED, HOUR_MS, names, SEVEN, tx } from "../../testing/fixtures.ts";
+import { ADDRESS, faultAt, FINALIZED, HOUR_MS, SEVEN, tx } from "../../testing/fixtures.ts";
 import { SenderWorld } from "../../testing/sender-world.ts";
 import { Finality } from "./finality.ts";
 
@@ -50,34 +50,6 @@ describe("on a chain whose endpoints have no state of final blocks", () => {
       expect(world.chain.sent).toEqual([]);
     },
   );
-});
-
-describe("a final block that leaves the chain", () => {
-  const frozen = async () => (await world.submissions.senderState(world.sender))?.frozen?.reason;
-
-  beforeEach(async () => {
-    await world.start();
-    world.chain.mine(10);
-    await world.queue("a", ...names(7));
-    await world.expectPaid(3);
-  });
-
-  test.each([0, 1])("freezes the sender, though storing that fails %i times", async (failures) => {
-    let freezes = 0;
-    world.storeFault = (operation, when) => {
-      if (operation === "freeze" && when === "before" && freezes++ < failures) throw new Error();
-    };
-    world.chain.reorg(4);
-    await world.emptyHeads(5 + 3 * failures);
-    expect(freezes).toBeGreaterThan(failures);
-    expect(await frozen()).toContain("is no longer on the chain");
-  });
-
-  test("by the word of one lying endpoint freezes nothing", async () => {
-    world.chainFault = () => ({ disagree: true });
-    await world.heads(5);
-    expect(await frozen()).toBeUndefined();
-  });
 });
 
 describe("what a chain owes", () => {
@@ -152,21 +124,5 @@ describe("on a chain that the test writes", () => {
     ])
       used.push(await finality.usedNonces(await refresh(changes), {}));
     expect(used).toEqual([0n, 0n, 2n, 2n, 2n, 6n]);
-  });
-
-  test("the highest final block counts as lost after three checks in a row, until that is noted", async () => {
-    const { finality, refresh } = setUp();
-    const isBroken = async (changes) => (
-      await refresh(changes), (await finality.findBroken({})) !== null
-    );
-    const [forked, healed] = [
-      { final: 13n, forkedFrom: 12n },
-      { final: 11n, forkedFrom: 99n },
-    ];
-    for (const changes of [{}, { final: 12n }, forked, forked, healed, forked, forked])
-      expect(await isBroken(changes)).toBe(false);
-    expect([await isBroken(forked), await isBroken(forked)]).toEqual([true, true]);
-    finality.noteBroken();
-    expect(await isBroken(forked)).toBe(false);
   });
 });

@@ -6,11 +6,6 @@ import { RecentRecords, recentBlock } from "../../shared/contract/recent-records
 type Reads = Pick<Chain, "finalizedHead" | "blockAt" | "transactionCount" | "recordsOf">;
 
 /**
- * How many consecutive checks must find that a final block has left the chain before a reorg is
- * reported. A single check is not enough, because an endpoint may briefly be on a fork.
- */
-const LOOKS_TO_BELIEVE = 3;
-/**
  * Maximum remembered changes of the account's transaction count. There is at most one per block
  * that is not final yet, and no chain's finality lags by this many blocks.
  */
@@ -29,12 +24,6 @@ export class Finality {
   readonly #address: EvmAddress;
   readonly #chain: Reads;
   #block: BlockRef | null = null;
-  /**
-   * The highest block ever seen as final. `#misses` counts consecutive checks that found another
-   * block at its height.
-   */
-  #highest: BlockRef | null = null;
-  #misses = 0;
   readonly records: RecentRecords;
   /**
    * Each change of the account's nonce count, with the block at which it was seen, oldest first.
@@ -48,6 +37,10 @@ export class Finality {
     this.records = new RecentRecords(chain);
   }
 
+  get mode(): FinalityMode {
+    return this.#mode;
+  }
+
   /** The newest final block as of the last `refresh`. Null while the chain has none. */
   get block(): BlockRef | null {
     return this.#block;
@@ -57,36 +50,6 @@ export class Finality {
   async refresh(options: Options): Promise<BlockRef | null> {
     this.#block = await this.#chain.finalizedHead(this.#mode, { ...options, agreed: true });
     return this.#block;
-  }
-
-  /**
-   * Checks that the highest final block is still on the chain. A reorg deeper than the configured
-   * finality undoes confirmed results, which needs an operator. The break is reported on every call
-   * until `noteBroken`.
-   * @returns a description of the lost block, or null if finality holds
-   */
-  async findBroken(options: Options): Promise<string | null> {
-    const final = this.#block;
-    if (final === null) return null;
-    const last = this.#highest ?? final;
-    const agreed = { ...options, agreed: true };
-    const now = last.hash === final.hash ? final : await this.#chain.blockAt(last.number, agreed);
-    if (now === null || now.hash === last.hash) {
-      this.#misses = 0;
-      this.#highest = final.number > last.number ? final : last;
-      return null;
-    }
-    if (++this.#misses < LOOKS_TO_BELIEVE) return null;
-    return `block ${last.number} (${last.hash}) was considered final, but is no longer on the chain`;
-  }
-
-  /**
-   * Call once the reorg that `findBroken` reported is stored. Later checks then start from the
-   * chain's current state.
-   */
-  noteBroken(): void {
-    this.#misses = 0;
-    this.#highest = this.#block;
   }
 
   /**

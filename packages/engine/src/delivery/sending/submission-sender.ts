@@ -8,12 +8,21 @@ import type { BatchSize } from "../certifying/batch-size.ts";
 import { Broadcaster } from "./broadcaster.ts";
 import type { Finality } from "./finality.ts";
 import { Repricer, type RepricerOptions } from "./repricer.ts";
+import {
+  RollbackCheck,
+  type RollbackDependencies,
+  type RollbackOptions,
+} from "./rollback-check.ts";
 import { Settlement } from "./settlement.ts";
 import { type ReconcilerOptions, SlotReconciler } from "./slot-reconciler.ts";
 import { SlotSigning } from "./slot-signing.ts";
 import { StageClock } from "./stage-clock.ts";
 
-export interface SenderOptions extends BatchSenderOptions, RepricerOptions, ReconcilerOptions {
+export interface SenderOptions
+  extends BatchSenderOptions,
+    RepricerOptions,
+    ReconcilerOptions,
+    RollbackOptions {
   /** How often an unmined transaction is resent, in ms. */
   readonly resendMs: number;
 }
@@ -24,6 +33,8 @@ export interface SenderDependencies
   readonly submissions: SenderStore;
   readonly finality: Finality;
   readonly batchSize: BatchSize;
+  readonly reopenLost?: RollbackDependencies["reopenLost"];
+  readonly onFrozen?: RollbackDependencies["onFrozen"];
   /** Called when results may have become final. */
   readonly onProgress?: () => void;
   /** Called when a certificate was discarded, so its results need new signatures. */
@@ -60,9 +71,8 @@ export class SubmissionSender implements Running {
   readonly #jobs: Readonly<
     Record<"send" | "settle" | "follow" | "finality" | "resend" | "replace" | "fill", Job>
   >;
-  readonly #lease: SenderLease;
   readonly #deps: SenderDependencies;
-  readonly #unfreezeAdvice: string;
+  readonly #rollbacks: RollbackCheck;
   readonly #stages: StageClock;
   readonly #batches: BatchSender;
   readonly #reconciler: SlotReconciler;
@@ -78,10 +88,9 @@ export class SubmissionSender implements Running {
   constructor(lease: SenderLease, options: SenderOptions, dependencies: SenderDependencies) {
     const { chain, signer, clock } = dependencies;
     const nowMs = clock.monotonicMs();
-    this.#lease = lease;
-    this.#unfreezeAdvice = options.resetAdvice ?? "unfreeze with: quorate submissions unfreeze";
     this.#deps = dependencies;
     this.#seenMs = { head: nowMs, final: nowMs };
+    this.#rollbacks = new RollbackCheck(lease, options, dependencies);
     this.#stages = new StageClock(dependencies);
     const shared = {
       ...dependencies,
@@ -143,7 +152,7 @@ export class SubmissionSender implements Running {
 
   /** Runs until aborted. Rejects with FencedError when another process leads. */
   async run(options: Options): Promise<void> {
-    await runTogether(Object.values(this.#jobs), options);
+    await runTogether([...Object.values(this.#jobs), this.#rollbacks], options);
   }
 
   /** Whether no transaction waits to be mined or to become final. */
@@ -176,6 +185,16 @@ export class SubmissionSender implements Running {
     this.#jobs.send.wake();
   }
 
+  /** Call with a transaction count of the account that is below the next nonce. */
+  noteCount(count: bigint): void {
+    this.#rollbacks.noteCount(count);
+  }
+
+  /** Call when another part has established that the chain has lost a final block. */
+  noteRollback(text: string): void {
+    this.#rollbacks.noteRollback(text);
+  }
+
   noteHead(): void {
     this.#seenMs.head = this.#deps.clock.monotonicMs();
     this.#jobs.follow.wake();
@@ -183,7 +202,7 @@ export class SubmissionSender implements Running {
   }
 
   async #followFinality(options: Options): Promise<void> {
-    const { finality, submissions, logger } = this.#deps;
+    const { finality } = this.#deps;
     // Some chains make blocks only for transactions, so expect no progress while none waits.
     if (this.#reconciler.live === 0) return this.#judgeChain(null);
     const before = finality.block;
@@ -198,15 +217,7 @@ export class SubmissionSender implements Running {
     }
     this.#judgeChain({ final });
     if (final?.hash !== before?.hash) this.#jobs.follow.wake();
-    const broken = await finality.findBroken(options);
-    if (broken === null) return;
-    logger.error(
-      "finality was broken; the sender is frozen: the chain has replaced a block that was final, so nothing is sent until an operator resumes the sender",
-      { broken },
-    );
-    const reason = `${broken}: results that were confirmed may be gone; check the chain, and ${this.#unfreezeAdvice}`;
-    await submissions.freeze(this.#lease, reason, options);
-    finality.noteBroken();
+    this.#rollbacks.noteFinal();
   }
 
   #isLate(what: "head" | "final"): boolean {

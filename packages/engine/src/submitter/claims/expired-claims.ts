@@ -69,7 +69,9 @@ export class ExpiredClaims implements Running {
 
   async #expire(txId: TxId, options: Options): Promise<void> {
     const { store, submissions, config, charters, verify, metrics, logger } = this.#deps;
-    if ((await submissions.get(txId, options))?.state !== "QUEUED") return;
+    const submission = await submissions.get(txId, options);
+    // A result that was once final may have been acted on, so it is never aborted.
+    if (submission?.state !== "QUEUED" || submission.isLost) return;
     const read = await store.read(txId, options);
     const { snapshot } = read;
     const { claim } = snapshot;
