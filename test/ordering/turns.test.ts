@@ -142,6 +142,21 @@ test("turns begin anew when enough trustees have returned", async () => {
   expect(trustees.map(({ sent }) => sent)).toEqual([1, 0, 0, 0]);
 });
 
+test("a lost result is due again until it is back, unless its votes are archived", () => {
+  const peek = (txId) => ({
+    snapshot: { claim: 7n, status: "CONFIRMED", votes: new Map(txId === "lost" ? [[1, 1]] : []) },
+  });
+  const roster = { canDeliver: () => true };
+  const store = { tally: { charter: set, peek }, isOnline: () => true, roster };
+  const self = set.trustees[0].peerId;
+  const turns = new Turns({ self, clock: new SimClock(), store, isDone: () => true, turnMs: 1 });
+  const due = (lost) => (turns.setLost(lost), turns.dueResults(9).map(({ txId }) => txId));
+  expect(due(["lost", "archived"])).toEqual(["lost"]);
+  turns.markHandled(["lost"]);
+  expect([due(["lost"]), turns.isEmpty]).toEqual([[], false]);
+  expect([due([]), turns.isEmpty]).toEqual([[], true]);
+});
+
 test("an abort ends the wait for a result, though no change takes its claim back", () => {
   const store = { blocks: { notes: () => [] } };
   const deliverer = new Deliverer({ clock: new SimClock(), store });

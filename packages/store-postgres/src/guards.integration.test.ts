@@ -326,3 +326,26 @@ describe("view blockchain_submissions", () => {
     ]);
   });
 });
+
+describe("reopening", () => {
+  const ALLOW = "SET LOCAL quorate.reopening = 'on'";
+  const FINAL = `${submissionTo("FINALIZED")}, finalized_block = 5`;
+  const LOST = [FINAL, ALLOW, submissionTo("QUEUED")];
+
+  test("a final state is undone only in a transaction that says so", async () => {
+    for (const [final, open] of [
+      [slotTo("FINALIZED_OK"), slotTo("SIGNED")],
+      [FINAL, submissionTo("QUEUED")],
+    ]) {
+      expect(await refusalOf(final, open)).toBe("QU001");
+      expect(await refusalOf(final, ALLOW, open)).toBeNull();
+    }
+  });
+
+  test("a result that was final is never aborted, and keeps its mark and its value", async () => {
+    expect(await refusalOf(FINAL, ALLOW, submissionTo("ABORTED"))).toBe("QU001");
+    expect(await refusalOf(...LOST, submissionTo("ABORTED"))).toBe("QU001");
+    expect(await refusalOf(...LOST, "UPDATE submission SET finalized_block = NULL")).toBe("QU001");
+    expect(await refusalOf(FINAL, ALLOW, `${submissionTo("QUEUED")}, value = 8`)).toBe("QU002");
+  });
+});

@@ -40,3 +40,12 @@ test("it stays when trustees who had signed it sign it again within the hour", a
   await stage.pass(2 * HOUR_MS);
   expect(await stage.status("tx")).toBe("SUBMITTED");
 });
+
+test("it stays if it was final, and the chain has lost it", async () => {
+  const { stage } = await claimed(2);
+  const { submissions, lease } = stage;
+  await submissions.markAlreadyRecorded(lease, tx("tx"), 5n);
+  await submissions.reopen(lease, { reason: "a rollback", fromNonce: null, txIds: [tx("tx")] });
+  await stage.pass(2 * HOUR_MS);
+  expect([await stage.status("tx"), (await stage.row("tx"))?.state]).toEqual(["SUBMITTED", "QUEUED"]);
+});
