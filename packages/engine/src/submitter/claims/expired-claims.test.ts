@@ -47,5 +47,8 @@ test("it stays if it was final, and the chain has lost it", async () => {
   await submissions.markAlreadyRecorded(lease, tx("tx"), 5n);
   await submissions.reopen(lease, { reason: "a rollback", fromNonce: null, txIds: [tx("tx")] });
   await stage.pass(2 * HOUR_MS);
-  expect([await stage.status("tx"), (await stage.row("tx"))?.state]).toEqual(["SUBMITTED", "QUEUED"]);
+  expect([await stage.status("tx"), (await stage.row("tx"))?.state]).toEqual([
+    "SUBMITTED",
+    "QUEUED",
+  ]);
 });
