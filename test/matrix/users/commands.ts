@@ -20,7 +20,7 @@ export async function deposit(stage: Stage): Promise<void> {
     logs.some(({ topics }) => topics.includes(transactionHash)),
   );
   const ask = (hash: string) =>
-    quorate(stage, relayConfig(stage), "deposit", hash, "--attempts-max", "2");
+    quorate(stage, relayConfig(stage), "deposit", hash, "--attempts-max", "2", "--own-endpoint");
   expect(await ask(transactionHash)).toMatchObject({
     code: 0,
     logs: [{ stage: "paid", payment: { transactionHash: payment!.hash, final: true } }],

@@ -24,10 +24,12 @@ import {
   openChain,
   openSource,
   openSourceChain,
+  refuseSoleProviders,
   type RoutePlace,
   severalRoutesOf,
   SOURCE,
   transferIn,
+  TRUST,
 } from "./route-access.ts";
 import { hashOf } from "./words.ts";
 
@@ -77,6 +79,7 @@ const deposit = command({
     ),
     ...GUARD,
     ...SOURCE,
+    ...TRUST,
     attemptsMax: flagOr(
       1_000,
       "--attempts-max <count>",
@@ -97,8 +100,8 @@ const deposit = command({
   },
   examples: [
     "quorate deposit 0x5e1f… --config relay.json",
-    "quorate deposit 0x5e1f… --guard 0x… --rpc https://… --source-rpc https://…",
-    "quorate deposit 0x5e1f… --config observer.json --rpc https://… --wait",
+    "quorate deposit 0x5e1f… --guard 0x… --rpc URL,URL --source-rpc URL,URL",
+    "quorate deposit 0x5e1f… --config observer.json --rpc URL,URL --wait",
     "quorate deposit 0x5e1f… --json | jq -r '.logs[].stage'",
   ],
   notes: `It reads only the two chains, and needs no node, token or key.
@@ -110,9 +113,12 @@ A log that the owner has settled has the stage paid in JSON, with "settlement" i
 A message that an adapter has attested has the stage paid in JSON, and "delivery" says whether it has arrived.
 Exit code 0: each log is paid, attested or has a final settlement, 1: one is not, or the chains can't be read.`,
   run: async ({ hash, attemptsMax, wait, needsDelivery = false, timeout, ...given }, out) => {
-    const lookUps = (severalRoutesOf(given) ?? [given.route]).map(async (route) =>
-      openLookUp(await findRoute({ ...given, route }), attemptsMax),
-    );
+    const lookUps = (severalRoutesOf(given) ?? [given.route]).map(async (route) => {
+      const place = await findRoute({ ...given, route });
+      const { destination } = place;
+      refuseSoleProviders({ route: place, destination }, "invent or hide a payment", given);
+      return openLookUp(place, attemptsMax);
+    });
     await Promise.allSettled(lookUps);
     const found = await interruptible(
       (name) => new CliError(`stopped by ${name}`),

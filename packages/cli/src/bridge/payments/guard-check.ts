@@ -17,17 +17,19 @@ import {
   type GuardAccess,
   openGuard,
   openSourceOf,
+  refuseSoleProviders,
   SOURCE,
+  TRUST,
   warnOfStalls,
 } from "./route-access.ts";
 import { assetOf, timeOf } from "./words.ts";
 
 export const check = command({
   about: "compare the guard's payments and open holds with the source chain",
-  inputs: { ...GUARD, ...SOURCE, fromBlock: FROM_BLOCK },
+  inputs: { ...GUARD, ...SOURCE, ...TRUST, fromBlock: FROM_BLOCK },
   examples: [
     "quorate guard check --config observer.json --from-block 21000000",
-    "quorate guard check --guard 0x… --rpc https://… --source-rpc https://…",
+    "quorate guard check --guard 0x… --rpc URL,URL --source-rpc URL,URL",
   ],
   notes: `It reads one receipt for each payment, so give --from-block on an old guard.
 docs/bridge/theft.md explains the verdicts. Those of a theft that is over are listed apart: in JSON "isOld".
@@ -35,7 +37,9 @@ Exit code 0: all are true or old, 1: one is not, can't be verified, still displa
 or may be hidden by the endpoints.`,
   run: ({ fromBlock, ...given }, out) =>
     forEachRoute(given, out, async (one, own) => {
-      const found = await runComparison(await openGuard(one), { fromBlock }, own);
+      const access = await openGuard(one);
+      refuseSoleProviders(access, "hide a theft", one);
+      const found = await runComparison(access, { fromBlock }, own);
       own.answer(jsonOf(found), renderCheck(found, own));
       return isClean(found);
     }),

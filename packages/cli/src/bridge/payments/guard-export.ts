@@ -36,8 +36,10 @@ import {
   openGuard,
   openSourceChain,
   openSourceOf,
+  refuseSoleProviders,
   type RoutePlace,
   SOURCE,
+  TRUST,
   warnOfStalls,
 } from "./route-access.ts";
 
@@ -50,6 +52,7 @@ const APPROVAL_GUARD_COLUMNS = [...COLUMNS, "settled"];
 const INPUTS = {
   ...GUARD,
   ...SOURCE,
+  ...TRUST,
   format: choice("--format <format>", "the default is csv", ["csv", "jsonl"]),
   hasNumbers: toggle(
     "--numbers",
@@ -87,7 +90,7 @@ export const exportDeposits = command({
     "quorate guard export --config relay.json > deposits.csv",
     "quorate guard export --from-date 2027-03-01 --to-date 2027-03-31 --numbers > march.csv",
     "quorate guard export --after 21000418:38120560:5d41402abc4b > later.csv",
-    "quorate guard export --guard 0x… --rpc https://… --source-rpc https://… --format jsonl",
+    "quorate guard export --guard 0x… --rpc URL,URL --source-rpc URL,URL --format jsonl",
   ],
   notes: `It reads only the two chains. A deposit's state is paid, held, displaced or unpaid.
 Totals and the cursor for --after go to stderr, or into the JSON document. Exports that follow the cursor
@@ -105,6 +108,7 @@ async function run(given: Given, out: Output): Promise<void> {
   refuseContradictions(given, out);
   const { after } = given;
   const access = await openGuard(given);
+  refuseSoleProviders(access, "invent or hide a payment", given);
   const { source, place } = openSourceOf(access, "filtered");
   await warnOfStalls(access, out);
   if (after !== undefined) await verifyCursor(after, access);

@@ -15,3 +15,9 @@ test("two providers do, and so do the chain nodes that a watch trusts", () => {
   expect(checking({ rpcUrls: TWO }, { rpcUrls: TWO })).not.toThrow();
   expect(checking({ rpcUrls: SOLE, quorum: 1 }, { rpcUrls: SOLE, watchQuorum: 1 })).not.toThrow();
 });
+
+test("a report trusts a sole provider only with --own-endpoint, which its refusal names", () => {
+  const place = { route: { source: { rpcUrls: SOLE } }, destination: { rpcUrls: SOLE } };
+  expect(() => refuseSoleProviders(place, "hide a theft", {})).toThrow("add --own-endpoint");
+  expect(() => refuseSoleProviders(place, "hide a theft", { ownEndpoint: true })).not.toThrow();
+});

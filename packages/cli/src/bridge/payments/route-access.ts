@@ -32,7 +32,7 @@ import {
   type ObserverSettings,
 } from "@quorate/settings";
 import { loadRoutes, relaySchema, type WatchSettings } from "@quorate/settings/internal";
-import { flag, type ValuesOf } from "../../shell/command.ts";
+import { flag, toggle, type ValuesOf } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { findConfigFile, isBridgeFile, peekConfig } from "../../shell/find-tokens.ts";
 import { httpUrls, parsedBy } from "../../shell/options.ts";
@@ -68,6 +68,14 @@ export const SOURCE = {
     "--source-rpc <urls>",
     "endpoints of the source chain, separated by commas; more than half must agree",
     httpUrls,
+  ),
+};
+
+/** For a command that only reports. One that prepares an owner's call has no such flag. */
+export const TRUST = {
+  ownEndpoint: toggle(
+    "--own-endpoint",
+    "trust a sole provider of either chain, because it is a chain node that you run",
   ),
 };
 
@@ -380,12 +388,19 @@ function routeOfViews(
 /**
  * Refuses endpoints of which one provider on another machine would decide alone.
  * @param danger what that provider could do, such as "hide a theft"
+ * @param trust the values of `TRUST`, if the command has that flag
  * @throws CliError
  */
-export function refuseSoleProviders({ route, destination }: GuardAccess, danger: string): void {
+export function refuseSoleProviders(
+  { route, destination }: Place,
+  danger: string,
+  trust?: ValuesOf<typeof TRUST>,
+): void {
+  if (trust?.ownEndpoint) return;
+  const optOut = trust ? ". If it is a chain node that you run, add --own-endpoint" : "";
   const refuse = (chain: string, option: string): never => {
     throw new CliError(
-      `a sole provider of ${chain} could ${danger}: give ${option} the URLs of two or more providers`,
+      `a sole provider of ${chain} could ${danger}: give ${option} the URLs of two or more providers${optOut}`,
     );
   };
   if (route !== null && lacksSecondProvider(route.source.rpcUrls, route.source.quorum))
