@@ -117,7 +117,7 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...sqlite("votes.journal.spent", `${NODE}/votes.journal.spent`, "the index of spent keys"),
     versions: { "0.2.0": 2 },
-    note: ADDITIONS,
+    note: `${ADDITIONS}, among them its [checksums](#checksums)`,
   },
   {
     ...sqlite("blocks/sender.db", `${LOG_NODE}/blocks/sender.db`, "the sender's file", "sender.db"),
@@ -148,7 +148,7 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...sqlite("votes.journal.feed", "made/votes.journal.feed", "the outcome feed"),
     versions: { "0.6.0": 1 },
-    note: "Older releases ignore it. The node votes on if it can't open this file",
+    note: `Older releases ignore it. The node votes on if it can't open this file. ${ADDITIONS}, among them its [checksums](#checksums)`,
     write: writeFeedFile,
   },
   {

@@ -18,4 +18,5 @@ export {
   spentIndexPathOf,
   verifyDatabase,
 } from "./journals/databases.ts";
+export { SpentTable } from "./journals/spent-table.ts";
 export { VOTE_JOURNAL } from "./journals/vote-journal.ts";

@@ -17,6 +17,7 @@ export function memorySpentIndex(): SpentIndex {
       for (const { key, value } of keys) if (!values.has(key)) values.set(key, value);
       covered = coverage ?? covered;
     },
+    addChecksums: () => false,
     hasSeenRetirement: () => hasSeenRetirement,
     noteRetirement: () => {
       hasSeenRetirement = true;

@@ -1,6 +1,8 @@
 import { existsSync } from "node:fs";
 import { SqliteFileError, type SqliteFormat, verifySqlite } from "@quorate/sqlite";
+import { hasTable } from "./array-query.ts";
 import { HOLE_TABLE } from "./holes.ts";
+import { SPENT_CHECKSUM_TABLES, SpentTable } from "./spent-table.ts";
 
 const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
 
@@ -29,7 +31,11 @@ export const SPENT_INDEX: SqliteFormat = {
        suspected_at_ms INTEGER
      );`,
     HOLE_TABLE,
+    SPENT_CHECKSUM_TABLES,
   ],
+  verifyRows: (database) => {
+    if (hasTable(database, "bucket")) new SpentTable(database).verifyAll();
+  },
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
 };
 

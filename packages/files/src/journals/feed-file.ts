@@ -2,17 +2,19 @@ import { randomInt } from "node:crypto";
 import { appendFileSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
-import {
-  type AbortReason,
-  assert,
-  NewerFormatError,
-  parseTxId,
-  parseWideValue,
-  unwrap,
-} from "@quorate/core";
+import { crc32 } from "node:zlib";
+import { assert, NewerFormatError, parseTxId, parseWideValue, unwrap } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
-import type { FeedEntry, FeedFile, FeedRewind, FinalRecord } from "@quorate/ports/internal";
-import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { FeedFile, FeedRewind, FinalRecord } from "@quorate/ports/internal";
+import {
+  atomically,
+  corruption,
+  openSqlite,
+  SqliteFileError,
+  type SqliteFormat,
+} from "@quorate/sqlite";
+import { hasTable } from "./array-query.ts";
+import { ENTRY_CHECKSUM_TABLES, FeedEntries, KEY_PREFIX } from "./feed-entries.ts";
 import { HOLE_TABLE, holesBelow, unbrokenFrom, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
 
@@ -21,8 +23,12 @@ const REBUILD =
 
 export const feedPathOf = (journalFile: string): string => `${journalFile}.feed`;
 
-/** Keys are hashes, so an index of their first bytes finds them as well, at a third of the size. */
-const KEY_PREFIX = "substr(key, 1, 6)";
+/** Unnamed records become entries, so damage to one would otherwise get a valid checksum. */
+const UNNAMED_CHECKSUM_TABLE = `
+  CREATE TABLE unnamed_checksum (number INTEGER PRIMARY KEY, crc INTEGER NOT NULL);
+  CREATE TRIGGER named AFTER DELETE ON unnamed
+    BEGIN DELETE FROM unnamed_checksum WHERE number = old.number; END;`;
+const UNNAMED = "SELECT * FROM unnamed LEFT JOIN unnamed_checksum USING (number)";
 
 export const FEED_FILE: SqliteFormat = {
   name: "the outcome feed",
@@ -77,9 +83,17 @@ export const FEED_FILE: SqliteFormat = {
        at_ms INTEGER NOT NULL,
        after TEXT NOT NULL
      );`,
+    ENTRY_CHECKSUM_TABLES + UNNAMED_CHECKSUM_TABLE,
   ],
+  verifyRows,
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
 };
+
+interface OpenFile {
+  readonly database: DatabaseSync;
+  readonly entries: FeedEntries;
+  readonly log: FileHandle;
+}
 
 type Row = Record<string, unknown>;
 
@@ -90,10 +104,10 @@ const hexOf = (bytes: unknown): Hex => `0x${Buffer.from(bytes as Uint8Array).toS
 
 /** Stores a node's outcome feed in an SQLite file, which only that node can open while it runs. */
 export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFile {
-  let file: { readonly database: DatabaseSync; readonly log: FileHandle } | null = null;
+  let file: OpenFile | null = null;
   const statements = new Map<string, StatementSync>();
 
-  const opened = (): NonNullable<typeof file> => {
+  const opened = (): OpenFile => {
     assert(file !== null, "the outcome feed is open");
     return file;
   };
@@ -102,18 +116,26 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
   const named = (cause: unknown): SqliteFileError =>
     cause instanceof SqliteFileError ? cause : new SqliteFileError(path, FEED_FILE, cause);
 
-  const query = (sql: string, ...values: SQLInputValue[]): Row[] => {
+  const naming = <T>(work: () => T): T => {
     try {
-      let statement = statements.get(sql);
-      if (statement === undefined) {
-        statement = opened().database.prepare(sql);
-        statements.set(sql, statement);
-      }
-      return statement.all(...values);
+      return work();
     } catch (cause) {
       throw named(cause);
     }
   };
+
+  const query = (sql: string, ...values: SQLInputValue[]): Row[] =>
+    naming(() => {
+      const statement = statements.get(sql) ?? opened().database.prepare(sql);
+      statements.set(sql, statement);
+      return statement.all(...values);
+    });
+
+  const withEntries = <T>(work: (entries: FeedEntries) => T): T =>
+    naming(() => work(opened().entries));
+
+  const unnamed = (condition: string, ...values: SQLInputValue[]): FinalRecord[] =>
+    naming(() => query(`${UNNAMED} WHERE ${condition}`, ...values).map(recordOf));
 
   const numberIn = (sql: string, ...values: SQLInputValue[]): number | undefined =>
     (query(sql, ...values)[0]?.["n"] as number | null | undefined) ?? undefined;
@@ -124,13 +146,7 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
         throw cause instanceof NewerFormatError ? cause : named(cause);
       });
     },
-    transact: (writes) => {
-      try {
-        atomically(opened().database, writes);
-      } catch (cause) {
-        throw named(cause);
-      }
-    },
+    transact: (writes) => naming(() => atomically(opened().database, writes)),
     // `synchronous = FULL` would make SQLite sync on the event loop, where votes would wait for it.
     sync: () =>
       opened()
@@ -146,37 +162,16 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
       await closing?.log.close();
     },
 
-    size: () => numberIn("SELECT max(position) AS n FROM entry") ?? 0,
+    size: () => withEntries((entries) => entries.size()),
     stampAt: (position) =>
       position === 0
         ? numberIn("SELECT stamp AS n FROM feed")
-        : numberIn("SELECT stamp AS n FROM entry WHERE position = ?", position),
-    entries: (after, through) => {
-      const sql = "SELECT * FROM entry WHERE position > ? AND position <= ? ORDER BY position";
-      return query(sql, after, through).map(entryOf);
-    },
-    entriesOf: (key) => {
-      const sql = `SELECT * FROM entry WHERE ${KEY_PREFIX} = substr(?1, 1, 6) AND key = ?1`;
-      return query(sql, bytesOf(key)).map(entryOf);
-    },
-    forgedSince: (timeMs) =>
-      query("SELECT * FROM entry WHERE forged_at_ms > ? ORDER BY forged_at_ms", timeMs).map(
-        entryOf,
-      ),
-    append: (outcome) =>
-      void query(
-        "INSERT INTO entry VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-        newStamp(),
-        outcome.kind,
-        bytesOf(outcome.key),
-        outcome.txId,
-        outcome.value?.toString() ?? null,
-        outcome.block,
-        outcome.txHash && bytesOf(outcome.txHash),
-        outcome.reason,
-        Number(outcome.singleEndpoint),
-        outcome.forgedAtMs,
-      ),
+        : withEntries((entries) => entries.between(position - 1, position))[0]?.stamp,
+    entries: (after, through) => withEntries((entries) => entries.between(after, through)),
+    entriesOf: (key) => withEntries((entries) => entries.withKey(key)),
+    forgedSince: (timeMs) => withEntries((entries) => entries.forgedSince(timeMs)),
+    append: (outcome) => withEntries((entries) => entries.append(outcome, newStamp())),
+    addChecksums: () => withEntries((entries) => entries.addChecksums()),
 
     coverage: () => {
       const [row] = query("SELECT * FROM feed WHERE through_block IS NOT NULL");
@@ -216,14 +211,11 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
     rewind: () => query("SELECT * FROM rewind").map(rewindOf)[0] ?? null,
     setRewind: ({ atMs, afterBlock, position, heldAt }) =>
       void query("REPLACE INTO rewind VALUES (1, ?, ?, ?, ?)", atMs, afterBlock, position, heldAt),
-    resultsAbove: (block, after, through) => {
-      const sql =
-        "SELECT * FROM entry WHERE position > ? AND position <= ? AND (block > ? OR block IS NULL)";
-      return query(sql, after, through, block)
-        .map(entryOf)
-        .flatMap(({ key, value }) => (value === null ? [] : { key, value }));
-    },
-    unnamedAbove: (block) => query("SELECT * FROM unnamed WHERE block > ?", block).map(recordOf),
+    resultsAbove: (block, after, through) =>
+      withEntries((entries) => entries.above(block, after, through)).flatMap(({ key, value }) =>
+        value === null ? [] : { key, value },
+      ),
+    unnamedAbove: (block) => unnamed("block > ?", block),
     putLost: ({ key, value }) =>
       void query("INSERT OR IGNORE INTO lost VALUES (?, ?)", bytesOf(key), value.toString()),
     deleteLost: (key) => void query("DELETE FROM lost WHERE key = ?", bytesOf(key)),
@@ -239,34 +231,32 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
       const [row] = query("SELECT tx_id FROM id WHERE key = ?", bytesOf(key));
       if (row === undefined) return undefined;
       query("DELETE FROM id WHERE key = ?", bytesOf(key));
-      return unwrap(parseTxId(row["tx_id"]));
+      const txId = parseTxId(row["tx_id"]);
+      return txId.ok ? txId.value : undefined;
     },
 
-    putUnnamed: ({ key, value, block, txHash, singleEndpoint }) =>
-      void query(
-        "INSERT OR IGNORE INTO unnamed VALUES (NULL, ?, ?, ?, ?, ?)",
+    putUnnamed: (record) => {
+      const { key, value, block, txHash, singleEndpoint } = record;
+      const number = numberIn(
+        "INSERT OR IGNORE INTO unnamed VALUES (NULL, ?, ?, ?, ?, ?) RETURNING number AS n",
         bytesOf(key),
         value.toString(),
         block,
         txHash && bytesOf(txHash),
         Number(singleEndpoint),
-      ),
-    getUnnamed: (key) =>
-      query("SELECT * FROM unnamed WHERE key = ?", bytesOf(key)).map(recordOf)[0],
-    deleteUnnamed: (key) => void query("DELETE FROM unnamed WHERE key = ?", bytesOf(key)),
-    listUnnamed: (through, limit) => {
-      const sql = "SELECT * FROM unnamed WHERE number <= ? ORDER BY number LIMIT ?";
-      return query(sql, through, limit).map(recordOf);
+      );
+      if (number !== undefined)
+        query("INSERT INTO unnamed_checksum VALUES (?, ?)", number, checksumOf(record));
     },
+    getUnnamed: (key) => unnamed("key = ?", bytesOf(key))[0],
+    deleteUnnamed: (key) => void query("DELETE FROM unnamed WHERE key = ?", bytesOf(key)),
+    listUnnamed: (through, limit) => unnamed("number <= ? ORDER BY number LIMIT ?", through, limit),
     lastUnnamed: () => numberIn("SELECT max(number) AS n FROM unnamed") ?? null,
     countUnnamed: () => numberIn("SELECT count(*) AS n FROM unnamed") ?? 0,
   };
 }
 
-async function openFile(
-  path: string,
-  cluster: string,
-): Promise<{ database: DatabaseSync; log: FileHandle }> {
+async function openFile(path: string, cluster: string): Promise<OpenFile> {
   appendFileSync(path, "", { mode: 0o600 });
   const database = openSqlite(path, FEED_FILE, "exclusive");
   let log: FileHandle | undefined;
@@ -276,9 +266,11 @@ async function openFile(
       .run(cluster, newStamp());
     if (database.prepare("SELECT 1 FROM feed WHERE cluster = ?").get(cluster) === undefined)
       throw new Error("the file belongs to another cluster");
+    const entries = new FeedEntries(database);
+    entries.verifySize();
     log = await open(`${database.location()}-wal`, "r+");
     await log.datasync();
-    return { database, log };
+    return { database, entries, log };
   } catch (error) {
     database.close();
     await log?.close();
@@ -295,28 +287,31 @@ function rewindOf(row: Row): FeedRewind {
   };
 }
 
-function originOf(row: Row): Omit<FinalRecord, "value"> {
-  return {
+/** This text is a stored format. */
+function checksumOf({ key, value, block, txHash, singleEndpoint }: FinalRecord): number {
+  return crc32(`${key} ${value} ${block} ${txHash} ${singleEndpoint}`.toLowerCase());
+}
+
+/** A record that release 0.6.0 wrote has no checksum. */
+function recordOf(row: Row): FinalRecord {
+  const value = parseWideValue(row["value"]);
+  const record = value.ok && {
     key: hexOf(row["key"]),
+    value: value.value,
     block: row["block"] === null ? null : BigInt(row["block"] as number),
     txHash: row["tx_hash"] === null ? null : hexOf(row["tx_hash"]),
     singleEndpoint: row["single_endpoint"] === 1,
   };
+  if (record && (row["crc"] === null || row["crc"] === checksumOf(record))) return record;
+  throw corruption("a result that waits for its id is damaged");
 }
 
-function recordOf(row: Row): FinalRecord {
-  return { ...originOf(row), value: unwrap(parseWideValue(row["value"])) };
-}
-
-function entryOf(row: Row): FeedEntry {
-  return {
-    position: row["position"] as number,
-    stamp: row["stamp"] as number,
-    kind: row["kind"] as FeedEntry["kind"],
-    txId: row["tx_id"] === null ? null : unwrap(parseTxId(row["tx_id"])),
-    value: row["value"] === null ? null : unwrap(parseWideValue(row["value"])),
-    reason: row["reason"] as AbortReason | null,
-    forgedAtMs: row["forged_at_ms"] as number | null,
-    ...originOf(row),
-  };
+function verifyRows(database: DatabaseSync): void {
+  // A damaged index hides an entry from the writer, which could then list its outcome again.
+  const verdict =
+    hasTable(database, "entry") && database.prepare("PRAGMA integrity_check(entry)").get();
+  if (verdict && verdict["integrity_check"] !== "ok") throw corruption("an index is damaged");
+  if (!hasTable(database, "entry_checksum")) return;
+  new FeedEntries(database).verifyAll();
+  for (const row of database.prepare(UNNAMED).iterate()) recordOf(row);
 }

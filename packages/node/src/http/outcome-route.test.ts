@@ -1,4 +1,5 @@
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { recordKeyOf } from "@quorate/core";
 import { nodeMetrics } from "@quorate/engine";
 import { OutcomeFeed, RecordFollower } from "@quorate/engine/internal";
@@ -254,6 +255,46 @@ test("a malformed, a foreign, a lost and a restored file's cursor are each refus
   rmSync(world.path);
   await world.start();
   expect(await refusalOf(kept)).toBe("CURSOR_OUTDATED");
+});
+
+/** Changes the feed's file between two runs of the node. */
+async function restartAfter(world, sql) {
+  await world.stop();
+  const database = new DatabaseSync(world.path);
+  database.exec(sql);
+  database.close();
+  await world.start();
+}
+
+test("entries of 0.6.0 get checksums, and damage that a reader meets raises the alert", async () => {
+  const world = await setUp();
+  await restartAfter(
+    world,
+    `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500)
+     INSERT INTO entry
+     SELECT NULL, i, 'result', randomblob(32), 'old-' || i, i, 1, NULL, NULL, 1, NULL FROM n`,
+  );
+  await restartAfter(world, "UPDATE entry SET value = '9' WHERE position = 1400");
+  const { next: after, problem } = await world.get({ limit: "1000" });
+  expect([problem, world.feed.checks()]).toEqual([null, []]);
+
+  const { error } = await world.get({ after, limit: "1000" });
+  expect(error.code).toBe("FEED_UNAVAILABLE");
+  world.feed.checks();
+  await world.pass();
+  const detail = expect.stringContaining("entry 1400 is damaged");
+  expect(world.feed.checks()).toMatchObject([{ name: "outcome feed", detail }]);
+  expect(world.metrics.value("outcome_feed_stalled", {})).toBe(1);
+});
+
+test("an id that is damaged while it waits for its record is not listed", async () => {
+  const world = await setUp();
+  world.decided.set("a", { kind: "SUBMIT", value: 7n });
+  world.feed.onChanges({ changes: [{ kind: "claim", txId: "a", value: 7n }] });
+  await restartAfter(world, "UPDATE id SET tx_id = 'c'");
+  world.chain.plant("a", 7n);
+  await world.pass(60);
+  expect(await world.names()).toEqual(["result a"]);
 });
 
 test("an abort is requested after an outage, and listed only once the journal calls it final", async () => {

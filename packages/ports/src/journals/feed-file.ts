@@ -69,7 +69,8 @@ export interface FeedComparison {
 /**
  * The file of a node's outcome feed. Besides the entries, it has the two halves of results that
  * can't be listed yet: ids whose record is not final, and *unnamed* records, whose id is unknown.
- * Any method may throw an error that names the file and the remedy.
+ * Any method may throw an error that names the file and the remedy. A read throws if an entry or a
+ * record is damaged.
  */
 export interface FeedFile {
   /** Idempotent. Everything in the file is durable once it has resolved. */
@@ -90,6 +91,12 @@ export interface FeedFile {
   /** The entries whose `forgedAtMs` is later than this time, oldest first. */
   forgedSince(timeMs: number): readonly FeedEntry[];
   append(outcome: FeedOutcome): void;
+  /**
+   * Gives checksums to a few more of the entries that an older release has written. Call it outside
+   * `transact`.
+   * @returns whether more are left
+   */
+  addChecksums(): boolean;
 
   /** The blocks whose records the file holds, listed or unnamed. */
   coverage(): Coverage | null;
@@ -112,7 +119,7 @@ export interface FeedFile {
   countLost(): number;
 
   putId(key: Hex, txId: TxId): void;
-  /** Removes the key's id, and returns it. */
+  /** Removes the key's id, and returns it. It has no checksum, so compare its hash with the key. */
   takeId(key: Hex): TxId | undefined;
 
   /** Stores a record under a number that is higher than any before. Ignores a known key. */

@@ -26,6 +26,7 @@ export interface SpentCoverage extends Coverage {
 export interface SpentIndex {
   /** Call this before any other method. Idempotent. */
   open(): void;
+  /** @throws if the file is damaged so that the answer, also a miss, could be wrong */
   get(key: Hex): Value | undefined;
   /** The blocks that the index covers. Null until a block has been read. */
   coverage(): SpentCoverage | null;
@@ -34,6 +35,11 @@ export interface SpentIndex {
    * keeps its first value.
    */
   add(keys: readonly SpentKey[], coverage?: SpentCoverage): void;
+  /**
+   * Gives checksums to a few more of the keys that an older release has stored.
+   * @returns whether more are left
+   */
+  addChecksums(): boolean;
   /**
    * Whether this node has ever seen that the cluster deletes confirmed results from etcd. This is
    * kept locally, because a restored etcd may no longer show it.

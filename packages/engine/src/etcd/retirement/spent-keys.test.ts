@@ -165,3 +165,24 @@ test.for(["older", "newer"])(
     expect(ids.filter((id) => keys.get(id) !== 8n)).toHaveLength(0);
   },
 );
+
+test("once the index is found damaged, only the contract shows that an id is free", async () => {
+  const { state, index, start } = setUp();
+  const keys = await start();
+  expect([keys.isKnownFree("new"), keys.problem()]).toEqual([true, null]);
+  vi.spyOn(index, "get").mockImplementation(() => {
+    throw new Error("a key is damaged");
+  });
+  expect(keys.isKnownFree("old")).toBe(false);
+  expect([await answer(keys, "old"), await answer(keys, "new")]).toEqual([7n, "free"]);
+  expect(keys.problem()).toContain("a key is damaged");
+  state.fault = { fail: true };
+  expect(await answer(keys, "newer")).toBe("unknown");
+});
+
+test("the keys of an older release get their checksums in the background", async () => {
+  const { index, start } = setUp();
+  const steps = vi.spyOn(index, "addChecksums").mockReturnValueOnce(true);
+  await start();
+  expect(steps).toHaveBeenCalledTimes(2);
+});

@@ -2,6 +2,7 @@ import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quo
 import { describeHoles } from "@quorate/core/internal";
 import type { AbortOptions, Chain, RetirementMark, SpentIndex, SpentKey } from "@quorate/ports";
 import { Job, runTogether } from "@quorate/runtime";
+import { checksumJob } from "../../trustee/records/checksum-job.ts";
 import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
 import type { PollOutcome, RecordFollower } from "../../trustee/records/record-follower.ts";
 import type { RecordSink } from "../../trustee/records/record-sink.ts";
@@ -46,6 +47,8 @@ export interface Caution {
 
 const JOBS = {
   indexing: "indexing spent keys",
+  reading: "reading the index of spent keys",
+  checksums: "adding checksums to the index of spent keys",
   marking: "reading which results were removed from etcd",
   asking: "asking the contract for spent keys",
 } as const;
@@ -65,7 +68,8 @@ const ASK_MS = 3_000;
  *     else                            unknown
  *
  * The mark, stored in etcd, is the block up to which results may have been retired. While the chain
- * answers, a false mark can only make the node more careful.
+ * answers, a false mark can only make the node more careful. Once a read of the index has failed,
+ * only the contract's answer shows that an id is free.
  */
 export class SpentKeys {
   readonly #options: SpentKeysOptions;
@@ -89,6 +93,8 @@ export class SpentKeys {
    * chain answers again.
    */
   #isChainAway = false;
+  /** Set by a failed read of the index, until the node restarts. */
+  #isDamaged = false;
 
   constructor(options: SpentKeysOptions, dependencies: SpentKeysDependencies) {
     this.#options = options;
@@ -101,6 +107,11 @@ export class SpentKeys {
    */
   problem({ needsIndex = false }: Caution = {}): string | null {
     const { index, follower, problems } = this.#deps;
+    const effect = this.#isChainAway
+      ? "votes are refused until the chain endpoints answer"
+      : "the node asks the contract before it votes";
+    const [damage] = problems.ofTasks([JOBS.reading]);
+    if (damage !== undefined) return `${damage.text}. Meanwhile ${effect}`;
     const isNeeded = index.hasSeenRetirement() || (needsIndex && this.#isChainAway);
     if (!isNeeded || this.#records.covers(this.#mark ?? 0n)) return null;
     const coverage = index.coverage();
@@ -110,9 +121,6 @@ export class SpentKeys {
         ? ""
         : ` except ${follower.describeLacking(holes) ?? describeHoles(holes)}`;
     const held = coverage === null ? "no block" : `blocks 0 to ${coverage.throughBlock}${except}`;
-    const effect = this.#isChainAway
-      ? "votes are refused until the chain endpoints answer"
-      : "the node asks the contract before it votes";
     const failures = problems.ofTasks(Object.values(JOBS)).map(({ text }) => text);
     const causes = [follower.problem ?? [], failures]
       .flat()
@@ -153,7 +161,9 @@ export class SpentKeys {
       everyMs: () => POLL_MS,
       work: (call: Options) => this.readMark(call),
     };
-    return runTogether([new Job(indexing, this.#deps), new Job(marking, this.#deps)], options);
+    const checksums = checksumJob(JOBS.checksums, this.#deps.index, this.#deps);
+    const jobs = [new Job(indexing, this.#deps), new Job(marking, this.#deps), checksums];
+    return runTogether(jobs, options);
   }
 
   /**
@@ -177,7 +187,8 @@ export class SpentKeys {
    * stale index does not.
    */
   isKnownFree(txId: TxId): boolean {
-    return this.#isTrusted && !this.#doubted.has(txId) && this.get(txId) === undefined;
+    // The read comes first, because its failure ends the trust.
+    return this.get(txId) === undefined && this.#isTrusted && !this.#doubted.has(txId);
   }
 
   /**
@@ -245,15 +256,24 @@ export class SpentKeys {
       const value = this.get(txId);
       if (value !== undefined) spent.set(txId, value);
     }
-    return { spent, unknown: new Set(unknown.filter((txId) => !spent.has(txId))) };
+    const answered = new Set(isAnswered ? unsure : []);
+    const open = this.#isDamaged ? txIds.filter((txId) => !answered.has(txId)) : unknown;
+    return { spent, unknown: new Set(open.filter((txId) => !spent.has(txId))) };
   }
 
   get #isTrusted(): boolean {
+    if (this.#isDamaged) return false;
     return this.#records.isFresh && (this.#mark === null || this.#records.covers(this.#mark));
   }
 
   #indexed(txId: TxId): Value | undefined {
-    return this.#deps.index.get(recordKeyOf(this.#options.clusterId, txId));
+    try {
+      return this.#deps.index.get(recordKeyOf(this.#options.clusterId, txId));
+    } catch (error) {
+      this.#isDamaged = true;
+      this.#deps.problems.advise(JOBS.reading, error);
+      return undefined;
+    }
   }
 
   /** @returns whether the contract has answered in time */

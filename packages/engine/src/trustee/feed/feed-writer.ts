@@ -215,10 +215,16 @@ export class FeedWriter {
     const listed = file.entriesOf(key);
     if (listed.some(({ kind }) => kind === "result")) return true;
     const recent = this.#newIds.get(key) ?? this.#olderIds.get(key);
-    const txId = recent ?? file.takeId(key) ?? listed[0]?.txId;
+    const txId = recent ?? this.#takeId(key) ?? listed[0]?.txId;
     if (txId) this.#list({ ...record, kind: "result", txId, reason: null }, listed);
     else file.putUnnamed(record);
     return Boolean(txId);
+  }
+
+  /** A damaged id no longer hashes to its key. It is dropped, and the right one is searched for. */
+  #takeId(key: Hex): TxId | undefined {
+    const txId = this.#deps.file.takeId(key);
+    return txId !== undefined && this.keyOf(txId) === key ? txId : undefined;
   }
 
   #listUnnamed(record: FinalRecord, txId: TxId | null): void {

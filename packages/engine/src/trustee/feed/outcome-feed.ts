@@ -4,6 +4,7 @@ import type { FeedEntry, FeedFile, FeedPlace } from "@quorate/ports/internal";
 import { Job, type Running, runTogether } from "@quorate/runtime";
 import { errorOf } from "@quorate/runtime/internal";
 import type { Options } from "../../shared/uses.ts";
+import { checksumJob } from "../records/checksum-job.ts";
 import type { ReviewPorts } from "../records/record-review.ts";
 import type { RecordSink } from "../records/record-sink.ts";
 import type { NodeUses } from "../uses.ts";
@@ -58,6 +59,7 @@ export type FeedRead =
 const JOBS = {
   opening: "opening the outcome feed",
   keeping: "storing the outcome feed's ids",
+  checksums: "adding checksums to the outcome feed",
   reading: "reading the outcome feed",
 } as const;
 const ALL_JOBS = [JOBS, ABORT_JOBS]
@@ -160,7 +162,8 @@ export class OutcomeFeed implements Running {
     const parts = this.#options.lacksSecondProvider
       ? []
       : [this.#records, this.#aborts, this.#search, this.#omissions, this.lost];
-    await runTogether([...parts, new Job(keeping, this.#deps)], options);
+    const checksums = checksumJob(JOBS.checksums, this.#deps.file, this.#deps);
+    await runTogether([...parts, checksums, new Job(keeping, this.#deps)], options);
   }
 
   /** Call after `run` has ended. It answers the readers that wait. */
