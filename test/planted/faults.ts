@@ -472,10 +472,35 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "lost-finality-unnoticed",
       rule: "the loss of a final block freezes the sender",
-      module: "engine/src/delivery/sending/finality.ts",
-      text: "now === null || now.hash === last.hash",
+      module: "engine/src/delivery/sending/rollback-check.ts",
+      text: "found.hash !== anchor.hash",
+      instead: "false",
+      test: [
+        "packages/engine/src/delivery/sending/rollback-check.test.ts",
+        "a lost final block freezes",
+      ],
+    },
+    {
+      name: "lost-nonce-unnoticed",
+      rule: "the loss of a final nonce freezes the sender",
+      module: "engine/src/delivery/sending/rollback-check.ts",
+      text: "count > last.nonce",
       instead: "true",
-      test: ["packages/engine/src/delivery/sending/finality.test.ts", "freezes the sender"],
+      test: [
+        "packages/engine/src/delivery/sending/rollback-check.test.ts",
+        "starts after the rollback",
+      ],
+    },
+    {
+      name: "lost-result-aborted",
+      rule: "a result that was final is never aborted",
+      module: "engine/src/submitter/claims/expired-claims.ts",
+      text: "submission.isLost",
+      instead: "false",
+      test: [
+        "packages/engine/src/submitter/claims/expired-claims.test.ts",
+        "the chain has lost it",
+      ],
     },
     {
       name: "bump-ignores-the-cap",
