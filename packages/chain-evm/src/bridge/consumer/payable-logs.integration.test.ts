@@ -150,3 +150,33 @@ test("a wrong chain, consumer or event ends the iteration, also with onError", a
   await expect(first({ consumer: recipient("12") })).rejects.toThrow("has no QuorateGuard");
   await expect(first({}, { event: "Deposit" })).rejects.toThrow(TypeError);
 });
+
+test.each(["is routed to another chain", "replaces final blocks"])(
+  "no log is skipped if the source's endpoint %s",
+  async (fault) => {
+    const bridge = await deployBridge({ ...sides, fundsWei: 100n });
+    const log = await bridge.deposit(recipient("c1"), 1n);
+    await record(bridge, log, 1);
+    const isMisrouted = fault === "is routed to another chain";
+    // From the first poll to the third, the endpoint shows other blocks, which have no logs.
+    let polls = 0;
+    const request = async ({ method, params = [] }) => {
+      if (params[0] === "latest" && ++polls === 4) await world.rpc("anvil_mine", 1);
+      if (polls === 0 || polls > 3) return await world.rpc(method, ...params);
+      if (method === "eth_getLogs") return [];
+      if (method === "eth_chainId" && isMisrouted) return "0x5";
+      if (method !== "eth_getBlockByNumber") return await world.rpc(method, ...params);
+      const block = await world.rpc(method, "latest", false);
+      const number = isMisrouted ? `0x${(Number(block.number) + 2_000).toString(16)}` : block.number;
+      return { ...block, number, hash: `0x${"ee".repeat(32)}` };
+    };
+    const errors = new Set();
+    const next = follow(bridge, {
+      source: { rpc: { request }, finality: 0 },
+      onError: ({ message }) => errors.add(message),
+      signal: AbortSignal.timeout(15_000),
+    });
+    expect((await next())?.key).toBe(logKeyOf(bridge.route, log));
+    expect([...errors]).toEqual(isMisrouted ? [expect.stringContaining("serves chain 5")] : []);
+  },
+);

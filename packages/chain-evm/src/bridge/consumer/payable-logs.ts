@@ -141,7 +141,10 @@ class Follower {
   /** The event logs whose payment is not final yet, in source block order. */
   readonly #open = new Map<Hex, OpenLog>();
   #facts: ConsumerFacts | undefined;
+  readonly #fromBlock: number;
   #nextBlock: number;
+  /** The final block at the last scan. While the source has it, it has every block that was read. */
+  #anchor: { readonly number: bigint; readonly hash: Hex } | undefined;
 
   constructor(options: PayableLogsOptions) {
     const topic = eventTopicOf(options.event);
@@ -153,17 +156,26 @@ class Follower {
     this.#source = clientOf(options.source);
     this.#destination = clientOf(options.destination);
     this.#reader = new ReceiptReader(this.#source, address, topic.value);
-    this.#nextBlock = Number(checkedInteger("fromBlock", options.fromBlock, 0));
+    this.#fromBlock = Number(checkedInteger("fromBlock", options.fromBlock, 0));
+    this.#nextBlock = this.#fromBlock;
   }
 
   /** Reads one range of final blocks. @returns whether more blocks wait */
   async scan(): Promise<boolean> {
     const { route, source } = this.#options;
     this.#facts ??= await this.#verifyRoute();
-    const from = Math.max(this.#nextBlock, this.#facts.firstSourceBlock);
+    const first = Math.max(this.#fromBlock, this.#facts.firstSourceBlock);
+    const next = Math.max(this.#nextBlock, first);
     const final = Number(await finalBlockOf(this.#source, source));
-    if (final < from) return false;
-    const { to, logs } = await this.#reader.read(from, final);
+    if (final < next || final < (this.#anchor?.number ?? 0n)) return false;
+    // Some chains skip heights. The older anchor then stays until the next scan.
+    const anchor = await getBlock(this.#source, { blockNumber: BigInt(final) }).catch(() => null);
+    const isReplaced = await this.#isAnchorReplaced();
+    const { to, logs } = await this.#reader.read(isReplaced ? first : next, final);
+    const mismatch = await chainMismatch("source", this.#source, route.sourceChainId);
+    if (mismatch !== null) throw new Error(mismatch);
+    if (isReplaced) this.#open.clear();
+    this.#anchor = anchor ?? this.#anchor;
     for (const { block, log } of logs) {
       const key = logKeyOf(route, log);
       const wait = { seenMs: Date.now(), dueMs: 0, looks: 0, offers: 0 };
@@ -205,6 +217,12 @@ class Follower {
     return { log, attempt, key, resumeBlock: Math.min(oldest.block, this.#nextBlock) };
   }
 
+  async #isAnchorReplaced(): Promise<boolean> {
+    if (this.#anchor === undefined) return false;
+    const { number, hash } = this.#anchor;
+    return (await getBlock(this.#source, { blockNumber: number })).hash !== hash;
+  }
+
   async #isPaidForGood(open: OpenLog, facts: ConsumerFacts): Promise<boolean> {
     const isPaidAt = async (block: bigint): Promise<boolean> =>
       (await new ConsumerAt(this.#read, facts, block).spendingOf(open.log)).kind === "paid";
@@ -240,12 +258,17 @@ class Follower {
       ["destination", this.#destination, route.destinationChainId],
     ] as const;
     for (const [name, client, chainId] of chains) {
-      const found = Number(await client.request({ method: "eth_chainId" }));
-      if (found !== chainId)
-        throw new ConsumerError(`the ${name}'s endpoint serves chain ${found}, not ${chainId}`);
+      const mismatch = await chainMismatch(name, client, chainId);
+      if (mismatch !== null) throw new ConsumerError(mismatch);
     }
     return await readConsumerFacts(this.#read, route, this.#topic, "latest");
   }
+}
+
+/** Null if the endpoint serves the expected chain. */
+async function chainMismatch(name: string, client: Client, chainId: number): Promise<string | null> {
+  const found = Number(await client.request({ method: "eth_chainId" }));
+  return found === chainId ? null : `the ${name}'s endpoint serves chain ${found}, not ${chainId}`;
 }
 
 function clientOf({ rpc }: Endpoint): Client {

@@ -362,6 +362,17 @@ describe("LayerZero", () => {
     expect(await judge.receiving()).toMatch(/^ok required/);
   });
 
+  test("old blocks are searched again after the head has gone back", async () => {
+    const { own, peers, logs } = install((adapter) => listing([first, adapter]));
+    const head = { number: "0xbb8", hash: HASH, parentHash: HASH, timestamp: "0x1" };
+    const eth_getBlockByNumber = () => ({ ...head, baseFeePerGas: "0x1" });
+    const { receiving } = await open(own, { ...logs, eth_getBlockByNumber });
+    expect(await receiving()).toMatch(/ok origins/);
+    head.number = "0x3e8";
+    peers.push(THIRD);
+    expect(await receiving()).toMatch(new RegExp(`fail origins: .* ${THIRD} `));
+  });
+
   test("a peer is remembered, and old blocks are not searched again", async () => {
     const { own, peers, logs } = install((adapter) => listing([first, adapter]));
     peers.push(THIRD);

@@ -45,7 +45,9 @@ export class LinkHistory {
     options: AbortOptions,
   ): Promise<Origins> {
     const to = Number((await this.#chain.head(options)).number);
-    const from = Math.max(0, Math.min(to, this.#nextBlock - OVERLAP_BLOCKS));
+    const resumeBlock = Math.max(0, this.#nextBlock - OVERLAP_BLOCKS);
+    // A much lower head means that the chain has gone back, or that the last search read another one.
+    const from = to < resumeBlock ? 0 : resumeBlock;
     const filter = { address, topics: [event.topic] };
     const decode = (logs: readonly ChainLog[]): readonly string[] =>
       logs.flatMap(({ data }) => event.originOf(data) ?? []);
