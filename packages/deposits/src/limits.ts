@@ -14,6 +14,11 @@ export const SCAN_LIMITS = {
    */
   endpointBehindMsMax: 900_000,
   /**
+   * How long the quorum's final block may be below the cursor before that is reported, in ms. The
+   * nodes behind a load balancer differ for some seconds.
+   */
+  shorterChainMsMax: 60_000,
+  /**
    * A range at least this many blocks behind the final block may be pruned, so the endpoint is
    * probed for its receipts. A client that keeps fewer blocks, such as `reth --minimal`, is
    * unsuitable. `doctor` reports it if it can't serve the final block or `source.startBlock`.

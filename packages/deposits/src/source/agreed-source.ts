@@ -9,6 +9,11 @@ import { type Findings, type Lead, leadsOf } from "./lead.ts";
 import { type Answer, openPanel, type Panel, type PanelDependencies } from "./panel.ts";
 import { logsOf, type Ruling, verifyBlock } from "./receipts.ts";
 
+interface BlockStamp {
+  readonly hash: Hex;
+  readonly timeMs: number;
+}
+
 /** Consecutive final blocks. */
 interface Bounds {
   /** The last block, with its hash and time. */
@@ -181,6 +186,28 @@ export class AgreedSource {
     this.#failed = null;
     const listed = answers.map(({ endpoint, value }) => [panel.nameOf(endpoint), value] as const);
     return { ...bounds, leads: leadsOf(new Map(listed)) };
+  }
+
+  /**
+   * A block's hash and time, from a quorum of endpoints that have just shown the right chain id.
+   * @param block must not exceed the latest result of `finalBlock`
+   */
+  async confirmedBlock(block: number, signal: AbortSignal): Promise<BlockStamp> {
+    const { panel } = this;
+    const answers = await panel.ask<BlockStamp>(
+      this.endpointsAt(block, "all"),
+      {
+        put: async (endpoint, options) => {
+          const { hash, timeMs } = await endpoint.confirmedHeader(block, options);
+          return { hash, timeMs };
+        },
+        isEnough: (sofar) => panel.agreeing(sofar).length > 0,
+      },
+      signal,
+    );
+    const [agreed] = panel.agreeing(answers);
+    if (agreed === undefined) throw new Doubt(`the endpoints disagree on block ${block}`);
+    return agreed.value;
   }
 
   /**

@@ -144,11 +144,12 @@ export class Auditor {
     if (blocks === 0) this.#caughtUpMs = nowMs;
     const { auditBehind } = SCAN_LIMITS;
     const isBehind = blocks > auditBehind.blocks || nowMs - this.#caughtUpMs >= auditBehind.ms;
+    const behind = isBehind ? state.unauditedBounds() : null;
     let problem: string | null = null;
     if (failed !== undefined)
       problem = `blocks ${failed.first} to ${failed.last} may have omitted logs, and no endpoint serves their receipts: ${failed.problem}`;
-    else if (isBehind)
-      problem = `${blocks} blocks are known only from eth_getLogs so far. If this number keeps growing, lower ${pollSetting}, which paces the audit`;
+    else if (behind !== null)
+      problem = `${blocks} blocks are known only from eth_getLogs so far, between blocks ${behind.first} and ${behind.last}. If this number keeps growing, lower ${pollSetting}, which paces the audit`;
     health.report("audit", problem);
   }
 }

@@ -118,6 +118,10 @@ async function testify(
   // The block's receipts may be the only way to find a transaction: geth drops old transactions
   // from its index, and Bor has omitted system transactions from both the index and the header.
   if (hashes.length === 1 && !testimony.values().every(hasReceipt)) await readWholeBlock();
+  // Another chain lacks every transaction, and a candidate that is absent is discarded.
+  const isAnyAbsent = testimony.values().some(({ kind }) => kind === "absent");
+  if (isAnyAbsent && (await endpoint.confirmedHeader(block, options)).hash !== header.hash)
+    throw new Error(`it has shown two hashes for block ${block}`);
   options.signal.throwIfAborted();
   return testimony;
 }

@@ -275,6 +275,13 @@ export class ScanState {
     return { blocks: this.#figure("SELECT sum(last - first + 1) FROM unaudited") ?? 0, failed };
   }
 
+  /** The oldest and the newest block that await the audit. Null if none does. */
+  unauditedBounds(): { readonly first: number; readonly last: number } | null {
+    const first = this.#figure("SELECT min(first) FROM unaudited");
+    const last = this.#figure("SELECT max(last) FROM unaudited");
+    return first === null || last === null ? null : { first, last };
+  }
+
   /** How many blocks of a range await their first attempt at the audit for omitted event logs. */
   untriedBlocks(from = 0, last = Number.MAX_SAFE_INTEGER): number {
     const select = `SELECT sum(min(last, ?2) - max(first, ?1) + 1) FROM unaudited

@@ -1,13 +1,13 @@
 import type { SourceLog } from "@quorate/chain-evm/source";
 import { backoffMs } from "@quorate/core";
 import type { Clock, Hex, Logger } from "@quorate/ports";
-import { Doubt } from "../errors.ts";
+import { Doubt, isDoubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
-import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
+import { type AgreedSource, describeDoubt, type Survey } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
+import { CursorCheck, twoHashesDoubt } from "./cursor-check.ts";
 import { type Lead, queueOf, witnessesOf } from "./lead.ts";
-import { polledHashOf } from "./polled-heads.ts";
 import { logsOf, type Ruling, type Verdict } from "./receipts.ts";
 import type { RouteScope } from "./route-scope.ts";
 import { type Cursor, type OpenLead, type ScanState, URGENT } from "./scan-state.ts";
@@ -83,6 +83,7 @@ export class Scanner {
   readonly #options: ScannerOptions;
   readonly #deps: ScannerDependencies;
   readonly #auditor: Auditor;
+  readonly #check: CursorCheck;
   /**
    * How many candidate transactions in the current backlog were false, for each minority of
    * endpoints that reported them.
@@ -95,7 +96,7 @@ export class Scanner {
   /**
    * The cursor's block at the time `atMs`. After `recheckMs`, the recheck reads up to that block.
    */
-  #mark: { readonly block: number; readonly atMs: number };
+  #mark: Pick<Cursor, "block" | "hash"> & { readonly atMs: number };
 
   constructor(options: ScannerOptions, dependencies: ScannerDependencies) {
     const { state, clock } = dependencies;
@@ -106,11 +107,12 @@ export class Scanner {
       pollSetting: options.pollSetting ?? "source.pollMs",
       onLeads: (leads) => state.addLeads(this.#open(leads, { isRecovered: true })),
     });
+    this.#check = new CursorCheck(dependencies);
     const nowMs = clock.monotonicMs();
     this.#caughtUpMs = nowMs;
     this.#answeredMs = nowMs;
     this.#progressLoggedMs = nowMs;
-    this.#mark = { block: state.cursor().block, atMs: nowMs };
+    this.#mark = { ...state.cursor(), atMs: nowMs };
   }
 
   get lagSeconds(): number {
@@ -145,19 +147,12 @@ export class Scanner {
     this.#answeredMs = clock.monotonicMs();
     this.#lowestFinal = Math.min(this.#lowestFinal, final);
     this.grantAuditCalls();
-    // A reorg may replace the newest block without adding one.
-    const hashNow = head === cursor.block ? polledHashOf(source, head) : null;
-    if (cursor.hash !== null && hashNow !== null && hashNow !== cursor.hash)
-      this.#stopAtReorg(cursor);
+    if (await this.#check.isReplacedAt(head, cursor, signal)) this.#stopAtReorg(cursor);
     if (final > cursor.block) {
       if (state.dueLeads(URGENT, 1).length > 0) return true;
-      const range = { from: cursor.block + 1, last: final, expectedParent: cursor.hash };
-      const { block, hash, timeMs, parentHash, leads } = await source.survey(
-        range,
-        "prompt",
-        signal,
-      );
-      if (cursor.hash !== null && parentHash !== cursor.hash) this.#stopAtReorg(cursor);
+      const survey = await this.#surveyAfter(cursor, final, signal);
+      if (survey === null) this.#stopAtReorg(cursor);
+      const { block, hash, timeMs, leads } = survey;
       state.advance({ ...cursor, block, hash, timeMs }, this.#open(leads, { isRecovered: false }));
       scope?.notePassedEnd();
       if (block < final) {
@@ -184,7 +179,7 @@ export class Scanner {
     if (recheckMs === 0 || clock.monotonicMs() < this.#mark.atMs + recheckMs) return false;
     const cursor = state.cursor();
     if (cursor.rechecked >= this.#mark.block) {
-      this.#mark = { block: cursor.block, atMs: clock.monotonicMs() };
+      this.#mark = { ...cursor, atMs: clock.monotonicMs() };
       return false;
     }
     const rechecked = await this.relist(cursor.rechecked + 1, this.#mark.block, signal);
@@ -200,7 +195,9 @@ export class Scanner {
    */
   async relist(from: number, last: number, signal: AbortSignal): Promise<number> {
     const { source, state } = this.#deps;
-    const { block, leads } = await source.survey({ from, last }, "all", signal);
+    const { block, hash, leads } = await source.survey({ from, last }, "all", signal);
+    const isKnown = hash === this.#mark.hash || hash === state.cursor().hash;
+    if (!isKnown) await this.#check.requireOnChain({ block, hash }, signal);
     state.advance(state.cursor(), this.#open(leads, { isRecovered: true }));
     return block;
   }
@@ -235,6 +232,27 @@ export class Scanner {
         : null,
     );
     return backlog;
+  }
+
+  /**
+   * Lists the next range, which must continue the cursor's chain.
+   * @returns null if the cursor's block was replaced
+   * @throws Doubt, which names the unread blocks
+   */
+  async #surveyAfter(cursor: Cursor, final: number, signal: AbortSignal): Promise<Survey | null> {
+    const range = { from: cursor.block + 1, last: final, expectedParent: cursor.hash };
+    try {
+      const survey = await this.#deps.source.survey(range, "prompt", signal);
+      if (cursor.hash === null) await this.#check.requireOnChain(survey, signal);
+      else if (survey.parentHash !== cursor.hash) {
+        if (await this.#check.isReplaced(cursor, signal)) return null;
+        throw twoHashesDoubt(cursor.block);
+      }
+      return survey;
+    } catch (error) {
+      if (!isDoubt(error)) throw error;
+      throw new Doubt(`blocks ${range.from} to ${final} are unread: ${error.message}`);
+    }
   }
 
   #stopAtReorg(cursor: Cursor): never {

@@ -67,6 +67,10 @@ export class ScriptedEndpoint {
   filtersByArguments = true;
   /** It has neither logs nor receipts of the blocks before this one, and does not say so. */
   prunedBefore = 0;
+  /** It refuses `eth_getLogs` for the blocks before this one, with the error of EIP-4444. */
+  expiredBefore = 0;
+  /** While this is set, another chain without logs answers, and this is its final block. */
+  misroutedAt: number | null = null;
   /** Changes the answer to `eth_getLogs`. What it throws becomes a JSON-RPC error. */
   serve: (logs: readonly RawLog[], blocks: number) => readonly object[] | null = (logs) => logs;
   /** Changes a receipt, in either method. */
@@ -96,6 +100,12 @@ export class ScriptedEndpoint {
   reply(body: string): string {
     const { id, method, params } = JSON.parse(body);
     this.calls.push(method);
+    if (this.misroutedAt !== null) {
+      const other = { final: this.misroutedAt, fork: 99, logs: [], others: 0, isSaturated: false };
+      return Object.assign(new ScriptedEndpoint(other), { chainId: 5 }).reply(body);
+    }
+    if (method === "eth_getLogs" && Number(params[0].fromBlock) < this.expiredBefore)
+      return JSON.stringify({ id, error: { code: 4444, message: "pruned history unavailable" } });
     try {
       return JSON.stringify({ id, result: this.#answer(method, params) });
     } catch (error) {

@@ -15,10 +15,11 @@ function setUp(logs) {
   const database = openWatchFile(":memory:", {});
   onTestFinished(() => database.close());
   const onRewind = vi.fn();
+  const chain = composeWatch(settings, {}, environment).source;
   const follower = new ChainFollower(
     { ...settings.source, startBlock: 1 },
     {
-      ...composeWatch(settings, {}, environment).source,
+      ...chain,
       database,
       onRewind,
       take: (transaction) => transaction.logs.map(({ data }) => data),
@@ -30,7 +31,8 @@ function setUp(logs) {
     await inSimulatedTime(clock, async () => void (await follower.read(signal)));
   };
   const audit = () => inSimulatedTime(clock, async () => void (await follower.audit(signal)));
-  return { source, provider: sourceProviders[0], follower, onRewind, poll, audit };
+  const check = (name) => chain.health.checks().find((one) => one.name === name)?.detail;
+  return { source, provider: sourceProviders[0], follower, onRewind, poll, audit, check };
 }
 
 test("a reorg rewinds to the last position that is still on the chain, and the count follows", async () => {
@@ -85,4 +87,59 @@ test("blocks count as read only once they are audited, and a block without recei
   for (let polls = 0; polls < 5; polls++) await poll(4, SCAN_LIMITS.auditBehind.ms).then(audit);
   const { readUntilMs, auditLagSeconds, hiddenMs } = follower;
   expect([readUntilMs, auditLagSeconds, hiddenMs]).toEqual([1_000 * source.timeOf(4), 0, 0]);
+});
+
+test.each([50, 2_000])("another chain with the head %i moves no cursor", async (head) => {
+  const { provider, follower, onRewind, poll, check } = setUp([rawLog(2, 1), rawLog(9, 2)]);
+  await poll(8);
+  provider.misroutedAt = head;
+  for (let polls = 0; polls < 5; polls++) await poll();
+  expect([follower.cursor.block, onRewind.mock.calls]).toEqual([8, []]);
+  expect(check("reading")).toContain("it serves chain 5, not 1");
+  provider.misroutedAt = null;
+  await poll(9);
+  expect(follower.hashesUpTo(9)).toBe(2);
+});
+
+test("a second listing on another chain is repeated", async () => {
+  const { provider, follower, poll } = setUp([rawLog(2, 1)]);
+  provider.serve = () => [];
+  await poll(8);
+  provider.serve = (logs) => logs;
+  // The route changes right after the poll of the head.
+  provider.serveBlock = (block) => {
+    Object.assign(provider, { misroutedAt: 50, serveBlock: (same) => same });
+    return block;
+  };
+  follower.relist("third listing", 1, 8);
+  await poll();
+  provider.misroutedAt = null;
+  for (let polls = 0; polls < 2; polls++) await poll();
+  expect(follower.hashesUpTo(8)).toBe(1);
+});
+
+test("a chain that has gone back is read again before it has regained its height", async () => {
+  const { source, follower, poll } = setUp([rawLog(7, 1)]);
+  for (const final of [3, 8]) await poll(final);
+  const { timeOf } = source;
+  source.forkOf = (block) => Number(block >= 5);
+  source.timeOf = (block) => timeOf(block >= 5 ? block + 10 : block);
+  source.logs = [rawLog(5, 2)];
+  for (let polls = 0; polls < 3; polls++) await poll(5);
+  expect([1, 2].map((number) => follower.found(word(number))?.block)).toEqual([undefined, 5]);
+});
+
+test("blocks whose logs have expired are named, and not passed", async () => {
+  const { provider, follower, poll, check } = setUp([rawLog(2, 1)]);
+  provider.expiredBefore = 5;
+  for (let polls = 0; polls < 3; polls++) await poll(8);
+  expect(check("reading")).toMatch(/^blocks 1 to 8 are unread: .*pruned history/);
+  expect([follower.cursor.block, follower.hasCaughtUp]).toEqual([0, false]);
+});
+
+test("the audit finds a log that has expired without an error", async () => {
+  const { provider, follower, poll, audit } = setUp([rawLog(2, 1)]);
+  provider.serve = () => [];
+  for (let polls = 0; polls < 8; polls++) await poll(4).then(audit);
+  expect(follower.hashesUpTo(4)).toBe(1);
 });

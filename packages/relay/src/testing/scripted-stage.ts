@@ -231,6 +231,7 @@ export function setScriptedStage(changes = {}) {
   return {
     clock,
     source,
+    sourceProvider: providers[0],
     guard,
     destination,
     sender,
@@ -260,6 +261,7 @@ export function setScriptedStage(changes = {}) {
       await clock.advance(afterMs);
       return await simulate(() => relay.read(signal).then(() => relay.pay(signal)));
     },
+    audit: () => simulate(() => relay.audit(signal)),
     /** Starts another relay on the same state. */
     restart: (liftEnd) => void (relay = new Relay(settings, state, connections, liftEnd)),
     relayOne: (transactionHash, more = {}) => {

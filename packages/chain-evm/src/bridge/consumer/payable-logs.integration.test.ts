@@ -174,7 +174,6 @@ test.each(["is routed to another chain", "replaces final blocks"])(
     const next = follow(bridge, {
       source: { rpc: { request }, finality: 0 },
       onError: ({ message }) => errors.add(message),
-      signal: AbortSignal.timeout(15_000),
     });
     expect((await next())?.key).toBe(logKeyOf(bridge.route, log));
     expect([...errors]).toEqual(isMisrouted ? [expect.stringContaining("serves chain 5")] : []);

@@ -12,6 +12,7 @@ import {
   createRpcEndpoint,
   isRefusal,
   malformed,
+  nullOn,
   type RpcCall,
   RpcFailure,
 } from "../../rpc/json-rpc.ts";
@@ -101,6 +102,11 @@ const RESPONSE_BYTES_MAX = 16 * 1_048_576;
  * After `eth_getBlockReceipts` has failed, `blockReceipts` does not call it again for this many ms.
  */
 const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
+/**
+ * An endpoint may be routed to another chain at any time. So its chain id is checked again at this
+ * interval, and whenever its head has moved by more than this many blocks between two polls.
+ */
+const CHAIN_CHECK = { intervalMs: 300_000, jumpBlocks: 1_000 } as const;
 
 const tagOf = ({ kind }: FinalityMode): HeadTag => (kind === "confirmations" ? "latest" : kind);
 
@@ -124,6 +130,7 @@ export class LogEndpoint {
   readonly #bounds: HeadBounds;
   #blockReceiptsAtMs = Number.NEGATIVE_INFINITY;
   #isVerified = false;
+  #chainCheckDueMs = 0;
   #head: HeadPoller | null = null;
 
   constructor(options: LogEndpointOptions, dependencies: { readonly clock: Clock }) {
@@ -161,14 +168,15 @@ export class LogEndpoint {
   async finalBlock(options: PollOptions): Promise<number> {
     await this.verify(options);
     const { finality } = this.#options;
-    if (finality.kind === "confirmations") return (await this.#poll(options)) - finality.blocks;
-    try {
-      return await this.#poll(options);
-    } catch (error) {
-      if (!isRefusal(error) || isAboutRate(error)) throw error;
+    const before = this.head.last?.block?.number;
+    const head = await this.#poll(options).catch((error: unknown) => {
+      if (finality.kind === "confirmations" || !isRefusal(error) || isAboutRate(error)) throw error;
       const advice = `If the chain has no tag ${finality.kind}, set source.finality to a number of confirmations`;
       throw new RpcFailure("error", `${error.message}. ${advice}`, { cause: error });
-    }
+    });
+    const movedBlocks = Math.abs(head - Number(before ?? head));
+    if (movedBlocks > CHAIN_CHECK.jumpBlocks) await this.#recheckChain(options);
+    return finality.kind === "confirmations" ? head - finality.blocks : head;
   }
 
   block(at: number | "latest" | "safe" | "finalized", options: AbortOptions): Promise<BlockRef> {
@@ -189,6 +197,15 @@ export class LogEndpoint {
     return header.block === block
       ? header
       : { ...header, block, parentHash: null, transactions: [], mayHaveEvent: false };
+  }
+
+  /**
+   * Checks the chain id, and then reads a block's header. If it matches an earlier answer, that
+   * answer was not from another chain, even if the endpoint's route has changed back since.
+   */
+  async confirmedHeader(block: number, options: AbortOptions): Promise<SourceHeader> {
+    this.#requireChain(await chainIdOf(this.#callWith(options)));
+    return await this.header(block, options);
   }
 
   /**
@@ -275,13 +292,17 @@ export class LogEndpoint {
     return (await this.receipt(transactionHash, options))?.logs ?? [];
   }
 
-  /** Verifies that the endpoint serves the right chain and has the contract. Success is cached. */
+  /**
+   * Verifies that the endpoint serves the right chain and has the contract. After a success only
+   * the chain id is checked again, every five minutes.
+   */
   async verify(options: AbortOptions): Promise<void> {
-    if (this.#isVerified) return;
-    const { chainId, address } = this.#options;
-    const found = await chainIdOf(this.#callWith(options));
-    if (found !== chainId)
-      throw new RpcFailure("error", `it serves chain ${found}, not ${chainId}`);
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#isVerified && nowMs < this.#chainCheckDueMs) return;
+    this.#chainCheckDueMs = nowMs + CHAIN_CHECK.intervalMs;
+    if (this.#isVerified) return await this.#recheckChain(options);
+    const { address } = this.#options;
+    this.#requireChain(await chainIdOf(this.#callWith(options)));
     const code = readData(await this.#call("eth_getCode", [address, "latest"], options), "code");
     if (code === "0x") throw new RpcFailure("error", `it has no contract at ${address}`);
     this.#isVerified = true;
@@ -295,6 +316,20 @@ export class LogEndpoint {
   ): Promise<unknown> {
     await this.verify(options);
     return await this.#call(method, params, options);
+  }
+
+  /** If this check gets no answer, the read decides whether the endpoint still works. */
+  async #recheckChain(options: AbortOptions): Promise<void> {
+    const found = await chainIdOf(this.#callWith(options)).catch(nullOn(RpcFailure));
+    if (found !== null) this.#requireChain(found);
+  }
+
+  /** After a wrong chain id, each read begins with `verify`, until that succeeds. */
+  #requireChain(found: number): void {
+    const { chainId } = this.#options;
+    if (found === chainId) return;
+    this.#isVerified = false;
+    throw new RpcFailure("error", `it serves chain ${found}, not ${chainId}`);
   }
 
   async #poll(options: PollOptions): Promise<number> {
