@@ -167,7 +167,9 @@ test.each(["is routed to another chain", "replaces final blocks"])(
       if (method === "eth_chainId" && isMisrouted) return "0x5";
       if (method !== "eth_getBlockByNumber") return await world.rpc(method, ...params);
       const block = await world.rpc(method, "latest", false);
-      const number = isMisrouted ? `0x${(Number(block.number) + 2_000).toString(16)}` : block.number;
+      const number = isMisrouted
+        ? `0x${(Number(block.number) + 2_000).toString(16)}`
+        : block.number;
       return { ...block, number, hash: `0x${"ee".repeat(32)}` };
     };
     const errors = new Set();

@@ -266,7 +266,11 @@ class Follower {
 }
 
 /** Null if the endpoint serves the expected chain. */
-async function chainMismatch(name: string, client: Client, chainId: number): Promise<string | null> {
+async function chainMismatch(
+  name: string,
+  client: Client,
+  chainId: number,
+): Promise<string | null> {
   const found = Number(await client.request({ method: "eth_chainId" }));
   return found === chainId ? null : `the ${name}'s endpoint serves chain ${found}, not ${chainId}`;
 }
