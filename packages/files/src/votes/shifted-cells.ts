@@ -27,11 +27,12 @@ interface Suspects {
 }
 
 /**
- * Matches a number up to its first group of thousands, if a cell ends there: 1,500 or -$1,500.25 or
- * 1,500 EUR, and the Indian 1,50,000.
+ * Matches a number up to its first group of thousands, if a cell ends there: 1,500 or -$1,500.25, and
+ * the Indian 1,50,000. Any unit may stand before or after it, as in USD 1,500 or 1,500 tokens. A
+ * code that goes on with digits, as in 1,550e8400, is not a number.
  */
 const GROUPED_NUMBER =
-  /^[-+]?\p{Sc}?[1-9](?:\d{0,2}|\d?(?:,\d\d)+),\d{3}(?:\.\d+)?(?: ?\p{Sc}| \p{L}{1,4})?(?=,|$)/u;
+  /^[^\d,]*[1-9](?:\d{0,2}|\d?(?:,\d\d)+),\d{3}(?:\.\d+)?(?:[^\d,]*|\s[^,]*)(?=,|$)/u;
 const NUMBER = /^-?(?:\d+(?:\.\d+)?|0x[\da-f]+)$/i;
 const LETTER = /\p{L}/u;
 
@@ -116,7 +117,7 @@ export class ShiftedCells {
 
   #splitAt(at: number, cells: readonly string[], raw: string): Split | null {
     const { delimiter, valueAt } = this.#header;
-    const [number] = GROUPED_NUMBER.exec(cells.slice(at).join(delimiter)) ?? [];
+    const [number] = (delimiter === "," && GROUPED_NUMBER.exec(cells.slice(at).join(","))) || [];
     const [first = "", second = ""] = cells.slice(at, at + 2);
     const spansCells = number !== undefined && number.length > first.length;
     if (spansCells) return raw.includes(number) ? { at, text: number, form: "number" } : null;
