@@ -3,7 +3,7 @@ import { distinctEndpoints, lacksSecondProvider } from "./distinct-endpoints.ts"
 
 const KEYS = [
   "https://a.example/v2/one",
-  "https://a.example/v2/two",
+  "https://a.example./v2/two",
   "https://A.example:443?key=3",
 ];
 

@@ -23,6 +23,8 @@ export function lacksSecondProvider(urls: readonly string[], quorum?: number): b
 function providerOf(text: string): string {
   const url = URL.parse(text);
   if (url === null) return text;
+  // A final dot names the same host.
+  url.hostname = url.hostname.replace(/\.$/, "");
   if (!isLoopback(url.hostname)) return url.origin;
   return `${url.origin}${url.pathname.replace(/\/$/, "")}${url.search}`;
 }

@@ -94,7 +94,7 @@ function watchOf({ bridge }: BridgeFile, own: OwnObserver, before: Tree): Tree {
   return {
     ...before,
     rpcUrls: own.rpc,
-    quorum: quorumFor("--rpc", { urls: own.rpc, isOwn: own.isOwn, configured: before["quorum"] }),
+    quorum: quorumFor("--rpc", { urls: own.rpc, isOwn: own.isOwn, before }),
     startBlock: bridge.deployment?.block,
     ...own.key,
     standalone: own.node === null ? true : undefined,
@@ -148,7 +148,7 @@ function sourceOf(file: BridgeFile, { sourceRpc, isSourceOwn, warn }: Own, befor
   const { where: _replaced, finality, ...old } = groupOf(before["source"]);
   const written = groupOf(file.tree["source"]);
   const startBlock = Math.max(file.bridge.source.startBlock, Number(old["startBlock"] ?? 0));
-  const choice = { urls: sourceRpc, isOwn: isSourceOwn, configured: old["quorum"] };
+  const choice = { urls: sourceRpc, isOwn: isSourceOwn, before: old };
   const quorum = quorumFor("--source-rpc", choice);
   const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, quorum, startBlock };
   for (const key of ["startBlock", "endBlock"].filter((one) => source[one] !== written[one]))

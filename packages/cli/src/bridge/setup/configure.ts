@@ -107,7 +107,7 @@ Repeat the command when the bridge file changes: settings that you have added st
       ...headers,
     });
     const hasRun = existsSync(node.outcomesFile);
-    const nodeChoice = { urls: given.rpc, isOwn: given.isOwn, configured: node.chain.quorum };
+    const nodeChoice = { urls: given.rpc, isOwn: given.isOwn, before: node.chain };
     const nodeChain = hasRun
       ? null
       : { rpcUrls: given.rpc, quorum: quorumFor("--rpc", nodeChoice) };

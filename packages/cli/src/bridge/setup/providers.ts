@@ -22,21 +22,21 @@ interface Choice {
   readonly urls: readonly string[];
   /** Whether the user has given the flag that trusts a sole provider. */
   readonly isOwn: boolean | undefined;
-  /** The quorum in the existing configuration. */
-  readonly configured: unknown;
+  /** The endpoints and the quorum in the existing configuration. */
+  readonly before: { readonly rpcUrls?: unknown; readonly quorum?: unknown };
 }
 
 /**
- * The quorum to write beside a list of endpoints. A quorum of 1 ends with the second provider.
+ * The quorum to write beside a list of endpoints. A quorum of 1 ends with any other provider.
  * @throws CliError if one provider on another machine would decide alone
  */
-export function quorumFor(
-  flag: keyof typeof OPT_OUTS,
-  { urls, isOwn, configured }: Choice,
-): unknown {
-  if (distinctEndpoints(urls).length > 1) return configured === 1 ? undefined : configured;
-  if (isOwn || configured === 1) return 1;
-  if (!lacksSecondProvider(urls)) return configured;
+export function quorumFor(flag: keyof typeof OPT_OUTS, { urls, isOwn, before }: Choice): unknown {
+  const kept = before.quorum === 1 ? undefined : before.quorum;
+  if (distinctEndpoints(urls).length > 1) return kept;
+  const formerUrls = [before.rpcUrls].flat().map(String);
+  const isSameProvider = distinctEndpoints([...formerUrls, ...urls]).length === 1;
+  if (isOwn || (before.quorum === 1 && isSameProvider)) return 1;
+  if (!lacksSecondProvider(urls)) return kept;
   throw usageError(
     `nothing was written: ${hostOf(urls[0] ?? "")} is the only provider in ${flag}, so it could invent or hide a deposit or a payment. Give the URLs of two or more providers. If it is a chain node that you run, add ${OPT_OUTS[flag]}`,
   );
