@@ -6,7 +6,7 @@ import type { AgreedChain } from "../../calls/agreed-chain.ts";
 import { CallSender } from "../../calls/call-sender.ts";
 import { commandPolicy } from "../../calls/policies.ts";
 import { middleOf, readAgreed, readSeveral } from "../../client/agreement.ts";
-import { codeAt } from "../../client/chain-reads.ts";
+import { codeAt, finalBlock } from "../../client/chain-reads.ts";
 import type { PoolDependencies, Work } from "../../client/endpoint-pool.ts";
 import { callAt, type ContractAt } from "../consumer/consumer-views.ts";
 import { NATIVE_ASSET } from "../guard/guard-calls.ts";
@@ -20,16 +20,26 @@ export function hasCode({ pool }: AgreedChain, address: string, block?: number):
   return readAgreed(pool, "code", async (call) => (await codeAt(call, address, tag)) !== "0x", {});
 }
 
-/** The number of blocks that follow the finalized block now, by the endpoints' median. */
+/**
+ * The number of blocks that follow the finalized block now, by the endpoints' median.
+ * @returns null if each endpoint that answers says that the chain has no such block
+ */
 export async function finalizedDepth(
   { pool }: AgreedChain,
   options: AbortOptions,
-): Promise<number> {
-  const read: Work<bigint> = async (call) => {
-    const finalized = await requireBlock(call, "finalized");
-    return (await requireBlock(call, "latest")).number - finalized.number;
+): Promise<number | null> {
+  const read: Work<bigint | null> = async (call) => {
+    try {
+      const finalized = await requireBlock(call, "finalized");
+      return (await requireBlock(call, "latest")).number - finalized.number;
+    } catch (error) {
+      // This tells a chain without the tag from an endpoint that fails.
+      if ((await finalBlock(call, { kind: "finalized" })) === null) return null;
+      throw error;
+    }
   };
-  return Number(middleOf(await readSeveral(pool, read, options)));
+  const depths = (await readSeveral(pool, read, options)).filter((depth) => depth !== null);
+  return depths.length === 0 ? null : Number(middleOf(depths));
 }
 
 /**

@@ -77,7 +77,14 @@ async function checkConfirmations({ file, chains }: BridgeAccess): Promise<reado
   if (finality.kind !== "confirmations") return [];
   const depth = await probe((signal) => finalizedDepth(chains.source, { signal }));
   if (!depth.ok)
-    return [notChecked("source.finality", `no finalized block to compare with: ${depth.problem}`)];
+    return [
+      verdicts("source.finality").fail(
+        `can't be compared with the chain's finalized block: ${depth.problem}`,
+        "repeat the command with working endpoints",
+      ),
+    ];
+  if (depth.value === null)
+    return [notChecked("source.finality", "the chain has no finalized block to compare with")];
   if (finality.blocks >= depth.value) return [];
   return [
     verdicts("source.finality").fail(

@@ -23,7 +23,11 @@ export async function checkFinalityDepth(
   if (problem !== null) return [fail(problem)];
   if (vouched === 0 || bridge.source.finality.kind !== "finalized") return [];
   const depth = await probe((signal) => finalizedDepth(source, { signal }));
-  if (!depth.ok) return [skip(`the depth of a finalized block is unknown: ${depth.problem}`)];
+  if (!depth.ok) {
+    const unknown = fail(`the depth of a finalized block is unknown: ${depth.problem}`);
+    return applyOverrides([unknown], allowedMismatches);
+  }
+  if (depth.value === null) return [skip("the chain has no finalized block")];
   if (depth.value >= vouched) return [];
   const detail = `a finalized block of chain ${bridge.source.chainId} has ${depth.value} confirmations, but arguments.confirmationsMax is ${vouched}, so the DVN would vouch for blocks that its observers have not waited for`;
   const advice = `set source.finality to ${vouched} or more, or lower confirmationsMax`;
