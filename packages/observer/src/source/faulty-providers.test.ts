@@ -84,7 +84,8 @@ test.each(["http://LOCALHOST:1/v", "http://a:b@localhost:1/v", "http://localhost
   async (url) => {
     const { settings } = await setStage([]);
     const source = { ...settings.source, finality: 2, rpcUrls: ["http://localhost:1/v", url] };
-    const { error } = observerSchema.safeParse({ ...settings, source });
-    expect(error?.issues).toMatchObject([{ message: expect.stringContaining("twice") }]);
+    expect(observerSchema.parse({ ...settings, source }).source.rpcUrls).toHaveLength(1);
+    const { error } = observerSchema.safeParse({ ...settings, source: { ...source, quorum: 2 } });
+    expect(error?.issues).toMatchObject([{ path: ["source", "quorum"] }]);
   },
 );
