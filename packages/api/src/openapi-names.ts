@@ -72,6 +72,7 @@ export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, S
     outcomes: [RESULT],
     next: RESULT.cursor,
     caughtUp: true,
+    waiting: null,
     problem: null,
     lacking: null,
   }),

@@ -60,9 +60,16 @@ export const outcomePage = z.object({
   caughtUp: flag.describe(
     "No entry follows this page, and the node has listed every final outcome that it knows of, through a recent final block.",
   ),
+  waiting: text
+    .nullish()
+    .describe(
+      "What the node must finish before it has caught up. Null if more entries follow, or if it has caught up. Nodes before 0.7.0 omit it.",
+    ),
   problem: text
     .nullable()
-    .describe("Why the node can't advance the feed. The entries that it has listed remain valid."),
+    .describe(
+      "Why the node can't advance the feed, or which listed results the chain has lost. No entry is ever withdrawn.",
+    ),
   lacking: text
     .nullable()
     .describe(

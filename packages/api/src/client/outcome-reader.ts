@@ -8,7 +8,7 @@ type Server = ReturnType<typeof connect>;
 export interface OutcomeOptions extends CallOptions {
   /** The `cursor` of the last outcome that you have stored. Without it, the feed is read from its start. */
   readonly after?: string | null | undefined;
-  /** Whether to wait for new outcomes for ever, which is the default. With false, reading ends once the node has caught up. */
+  /** Whether to wait for new outcomes for ever, which is the default. With false, reading ends once the node has caught up, and rejects with FEED_INCOMPLETE if the feed may lack outcomes. */
   readonly follow?: boolean | undefined;
   /**
    * How long the node may be unreachable, or its feed stalled, before the iterator rejects, in ms.
@@ -17,6 +17,8 @@ export interface OutcomeOptions extends CallOptions {
   readonly retryMs?: number | undefined;
   /** Called before each pause between retries. A stalled feed has the code FEED_STALLED. */
   readonly onRetry?: ((error: ApiError) => void) | undefined;
+  /** Called after the entries of each page, with what the node is waiting for and what its feed may lack. */
+  readonly onStatus?: ((status: Pick<OutcomePage, "waiting" | "lacking">) => void) | undefined;
 }
 
 /** How long a request waits for news, in ms. It bounds how late a stall is reported. */
@@ -54,6 +56,7 @@ export async function* readOutcomes(
       yield outcome;
     }
     after = page.next;
+    options.onStatus?.({ waiting: page.waiting ?? null, lacking: page.lacking });
 
     if (page.problem !== null) {
       // A stalled feed's earlier entries are valid, so the stall counts only after the last one.
@@ -62,7 +65,10 @@ export async function* readOutcomes(
       waitMs = 0;
       continue;
     }
-    if (page.caughtUp && !follow) return;
+    if (page.caughtUp && !follow) {
+      if (page.lacking === null) return;
+      throw incomplete(server.url, page.lacking);
+    }
     backOff.reset();
     // A node that is stopping ends each wait early.
     if (page.outcomes.length === 0 && waitMs > 0) await sleep(PAUSE_MS.min, signal);
@@ -97,6 +103,13 @@ async function askPage(
 
 function stalled(url: string, problem: string): ApiError {
   return new ApiError("FEED_STALLED", `the outcome feed of ${url} is stalled: ${problem}`);
+}
+
+function incomplete(url: string, lacking: string): ApiError {
+  return new ApiError(
+    "FEED_INCOMPLETE",
+    `the outcome feed of ${url} is incomplete, so read it again once that is fixed, or read another node's: ${lacking}`,
+  );
 }
 
 /** Paces the retries of one uninterrupted failure, and ends them after `retryMs`. */

@@ -78,6 +78,29 @@ test("a stalled feed prints what it has, and fails with the reason", async () =>
   });
 });
 
+test("the command says once why it waits", async () => {
+  const searching = { caughtUp: false, waiting: "it searches for final aborts" };
+  const { words } = await serveFeed((n) => (n < 3 ? searching : {}));
+  expect(await quorate(...words)).toMatchObject({
+    code: 0,
+    stderr: "waiting for the node to catch up: it searches for final aborts\noutcomes: 0",
+  });
+});
+
+test("a feed that may lack outcomes fails the command, and --follow warns once", async () => {
+  const lacking = "the feed may lack results of blocks 5 to 9";
+  const { words, asked } = await serveFeed(() => ({ outcomes: [RESULT], lacking }));
+  expect(await quorate(...words)).toEqual({
+    code: 1,
+    stdout: expect.stringContaining("pay-1"),
+    stderr: expect.stringContaining(lacking),
+  });
+  const terminal = recordingTerminal();
+  const isClosed = () => asked.length === 4;
+  expect(await run([...words, "--follow"], { ...terminal, isClosed })).toBe(0);
+  expect(terminal.stderr()).toBe(`warning: ${lacking}`);
+});
+
 test.each([
   [400, "CURSOR_INVALID", failure(2, "omit --after")],
   [410, "CURSOR_OUTDATED", failure(1, "the remedy")],

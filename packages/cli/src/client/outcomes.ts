@@ -1,4 +1,4 @@
-import { ApiError, type OutcomeEntry } from "@quorate/api";
+import { ApiError, type OutcomeEntry, type OutcomePage } from "@quorate/api";
 import { nodeClientFrom } from "../shell/clients.ts";
 import { command, flag, toggle, type ValuesOf } from "../shell/command.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
@@ -14,7 +14,7 @@ const INPUTS = {
 
 /** Each heading with its column's initial width. */
 const COLUMNS = { KIND: 6, ID: 20, "VALUE OR REASON": 20, BLOCK: 8, CURSOR: 0 };
-/** How often `--follow` repeats its warning about the same failure, in ms. */
+/** How often the command repeats a message about the same failure or wait, in ms. */
 const WARN_AGAIN_MS = 60_000;
 
 const outcomes = command({
@@ -29,8 +29,8 @@ const outcomes = command({
 never changes at that node. A cursor is valid only at the node that gave it out.
 Use it to keep an application up to date. "quorate export" is for reports: it reads the whole
 history from the ledger or the submitter, lists no aborts, and can't follow.
-Without --follow it ends when the node has caught up, or with exit code 1 if the feed is stalled.
-The exit code is also 1 if it has listed a forged outcome.`,
+Without --follow it ends when the node has caught up, or with exit code 1 if the feed is stalled
+or may lack outcomes. The exit code is also 1 if it has listed a forged outcome.`,
   run: async (given, out) => {
     try {
       return await print(read(given, out), out);
@@ -51,7 +51,13 @@ function read(
   out: Output,
 ): AsyncIterable<OutcomeEntry> {
   const client = nodeClientFrom(node);
-  if (!follow) return client.outcomes({ after, follow: false, retryMs: 0 });
+  if (!follow)
+    return client.outcomes({ after, follow: false, retryMs: 0, onStatus: explainWait(out) });
+  let warnedLacking: string | null = null;
+  const onStatus = ({ lacking }: Pick<OutcomePage, "lacking">): void => {
+    if (lacking !== null && lacking !== warnedLacking) out.warn(lacking);
+    warnedLacking = lacking;
+  };
   let warnedAtMs = Number.NEGATIVE_INFINITY;
   let warnedCode = "";
   const onRetry = ({ code, message }: ApiError): void => {
@@ -60,7 +66,20 @@ function read(
     warnedCode = code;
     out.warn(`${message}; retrying`);
   };
-  return client.outcomes({ after, retryMs: Number.POSITIVE_INFINITY, onRetry });
+  return client.outcomes({ after, retryMs: Number.POSITIVE_INFINITY, onRetry, onStatus });
+}
+
+/** Says why the command has not ended. A single page that waits is usual on a busy node. */
+function explainWait(out: Output): (status: Pick<OutcomePage, "waiting">) => void {
+  let wasWaiting = false;
+  let toldAtMs = Number.NEGATIVE_INFINITY;
+  return ({ waiting }) => {
+    if (waiting && wasWaiting && performance.now() - toldAtMs >= WARN_AGAIN_MS) {
+      toldAtMs = performance.now();
+      out.note(`waiting for the node to catch up: ${waiting}`);
+    }
+    wasWaiting = Boolean(waiting);
+  };
 }
 
 /** @returns the exit code */

@@ -1,8 +1,9 @@
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { problemsOfChecks } from "@quorate/api";
 import { recordKeyOf } from "@quorate/core";
 import { nodeMetrics } from "@quorate/engine";
-import { OutcomeFeed, RecordFollower } from "@quorate/engine/internal";
+import { finalityChecks, OutcomeFeed, RecordFollower } from "@quorate/engine/internal";
 import { createFeedFile } from "@quorate/files/internal";
 import { ChainError } from "@quorate/ports";
 import { Problems } from "@quorate/runtime";
@@ -82,6 +83,7 @@ async function setUp(nodeId = "t1") {
   world.start = async () => {
     await world.stop();
     const [logger, metrics] = [memoryLogger(), memoryMetrics()];
+    const gauges = nodeMetrics(metrics);
     const shared = { clock, logger, chain, problems: new Problems({ clock, logger }) };
     const file = createFeedFile(world.path, { cluster: fingerprint });
     // The simulated clock does not wait for real I/O.
@@ -103,10 +105,10 @@ async function setUp(nodeId = "t1") {
         store,
         outcomes,
         file: { ...file, sync: () => world.sync() },
-        metrics: nodeMetrics(metrics),
+        metrics: gauges,
         view: { record: () => null },
         sources: world.sources,
-        listDecided: (page) => world.listDecided(page),
+        listDecided: (page, options) => world.listDecided(page, options),
         listAborted: world.listAborted,
         etcd: { readRetiredThrough: async () => world.retiredThrough },
         isBehind: () => world.isBehind,
@@ -123,7 +125,11 @@ async function setUp(nodeId = "t1") {
       await Promise.all(running);
       await feed.close();
     };
-    Object.assign(world, { feed, metrics });
+    const finality = (lostEpoch = null) => {
+      const parts = { follower, clock, lost: feed.lost, metrics: gauges };
+      return problemsOfChecks(nodeId, finalityChecks({ ...parts, charters: { lostEpoch } }));
+    };
+    Object.assign(world, { feed, metrics, finality });
     await world.pass();
   };
   onTestFinished(() => world.stop());
@@ -506,6 +512,83 @@ test("in BFT mode a restart reads only recent and aborted ids, and a long outage
   await world.pass(2 * 3_600);
   await world.start();
   expect(listDecided).toHaveBeenCalledOnce();
+});
+
+test("in BFT mode a search of all ids says why it waits, and continues after a restart", async () => {
+  const world = await setUp();
+  await world.stop();
+  await world.pass(2 * 3_600);
+  world.listAborted = async () => ({ txIds: [], next: null });
+  const asked = [];
+  world.listDecided = async ({ after }, options) => {
+    asked.push(after);
+    await world.clock.sleep(1_000, options);
+    return { txIds: [`id-${after}`], next: after === "30" ? null : String(Number(after) + 1) };
+  };
+  await world.start();
+  const waiting = expect.stringMatching(/has compared \d+ ids of the tally/);
+  expect(await world.get()).toMatchObject({ caughtUp: false, waiting });
+  await world.start();
+  await world.pass(400);
+  expect(await world.get()).toMatchObject({ caughtUp: true, waiting: null });
+  expect([asked.lastIndexOf(null), asked.at(-1)]).toEqual([0, "30"]);
+});
+
+test("a result that the chain loses is reported across a restart until it is back, and listed once", async () => {
+  const world = await setUp();
+  for (const txId of ["kept", "lost"]) {
+    world.record(txId);
+    await world.pass();
+  }
+  const { outcomes } = await world.get();
+  world.chain.reorg(1);
+  await world.pass(30);
+  const problem = "results that were final are no longer on the chain: lost";
+  for (const step of [() => {}, world.start]) {
+    await step();
+    expect(await world.get()).toMatchObject({ outcomes, caughtUp: false, problem });
+    expect(world.finality()).toMatchObject([{ severity: "critical", alert: "FinalityLost" }]);
+    expect(world.metrics.value("finality_lost", { kind: "result" })).toBe(1);
+    expect([world.feed.lost.get("lost"), world.feed.lost.get("kept")]).toEqual([7n, undefined]);
+  }
+  world.chain.plant("lost", 7n);
+  await world.pass(40);
+  expect(await world.get()).toMatchObject({ outcomes, caughtUp: true, problem: null });
+  expect(world.finality()).toEqual([]);
+});
+
+test("a lost result whose key gets another value stays lost, and a lost charter is named", async () => {
+  const world = await setUp();
+  world.record("a");
+  await world.pass();
+  expect(world.finality(2)).toEqual([]);
+  world.chain.reorg(1);
+  world.chain.plant("a", 8n);
+  await world.pass(120);
+  expect((await world.get()).outcomes).toMatchObject([{ txId: "a", value: "7" }]);
+  expect(world.finality(2)[0].cause).toMatch(/no longer on the chain: a; charter 2 was final/);
+});
+
+test("a feed whose missed logs have expired goes on, names the hole, and lists the results that it knows", async () => {
+  const world = await setUp();
+  const { chain } = world;
+  await world.stop();
+  world.decided.set("missed", { kind: "SUBMIT", value: 7n });
+  chain.plant("missed", 7n);
+  chain.mine(50);
+  const { recordedIn } = chain;
+  const expiry = vi.spyOn(chain, "recordedIn").mockImplementation(async (from, ...rest) => {
+    if (from < 10n) throw new Error("pruned history");
+    return await recordedIn(from, ...rest);
+  });
+  await world.start();
+  world.record("new");
+  await world.pass();
+  await expectLacking(world, /results of blocks 1 to 9, .*pruned history/);
+  expiry.mockRestore();
+  await world.pass(300);
+  expect((await world.names()).toSorted()).toEqual(["result missed", "result new"]);
+  expect(await world.get()).toMatchObject({ caughtUp: true, lacking: null });
 });
 
 test("the answer and the check say why the feed can't advance", async () => {

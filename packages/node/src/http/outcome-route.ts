@@ -60,6 +60,7 @@ export function addOutcomeRoute(app: OpsServer["app"], context: OutcomeContext):
       outcomes: read.entries.map((entry) => entryJson(entry, node)),
       next: cursorOf(read.next, node),
       caughtUp: read.isCaughtUp,
+      waiting: read.waiting,
       problem: feed.problem,
       lacking: feed.lacking,
     };
