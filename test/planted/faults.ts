@@ -492,6 +492,17 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       ],
     },
     {
+      name: "reopening-without-end",
+      rule: "lying endpoints cause one reopening for each unfreeze",
+      module: "engine/src/delivery/sending/rollback-check.ts",
+      text: "sender?.frozen === null",
+      instead: "true",
+      test: [
+        "packages/engine/src/delivery/sending/rollback-check.test.ts",
+        "endpoints that keep lying",
+      ],
+    },
+    {
       name: "lost-result-aborted",
       rule: "a result that was final is never aborted",
       module: "engine/src/submitter/claims/expired-claims.ts",

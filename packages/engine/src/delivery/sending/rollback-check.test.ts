@@ -146,6 +146,7 @@ describe("while idle", () => {
     const reopen = vi.spyOn(world.submissions, "reopen");
     for (const round of [1, 2]) {
       const lies = [
+        vi.spyOn(chain, "blockAt").mockImplementation(async (number) => ({ number, hash: "0x" })),
         vi.spyOn(chain, "transactionCount").mockResolvedValue(0n),
         vi.spyOn(chain, "recordsOf").mockImplementation(async (ids) => ids.map(() => null)),
       ];
