@@ -401,7 +401,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "vote-journal-not-synced",
       rule: "the vote journal outlasts a power cut",
       module: "files/src/journals/vote-journal.ts",
-      text: "await log.datasync();",
+      text: "await log.datasync().catch(fail);",
       instead: "",
       test: [POWER_CUT, "the vote journal keeps"],
     },
