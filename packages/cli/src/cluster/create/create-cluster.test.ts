@@ -42,7 +42,7 @@ test.each(["1", "2", "4"])("a threshold of %s of 4 needs --unsafe-threshold", as
   expect((await create(t, "-t", t, "--unsafe-threshold")).code).toBe(0);
 });
 
-test("a sole provider on another machine is refused before it is contacted", async () => {
+test("a sole provider on another machine is refused, and nothing is written", async () => {
   const refused = await create("sole", "--rpc", "https://one.example/a,https://one.example/b");
   expect(refused).toMatchObject(failure(2, "one.example is the only provider"));
   expect(existsSync(at("sole"))).toBe(false);

@@ -48,7 +48,10 @@ type State =
 const UNFREEZE_ADVICE = "unfreeze with: quorate submissions unfreeze";
 /** How many consecutive checks must agree, because an endpoint may briefly be on a fork. */
 const CHECKS_TO_BELIEVE = 3;
-/** How long the chain must stay shorter than a final block, in ms. Lag is the likelier cause. */
+/**
+ * How long the chain must stay shorter than a final block, in ms. Lag is the likelier cause. This is
+ * longer than the record follower waits, because a freeze needs an operator, and a rewind does not.
+ */
 const SHORTER_MS = 300_000;
 /** The pause before the next check, in ms. While the sender is frozen, only the store is read. */
 const PAUSE_MS = { doubting: 1_000, shorter: 10_000, frozen: 10_000 } as const;

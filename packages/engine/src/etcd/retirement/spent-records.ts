@@ -3,17 +3,13 @@ import { type Coverage, cover, type Rewind, rewound } from "@quorate/core/intern
 import type { Hex, SpentIndex } from "@quorate/ports";
 import type { Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
-import { POLL_MS } from "../../trustee/records/record-follower.ts";
+import { CURRENT_MS } from "../../trustee/records/record-follower.ts";
 import type { RecordedSpan, RecordSink } from "../../trustee/records/record-sink.ts";
 
 export interface SpentRecordsDependencies extends Uses<"clock"> {
   readonly index: SpentIndex;
 }
 
-/**
- * For this many ms after reaching the final block, the index answers without a read of the contract.
- */
-const FRESH_MS = 1.5 * POLL_MS;
 /**
  * Maximum age at which the index is still trusted while the chain is unreachable. It equals the
  * default time that results stay in etcd, so any result missing from the index is still in etcd.
@@ -45,12 +41,12 @@ export class SpentRecords implements RecordSink {
     return this.#deps.index.coverage();
   }
 
-  /** Whether the index has reached the final block within the last `FRESH_MS`. */
+  /** Whether the index has reached the final block within the last `CURRENT_MS`. */
   get isAtHead(): boolean {
-    return this.#deps.clock.monotonicMs() - this.#headAtMs < FRESH_MS;
+    return this.#deps.clock.monotonicMs() - this.#headAtMs < CURRENT_MS;
   }
 
-  /** Whether the index held every final record within the last `FRESH_MS`. */
+  /** Whether the index held every final record within the last `CURRENT_MS`. */
   get isFresh(): boolean {
     return this.isAtHead && (this.coverage?.holes.length ?? 0) === 0;
   }

@@ -22,8 +22,8 @@ export interface FillerDependencies extends Uses<"clock" | "logger" | "problems"
 /** Why the node does not fill a hole. */
 export interface Obstacle {
   readonly why: string;
-  /** False for the first few attempts, after which nothing should wait for the hole. */
-  readonly isLasting: boolean;
+  /** True once a few attempts have failed. From then on, nothing should wait for the hole. */
+  readonly isPermanent: boolean;
 }
 
 interface Refusal {
@@ -84,12 +84,12 @@ export class HoleFiller implements Running {
 
   /** Null while the hole is being filled. */
   obstacleTo(hole: BlockRange): Obstacle | null {
-    if (this.#isAbandoned(hole)) return { why: NO_DEPLOYMENT, isLasting: true };
+    if (this.#isAbandoned(hole)) return { why: NO_DEPLOYMENT, isPermanent: true };
     const refusal = this.#refusals.get(hole.throughBlock);
     if (refusal === undefined) return null;
     return {
       why: `the chain endpoints refuse their logs (${refusal.why}): add endpoints that keep old logs`,
-      isLasting: refusal.count >= LASTING_REFUSALS,
+      isPermanent: refusal.count >= LASTING_REFUSALS,
     };
   }
 
@@ -162,7 +162,7 @@ export class HoleFiller implements Running {
   }
 
   /**
-   * Saves the search if the contract is younger than the hole. An endpoint may refuse a pruned
+   * Skips the search if the contract is younger than the hole. An endpoint may refuse a pruned
    * state in any words, so every refusal counts as "deployed". At worst that costs a longer search.
    */
   async #skipIfUndeployed(hole: BlockRange, options: Options): Promise<RangeLogs | null> {

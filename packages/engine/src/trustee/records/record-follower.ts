@@ -67,8 +67,8 @@ const BELIEVE_MS = { replaced: 4_000, unreadable: 4_000, absent: 60_000 } as con
 const REWIND_MS = { calm: 600_000, max: 86_400_000 } as const;
 /** A final block that is more than this many blocks after the anchor needs a check of the chain id. */
 const JUMP_BLOCKS = 1_000n;
-/** An empty answer is trusted if the follower was at the final block within this many ms. */
-const CURRENT_MS = 1.5 * POLL_MS;
+/** The follower is current if it was at the final block within this many ms. */
+export const CURRENT_MS = 1.5 * POLL_MS;
 
 /**
  * A node's only reader of the contract's final records. It passes each range of blocks to the spent
@@ -99,7 +99,7 @@ export class RecordFollower implements Running, FollowerStatus {
   /** When the cursor last reached the final block, by the monotonic clock. */
   #headAtMs = Number.NEGATIVE_INFINITY;
   /** The rewinds since the last calm period, and the monotonic time of the last. */
-  #unrest = { rewinds: 0, atMs: 0 };
+  #recentRewinds = { rewinds: 0, atMs: 0 };
   #lastStep: Promise<unknown> = Promise.resolve();
   #steps = 0;
 
@@ -150,7 +150,7 @@ export class RecordFollower implements Running, FollowerStatus {
   }
 
   isFilling(holes: readonly BlockRange[]): boolean {
-    return holes.some((hole) => this.#filler.obstacleTo(hole)?.isLasting !== true);
+    return holes.some((hole) => this.#filler.obstacleTo(hole)?.isPermanent !== true);
   }
 
   describeLacking(holes: readonly BlockRange[]): string | null {
@@ -171,7 +171,7 @@ export class RecordFollower implements Running, FollowerStatus {
 
   /** Polls now. It does not reject if a server fails. */
   pollNow(options: Options): Promise<void> {
-    return this.#beside(() => this.#poll(options));
+    return this.#runOutsideJob(() => this.#poll(options));
   }
 
   /**
@@ -182,7 +182,7 @@ export class RecordFollower implements Running, FollowerStatus {
     const isBehind = (): boolean => (this.#cursor ?? final.number) < final.number;
     if (this.#state.kind !== "following" || this.#steps > 0 || !isBehind()) return;
     const askedAtMs = this.#deps.clock.monotonicMs();
-    await this.#beside(async () => {
+    await this.#runOutsideJob(async () => {
       do await this.#step(final, askedAtMs, options);
       while (this.#state.kind === "catchingUp" && isBehind());
     });
@@ -210,7 +210,7 @@ export class RecordFollower implements Running, FollowerStatus {
   }
 
   /** Runs a step outside the job. The job then finishes its work, or reports its failure. */
-  async #beside(step: () => Promise<void>): Promise<void> {
+  async #runOutsideJob(step: () => Promise<void>): Promise<void> {
     const wasFollowing = this.#state.kind === "following";
     try {
       await this.#inTurn(step);
@@ -294,8 +294,8 @@ export class RecordFollower implements Running, FollowerStatus {
   }
 
   #beginDoubt(doubt: Doubt): void {
-    const isCalm = doubt.sinceMs - this.#unrest.atMs >= REWIND_MS.calm;
-    if (isCalm) this.#unrest = { rewinds: 0, atMs: 0 };
+    const isCalm = doubt.sinceMs - this.#recentRewinds.atMs >= REWIND_MS.calm;
+    if (isCalm) this.#recentRewinds = { rewinds: 0, atMs: 0 };
     this.#state = doubt;
   }
 
@@ -307,7 +307,11 @@ export class RecordFollower implements Running, FollowerStatus {
         this.#state = doubt;
         return;
       }
-      const waitMs = backoffMs(this.#unrest.rewinds, BELIEVE_MS[doubt.finding], REWIND_MS.max);
+      const waitMs = backoffMs(
+        this.#recentRewinds.rewinds,
+        BELIEVE_MS[doubt.finding],
+        REWIND_MS.max,
+      );
       if (doubt.sinceMs - before.sinceMs < waitMs) return;
       if (doubt.finding === "unreadable") await this.#skipAnchor(doubt, final, options);
       else this.#rewind(doubt, await this.#trail.planRewind(final.number, how));
@@ -329,7 +333,7 @@ export class RecordFollower implements Running, FollowerStatus {
     // The trail goes last. After a crash before it, the next process finds the same doubt.
     for (const sink of sinks()) sink.onRewind(rewind);
     this.#trail.rewind(rewind);
-    this.#unrest = { rewinds: this.#unrest.rewinds + 1, atMs: clock.monotonicMs() };
+    this.#recentRewinds = { rewinds: this.#recentRewinds.rewinds + 1, atMs: clock.monotonicMs() };
     logger.error(
       "a final block is no longer on the chain, so the node reads the contract's records again",
       { block: String(doubt.block), afterBlock: String(rewind.sharedBlock ?? 0n) },
