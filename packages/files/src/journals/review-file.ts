@@ -1,4 +1,5 @@
 import { appendFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { assert, parseWideValue, unwrap } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
@@ -86,6 +87,8 @@ export function createReviewFile(
     }
   };
 
+  const log = backgroundSync(`${path}-wal`);
+
   const lastChanges = (): number => Number(query("SELECT changes() AS count")[0]?.["count"]);
 
   const isUnjudged = (key: Hex): boolean =>
@@ -142,7 +145,7 @@ export function createReviewFile(
         final: row["final_block"] as bigint,
       })),
     }),
-    setCursor: ({ trail, rewinds }) =>
+    setCursor: ({ trail, rewinds }) => {
       atomically(opened(), () => {
         query("DELETE FROM trail WHERE true");
         for (const { number, hash } of trail)
@@ -150,7 +153,12 @@ export function createReviewFile(
         query("DELETE FROM rewind WHERE true");
         for (const { atMs, sharedBlock, final } of rewinds)
           query("INSERT INTO rewind VALUES (?, ?, ?)", atMs, sharedBlock, final);
-      }),
+      });
+      // The feed syncs its results. If a power cut took the hashes of their blocks, the next process
+      // could not notice that the chain has lost them.
+      log.request();
+      if (log.failure !== null) throw new SqliteFileError(path, REVIEW_FILE, log.failure);
+    },
     save: ({ floor, throughBlock, lineage, lossEpoch, lapsedEpoch }, suspects = [], holes) => {
       const write = (): void => {
         const insert = "INSERT OR IGNORE INTO suspect VALUES (?, ?, ?, ?, 'unjudged')";
@@ -203,5 +211,42 @@ export function createReviewFile(
         return lastChanges();
       }),
     close,
+  };
+}
+
+/** Syncs a file off the event loop. Requests that arrive during a sync share the next one. */
+function backgroundSync(path: string): { request(): void; readonly failure: unknown } {
+  let state: "idle" | "syncing" | "syncingAgain" = "idle";
+  let failure: unknown = null;
+
+  const sync = async (): Promise<void> => {
+    const file = await open(path, "r+");
+    await file.datasync().finally(() => file.close());
+  };
+
+  const request = (): void => {
+    if (state !== "idle") {
+      state = "syncingAgain";
+      return;
+    }
+    state = "syncing";
+    void sync()
+      .then(
+        () => (failure = null),
+        (error: unknown) => (failure = error),
+      )
+      .finally(() => {
+        const isRequested = state === "syncingAgain";
+        state = "idle";
+        if (isRequested) request();
+      });
+  };
+
+  return {
+    request,
+    /** The error of the last sync, or null if it succeeded. */
+    get failure() {
+      return failure;
+    },
   };
 }

@@ -17,6 +17,6 @@ export interface ChainCursor {
 export interface CursorFile {
   /** Both lists are empty in a new file. */
   cursor(): ChainCursor;
-  /** Atomic. A crash may undo it. */
+  /** Atomic. It starts a sync, and does not wait for it. A power cut before its end may undo it. */
   setCursor(cursor: ChainCursor): void;
 }
