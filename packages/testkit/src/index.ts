@@ -28,6 +28,7 @@ export {
   votes,
 } from "./builders.ts";
 export { type ChainFault, type ChainOperation, MemoryChain } from "./chain/memory-chain.ts";
+export { MemoryEndpoint } from "./chain/memory-endpoint.ts";
 export { type MemoryTransaction, memoryChainSigner } from "./chain/memory-chain-raw.ts";
 export { realClock, SimClock } from "./clocks.ts";
 export { auditLogContract } from "./contracts/audit-log.contract.ts";

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { addressOf, testCluster } from "./builders.ts";
 import { MemoryChain } from "./chain/memory-chain.ts";
 import { memoryChainSigner } from "./chain/memory-chain-raw.ts";
+import { MemoryEndpoint } from "./chain/memory-endpoint.ts";
 import { SimClock } from "./clocks.ts";
 import { auditLogContract } from "./contracts/audit-log.contract.ts";
 import { CHAIN_CLUSTER, chainContract } from "./contracts/chain.contract.ts";
@@ -134,8 +135,9 @@ for (const name of ["memory", "simulated"]) {
     const chain = new MemoryChain({ cluster }, { clock });
     chain.fund(signer.address, 10n ** 20n);
     const honest = { pollMs: 10, lie: () => null, othersAgree: () => true, forgets: () => false };
+    const { client } = new MemoryEndpoint(chain, { clock });
     return {
-      chain: isLinked ? sim.simChainClient(link(), chain, honest) : chain,
+      chain: isLinked ? sim.simChainClient(link(), client, honest) : chain,
       cluster,
       signer,
       mine: async (count) => chain.mine(count),

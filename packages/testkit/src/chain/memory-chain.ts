@@ -210,6 +210,15 @@ export class MemoryChain implements Chain {
    * @param toPool whether their transactions wait in the pool again; Anvil forgets them.
    */
   reorg(depth: number, { toPool = false } = {}): void {
+    this.rollBack(depth, { toPool });
+    for (let i = 0; i < depth; i++) this.#addBlock([]);
+  }
+
+  /**
+   * Removes the newest blocks, final ones too, as a sequencer does that restarts from an older
+   * state. The chain is then shorter, and its next blocks have other hashes.
+   */
+  rollBack(depth: number, { toPool = false } = {}): void {
     assert(depth >= 1 && depth < this.#blocks.length, "the first block stays");
     this.#branch++;
     for (const block of this.#blocks.splice(-depth).toReversed()) {
@@ -220,8 +229,16 @@ export class MemoryChain implements Chain {
         if (toPool) this.#pool.set(poolKey(transaction.from, transaction.nonce), transaction);
       }
     }
-    for (let i = 0; i < depth; i++) this.#addBlock([]);
     this.#heads.note();
+  }
+
+  /** Creates a chain that shares only the first block with this one, and whose contract is empty. */
+  unrelated(chainId: number): MemoryChain {
+    const { set, recover } = this.#options.cluster;
+    const cluster = { set: { ...set, chainId }, recover };
+    const other = new MemoryChain({ cluster }, { clock: this.#clock });
+    other.#branch = Number.MIN_SAFE_INTEGER;
+    return other;
   }
 
   start: Chain["start"] = (options) => this.#call("start", options, () => {});

@@ -157,13 +157,14 @@ export function simChainClient(link: SimLink, chain: Chain, options: SimChainCli
 
   const read: Forward = async (operation, args, method) => {
     const last = args.at(-1);
-    const { agreed, signal }: ReadOptions = isOptions(last) ? last : {};
+    const { agreed, checksChainId, signal }: ReadOptions = isOptions(last) ? last : {};
     const sent = isOptions(last) ? args.slice(0, -1) : args;
     if (over.signal.aborted) throw chainError("unreachable", operation);
     const answer = async (): Promise<unknown> => {
       const lie = options.lie();
-      if (lie !== null && agreed !== true) return lie(operation, await method(sent), sent);
-      if (lie === null || options.othersAgree()) return await method(sent);
+      const asked = checksChainId === true ? [...sent, { checksChainId }] : sent;
+      if (lie !== null && agreed !== true) return lie(operation, await method(asked), sent);
+      if (lie === null || options.othersAgree()) return await method(asked);
       throw new ChainError(
         "RPC_DISAGREE",
         `${operation}: no two endpoints say the same`,
