@@ -27,6 +27,10 @@ export class FeedReader {
     return this.#entries.size;
   }
 
+  has(kind: FeedEntry["kind"], key: string): boolean {
+    return this.#entries.has(`${kind} ${key}`);
+  }
+
   /** The node must now refuse the cursor, and the reader then starts again. */
   noteLostFile(): void {
     this.#isFileLost = this.#after !== null;

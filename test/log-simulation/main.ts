@@ -6,6 +6,8 @@ import { coverageLines, percentOf, startCoverage } from "./lib/coverage.ts";
 const takeCoverage = process.argv.includes("--coverage") ? await startCoverage() : null;
 const { playBlocks } = await import("./lib/any-blocks.ts");
 const { INCIDENTS, runBadDay } = await import("./lib/bad-day.ts");
+const { isChainTroubleSeed } = await import("../lib/chain-troubles.ts");
+const { runChainTrouble } = await import("./lib/chain-trouble.ts");
 const { MISTAKES } = await import("./lib/mistakes.ts");
 const { isOverloadSeed } = await import("../lib/overload.ts");
 const { runOverload } = await import("./lib/overload.ts");
@@ -16,13 +18,19 @@ const REPEAT_EVERY = 100;
 
 /** A bad day costs as much as three storms. */
 const BAD_DAY_EVERY = 4;
-const KINDS = { storms: runStorm, "bad-days": runBadDay, overloads: runOverload };
+const KINDS = {
+  storms: runStorm,
+  "bad-days": runBadDay,
+  overloads: runOverload,
+  "chain-troubles": runChainTrouble,
+};
 
 function playerOf({ blocks, only, incident }) {
   if (blocks) return playBlocks;
   if (incident !== undefined) return (seed, options) => runBadDay(seed, { ...options, incident });
   const mixed = (seed, options) => {
     if (isOverloadSeed(seed)) return runOverload(seed, options);
+    if (isChainTroubleSeed(seed)) return runChainTrouble(seed, options);
     return (seed % BAD_DAY_EVERY === 0 ? runBadDay : runStorm)(seed, options);
   };
   return KINDS[only] ?? mixed;

@@ -11,6 +11,7 @@ export interface Fault extends Defence {
 const REPLICA = "packages/consensus/src/replica.test.ts";
 const TALLY = "packages/ordering/src/replicated/tally.test.ts";
 const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
+const CHAIN_TROUBLE = "test/simulation/chain-trouble.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
 const WATCH = "packages/observer/src/watch/watch.test.ts";
 const PAUSING = "packages/observer/src/watch/pausing.test.ts";
@@ -240,6 +241,22 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
   ],
   trustee: [
     {
+      name: "rewinds-without-end",
+      rule: "each rewind doubles the wait before the next",
+      module: "engine/src/trustee/records/record-follower.ts",
+      text: "backoffMs(this.#unrest.rewinds,",
+      instead: "backoffMs(0,",
+      test: [CHAIN_TROUBLE, "a flapping fork causes few rewinds"],
+    },
+    {
+      name: "expired-logs-stall-the-feed",
+      rule: "a node goes on at the head when old logs are gone",
+      module: "engine/src/trustee/records/log-reader.ts",
+      text: 'return { kind: "gone", why: first.message, logs: newest };',
+      instead: "throw first;",
+      test: [CHAIN_TROUBLE, "a node goes on past logs that are refused"],
+    },
+    {
       name: "cosigns-before-journal",
       rule: "an outcome is on disk before it is signed",
       module: "engine/src/trustee/outcomes/cosigner.ts",
@@ -389,6 +406,14 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   journals: [
+    {
+      name: "final-hashes-not-synced",
+      rule: "a node notices a rollback after a power cut",
+      module: "files/src/journals/review-file.ts",
+      text: "log.request();",
+      instead: "",
+      test: [CHAIN_TROUBLE, "a rollback of the chain is reported and repaired"],
+    },
     {
       name: "block-journal-not-synced",
       rule: "the consensus journal outlasts a power cut",

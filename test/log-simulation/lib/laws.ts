@@ -1,3 +1,4 @@
+import { CHAIN_LAWS } from "../../lib/chain-troubles.ts";
 import { FEED_LAW } from "../../lib/feed-reader.ts";
 import { OVERLOAD_LAWS } from "../../lib/overload.ts";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
@@ -20,6 +21,7 @@ export const LAWS = {
   truth: "a node reports the truth",
   bug: "nothing throws",
   ...OVERLOAD_LAWS,
+  ...CHAIN_LAWS,
 };
 
 /**

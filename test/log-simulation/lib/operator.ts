@@ -1,5 +1,6 @@
 import { RULES_VERSION } from "@quorate/core";
 import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
+import { BLOCKS } from "./seat.ts";
 
 // What the manual tells trustees to do. Each procedure reads only what a command would show.
 
@@ -53,6 +54,14 @@ export async function returnAfterRestart(world, seat) {
   }
   seat.mayHaveDroppedBlocks = false;
   seat.start();
+}
+
+/** Moves the sender's file aside while the node is stopped. */
+export async function resetSender(world, seat) {
+  await seat.stop();
+  seat.disk.erase(`${BLOCKS}sender.db`);
+  seat.start();
+  await world.until(() => world.laws.whyUnready(seat));
 }
 
 /** Claims under a charter that counts no more expire after an hour. Each takes a node up to 10 s. */

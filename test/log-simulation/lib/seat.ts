@@ -9,6 +9,7 @@ import {
 } from "@quorate/engine";
 import { LogOrdering } from "@quorate/ordering/internal";
 import {
+  MemoryEndpoint,
   MemoryGossip,
   MemoryNetwork,
   memoryChainSigner,
@@ -21,11 +22,11 @@ import { createAccusationJournal } from "../../../packages/node/src/journals/acc
 import { createOutcomeJournal } from "../../../packages/node/src/journals/outcome-journal.ts";
 import { createVoteJournal } from "../../../packages/files/src/journals/vote-journal.ts";
 import { openSenderStore } from "../../../packages/node/src/sender-store/sqlite-sender-store.ts";
+import { isRewindMessage } from "../../lib/chain-troubles.ts";
 import { LossyDisk } from "../../lib/lossy-disk.ts";
 
 const FINALITY = { kind: "confirmations", blocks: 1 };
 const NODE = {
-  chain: { finality: FINALITY, endpoints: 1 },
   publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
   presenceTtlSeconds: 10,
   apiUrl: null,
@@ -59,12 +60,17 @@ export class Seat {
   syncMs = 3;
   /** Set before the first start, if the node is to keep an outcome feed. */
   feed = null;
+  /** Its provider of the chain. */
+  readonly endpoint: MemoryEndpoint;
+  /** How often a node here has found that the chain lost a final block. */
+  rewinds = 0;
   readonly #world;
   #charterFile = memoryCharterFile();
   #hasRun = false;
 
   constructor(world, identity, { isTwin = false } = {}) {
     this.#world = world;
+    this.endpoint = new MemoryEndpoint(world.chain, world);
     this.identity = identity;
     this.peerId = identity.peerId;
     this.name = isTwin ? `${identity.nodeId}'s twin` : identity.nodeId;
@@ -175,7 +181,7 @@ export class Seat {
     const { clusterId, fingerprint: first } = world.first;
     const { clock } = process;
     disk.syncDelay = () => clock.sleep(this.syncMs);
-    const chain = overriding(world.chain, {
+    const chain = overriding(this.endpoint.client, {
       watchHeads: (onHead, call) =>
         world.chain.watchHeads((head) => process.enter(() => onHead(head)), call),
       // The chain goes on without this client.
@@ -226,7 +232,7 @@ export class Seat {
     const journal = createVoteJournal(disk.path("votes"), owner, this.#hasRun);
     const outcomes = createOutcomeJournal(disk.path("outcomes"), owner);
     const node = new TrusteeNode(
-      { ...NODE, clusterId, nodeId },
+      { ...NODE, clusterId, nodeId, chain: { finality: FINALITY, endpoints: world.endpoints } },
       {
         ...shared,
         ...ports,
@@ -270,6 +276,7 @@ export class Seat {
     const write = (message, { error, reason = error } = {}) => {
       this.#world.note(`${this.name} logs: ${message}${reason ? `: ${reason}` : ""}`);
       if (message === "a snapshot is installed") this.#world.count("installed snapshots");
+      if (isRewindMessage(message)) this.rewinds++;
       // A retried job logs only the text of its error.
       if (/is not a function|Cannot read prop/.test(reason)) this.#world.laws.threw(this, reason);
       if (/^(Assertion|Type|Range|Reference)Error/.test(error?.name))

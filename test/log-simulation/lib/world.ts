@@ -49,6 +49,8 @@ export interface WorldOptions {
   readonly batchMax?: number;
   /** Between two anchors. Default: the nodes neither anchor nor look up transaction hashes. */
   readonly anchorMs?: number;
+  /** How many endpoints each node believes it has. With one, the default, no result is final. */
+  readonly endpoints?: number;
   /** Plants a mistake in each process. */
   readonly mistake?: (now, seat: Seat) => void;
   readonly say?: (line: string) => void;
@@ -115,6 +117,7 @@ export class World {
     this.#options = options;
     this.keys = options.keys ?? KEYS;
     this.batchMax = options.batchMax ?? 5;
+    this.endpoints = options.endpoints ?? 1;
     this.anchorMs = options.anchorMs;
     this.random = prng(seed);
     this.clock = new SimClock({ startMs });

@@ -15,6 +15,7 @@ import {
   txIdOf,
 } from "@quorate/testkit";
 import { withNodeFaultPoints } from "../../hooks/faults/faulty-ports.ts";
+import { isRewindMessage } from "../../lib/chain-troubles.ts";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { SeatFeed } from "./laws/feed-law.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
@@ -45,11 +46,13 @@ export class NodeSeat extends Seat<TrusteeNode> {
   voteMs = 0;
   /** How often a node here has treated a rollback of etcd as a restore. */
   rollbacksNoticed = 0;
+  /** How often a node here has found that the chain lost a final block. */
+  rewinds = 0;
   /** Other seats that have had its key. */
   readonly doubles: NodeSeat[] = [];
   readonly #outcomes = memoryOutcomeJournal();
   feed: SeatFeed | null = null;
-  readonly #spent = memorySpentIndex();
+  readonly spent = memorySpentIndex();
   #network: MemoryNetwork;
 
   constructor(world: World, identity: TestNode, index: number) {
@@ -75,7 +78,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
     const store = this.#watched(this.tally(process));
     const honest: NodePorts = {
       store,
-      spent: { index: this.#spent, mark: store },
+      spent: { index: this.spent, mark: store },
       chain: this.chain(process),
       gossip: this.#watchedGossip(gossip, process),
       journal: this.#watchedJournal(simVoteJournal(this.disk, process), process),
@@ -108,11 +111,16 @@ export class NodeSeat extends Seat<TrusteeNode> {
             if (process.isAlive && message.startsWith("etcd went back")) this.rollbacksNoticed++;
             common.logger.warn(message, fields);
           },
+          error: (message, fields) => {
+            if (process.isAlive && isRewindMessage(message)) this.rewinds++;
+            common.logger.error(message, fields);
+          },
         }),
         recover: ports.recover ?? common.recover,
         charters: ports.charters(common.charters),
         ledger: world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process)),
         feed: this.feed?.portsOf(process, ports.store),
+        review: world.plan.chainTrouble && this.feed?.reviewOf(ports.store),
         signer: this.identity.signer,
         certifier: this.identity.certifier,
       },

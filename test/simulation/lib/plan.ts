@@ -1,5 +1,6 @@
 import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
+import type { ChainTrouble } from "../../lib/chain-troubles.ts";
 import type { Overload } from "../../lib/overload.ts";
 import { pick } from "../../lib/pick.ts";
 import type { Incident } from "./bad-day.ts";
@@ -89,6 +90,8 @@ export interface Plan {
   readonly overload?: Overload;
   /** If present, the collector runs, and etcd has this trouble with its storage. */
   readonly storage?: StorageTrouble;
+  /** If present, the chain or its endpoints have this trouble. */
+  readonly chainTrouble?: ChainTrouble;
 }
 
 /** Trustees and thresholds that keep 2t > N. */

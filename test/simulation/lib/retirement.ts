@@ -1,8 +1,10 @@
 import { unwrap } from "@quorate/core";
 import { prng, txIdOf } from "@quorate/testkit";
+import { isChainTroubleSeed } from "../../lib/chain-troubles.ts";
 import { isOverloadSeed } from "../../lib/overload.ts";
 import { overloadPlan } from "./overload.ts";
 import { badDayPlan } from "./bad-day.ts";
+import { chainTroublePlan } from "./chain-trouble.ts";
 import { startClient } from "./client.ts";
 import { enact, successorOf } from "./faults/epoch-change.ts";
 import { drawFaults, faultOf } from "./faults/faults.ts";
@@ -57,6 +59,7 @@ export function planOf(seed: number): Plan {
   if (seed % 10 === 0) return retirementPlan(seed);
   if (seed % 20 === 9) return rollbackPlan(seed);
   if (isOverloadSeed(seed)) return overloadPlan(seed);
+  if (isChainTroubleSeed(seed)) return chainTroublePlan(seed);
   if (isStorageSeed(seed)) return storagePlan(seed);
   return seed % 20 === 15 ? badDayPlan(seed) : drawPlan(seed);
 }

@@ -1,5 +1,6 @@
 import { SMALL_WINDOWS } from "../../lib/overload.ts";
 import { playBadDay } from "./bad-day.ts";
+import { playTroubledChain } from "./chain-trouble.ts";
 import { act } from "./faults/act.ts";
 import { startByzantine } from "./faults/byzantine-peer.ts";
 import { startClient } from "./client.ts";
@@ -84,11 +85,13 @@ function playOf({
   incidents,
   overload,
   storage,
+  chainTrouble,
 }: Plan): (world: World) => Promise<void> {
   if (mishaps) return playRetirement;
   if (rollbacks) return playRollbacks;
   if (overload) return playOverloaded;
   if (storage) return playStorage;
+  if (chainTrouble) return playTroubledChain;
   return incidents ? playBadDay : stormAndCalm;
 }
 
@@ -97,7 +100,8 @@ export async function runPlan(plan: Plan, options: WorldOptions = {}) {
   using _limits = withLimits({ ...(plan.overload && SMALL_WINDOWS), ...options.mutant?.limits });
   // An etcd that lies may stop the ledger, as it may stop everything.
   const hasLedger = !plan.storeLies && (!options.mutant || plan.rollbacks !== undefined);
-  const hasFeeds = !options.mutant && [stormAndCalm, playRetirement].includes(playOf(plan));
+  const readsFeeds = !options.mutant && [stormAndCalm, playRetirement].includes(playOf(plan));
+  const hasFeeds = readsFeeds || plan.chainTrouble !== undefined;
   const world = await inWorld(plan, { hasLedger, hasFeeds, ...options }, async (seated) => {
     await playOf(plan)(seated);
     if (!plan.storeLies) await checkFeeds(seated);

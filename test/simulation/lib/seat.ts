@@ -4,6 +4,7 @@ import { CompactedError } from "@quorate/ports/internal";
 import {
   chainError,
   databaseError,
+  MemoryEndpoint,
   memoryCharterFile,
   quietMetrics,
   SimLink,
@@ -43,6 +44,8 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
   isRetired = false;
   /** Servers that this seat alone can't reach. */
   readonly cutFrom = new Set<keyof typeof LINKS>();
+  /** Its provider of the chain. */
+  readonly endpoint: MemoryEndpoint;
   readonly #charterFile = memoryCharterFile();
   #armed: { readonly point: string; left: number } | null = null;
   /** Not to be started again before this time of the world's. */
@@ -51,6 +54,7 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
   constructor(world: World, index: number) {
     this.world = world;
     this.index = index;
+    this.endpoint = new MemoryEndpoint(world.chain, world);
   }
 
   protected abstract build(process: SimProcess): Service;
@@ -152,7 +156,7 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
   protected chain(process: SimProcess): Chain {
     const { world, place } = this;
     const random = world.stream(`rpc/${this.name}`);
-    return simChainClient(this.link(process, "rpc"), world.chain, {
+    return simChainClient(this.link(process, "rpc"), this.endpoint.client, {
       pollMs: 300,
       lie: () => {
         const fault = world.weather.at("rpc-lies", place);

@@ -255,7 +255,7 @@ const BUGS = /^(Assertion|Type|Range|Reference|Syntax)Error$/;
 
 /** Calls that would only fill the trace. */
 const QUIET =
-  /^(isLeader|senderState|peek.+|abortedAmong|gaps|liveSlots|unconfirmed|counts|list|get|detail|noteSent)$/;
+  /^(isLeader|senderState|peek.+|abortedAmong|gaps|liveSlots|unconfirmed|counts|list|get|detail|noteSent|reopened|lastFinalNonce)$/;
 
 function outcomeOf(result: unknown): string {
   if (typeof result === "string") return result;

@@ -1,6 +1,7 @@
 import type { FeedPorts } from "@quorate/engine/internal";
 import type { MemoryOutcomeJournal, SimProcess, TallyClient } from "@quorate/testkit";
 import { createFeedFile } from "../../../../packages/files/src/journals/feed-file.ts";
+import { createReviewFile } from "../../../../packages/files/src/journals/review-file.ts";
 import { FeedReader } from "../../../lib/feed-reader.ts";
 import { LossyDisk } from "../../../lib/lossy-disk.ts";
 import type { NodeSeat } from "../node-seat.ts";
@@ -47,6 +48,14 @@ export class SeatFeed {
       listDecided: (page, options) => store.listDecided(page, options),
       sources: [],
     };
+  }
+
+  /** The review's file holds the follower's hashes, so a restarted node notices a rollback. */
+  reviewOf(store: TallyClient) {
+    const owner = { cluster: this.#world.cluster.set.fingerprint };
+    const listDecided: TallyClient["listDecided"] = (page, options) =>
+      store.listDecided(page, options);
+    return { file: createReviewFile(this.disk.path("records"), owner), listDecided };
   }
 
   #read(): void {

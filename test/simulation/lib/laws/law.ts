@@ -1,4 +1,5 @@
 import { simVerify } from "@quorate/testkit";
+import { CHAIN_LAWS } from "../../../lib/chain-troubles.ts";
 import { FEED_LAW } from "../../../lib/feed-reader.ts";
 import { OVERLOAD_LAWS } from "../../../lib/overload.ts";
 import type { RawVote } from "../../../lib/signed-bytes.ts";
@@ -42,6 +43,7 @@ export const LAWS = {
   bug: "no assertion fails",
   ...TRUST_LAWS,
   ...OVERLOAD_LAWS,
+  ...CHAIN_LAWS,
 } as const;
 
 export type LawName = (typeof LAWS)[keyof typeof LAWS];

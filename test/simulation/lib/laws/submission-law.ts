@@ -16,6 +16,7 @@ const LEADERS_CALLS: ReadonlySet<string> = new Set([
   "certify",
   "uncertify",
   "raiseFloor",
+  "reopen",
 ]);
 
 /** Holds what PostgreSQL committed, and what reached the chain, against the laws of exactly once. */
