@@ -1,7 +1,18 @@
-import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseTokenList } from "@quorate/http";
-import { readTokensFile } from "@quorate/http/api-tokens";
-import { expect, it } from "vitest";
+import { createApiToken, formatTokenList, readTokensFile } from "@quorate/http/api-tokens";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { accessTo } from "../shell/clients.ts";
 import { quorate, serve, useScratch } from "../testing/fixtures.ts";
 
@@ -29,7 +40,7 @@ it("a token is told once, and its file keeps what a server needs and nothing tha
 
   const again = await quorate("token", "create", "--name", "ada", "--role", "read", "--file", file);
   expect(again.code).toBe(1);
-  expect(again.stderr).toContain("the name ada is there twice; nothing was changed");
+  expect(again.stderr).toContain("already has a token named ada; nothing was changed");
   expect(readFileSync(file, "utf8")).toBe(text);
 });
 
@@ -48,6 +59,64 @@ it("revoking removes exactly the named token, and a wrong name changes nothing",
   expect(readTokensFile(file).map(({ name }) => name)).toEqual(["ada"]);
   await revoke("ada");
   expect(readTokensFile(file)).toEqual([]);
+});
+
+function saveTokens(file: string, names: readonly string[]): string {
+  const entries = names.map((name) => createApiToken(name, "read").entry);
+  writeFileSync(at(file), formatTokenList(entries), { mode: 0o600 });
+  return at(file);
+}
+
+const namesIn = (file: string) => readTokensFile(file).map(({ name }) => name);
+
+it("commands wait for the file's lock, also through a link, and none undoes another", async () => {
+  const file = saveTokens("shared.json", ["a", "b", "c"]);
+  const { ino } = statSync(file);
+  symlinkSync(file, at("link.json"));
+  writeFileSync(`${file}.lock`, "");
+  const running = Promise.all([
+    quorate("token", "revoke", "a", "--file", file),
+    quorate("token", "revoke", "b", "--file", at("link.json")),
+    quorate("token", "create", "--name", "d", "--role", "read", "--file", file),
+  ]);
+  expect(await Promise.race([running, sleep(500, "waiting")])).toBe("waiting");
+  expect(namesIn(file)).toEqual(["a", "b", "c"]);
+  rmSync(`${file}.lock`);
+  expect((await running).map(({ code }) => code)).toEqual([0, 0, 0]);
+  expect(namesIn(file)).toEqual(["c", "d"]);
+  expect([statSync(file).ino, existsSync(`${file}.lock`)]).toEqual([ino, false]);
+});
+
+it.each([
+  ["shrinks", 30, "tokens.slice(1)"],
+  ["grows", 2, "Array.from({ length: 30 }, (_, i) => createApiToken(`n${i}`, 'read').entry)"],
+])("a write that fails halfway loses nothing, if the list %s", (name, count, changed) => {
+  const file = saveTokens(
+    name,
+    Array.from({ length: count }, (_, i) => `t${i}`),
+  );
+  const before = readFileSync(file, "utf8");
+  const program = `import { createApiToken } from "@quorate/http/api-tokens";
+    import { changeTokens } from "./access/token-list.ts";
+    await changeTokens(process.argv[1], (tokens) => ${changed});`;
+  const node = [process.execPath, "--conditions=@quorate/source", "--input-type=module"];
+  const limited = ["-c", 'ulimit -f 1; exec "$@"', "sh", ...node, "-e", program, file];
+  const { stderr } = spawnSync("sh", limited, { cwd: import.meta.dirname, encoding: "utf8" });
+  expect(stderr).toMatch(/EFBIG.*nothing was changed/);
+  expect([readFileSync(file, "utf8"), existsSync(`${file}.lock`)]).toEqual([before, false]);
+});
+
+it("the commands find the token file through --config and QUORATE_CONFIG", async () => {
+  const file = saveTokens("named.json", ["ada"]);
+  const config = at("configured.json");
+  writeFileSync(config, JSON.stringify({ api: { tokensFile: "named.json" } }));
+  await quorate("token", "create", "--name", "ben", "--role", "vote", "--config", config);
+  vi.stubEnv("QUORATE_CONFIG", config);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  await quorate("token", "revoke", "ada");
+  const listed = await quorate("token", "list", "--json");
+  expect(JSON.parse(listed.stdout)).toEqual({ file, tokens: [{ name: "ben", role: "vote" }] });
+  expect((await quorate("token", "list", "--config", at("gone.json"))).code).toBe(2);
 });
 
 it("what --token-file names is sent with each request, and refused when others can read it", async () => {

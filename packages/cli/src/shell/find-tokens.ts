@@ -82,7 +82,7 @@ export function submitterOfNode(nodeUrl: string, env: Env): FoundToken | undefin
 interface Config {
   readonly nodeId?: string;
   readonly order?: string;
-  readonly api?: Partial<ApiAddress>;
+  readonly api?: Partial<ApiAddress> & { readonly tokensFile?: string };
   readonly submitter?: {
     readonly url?: string;
     readonly tokenFile?: string;
@@ -111,6 +111,12 @@ export function addressIn(config: Config, env: Env): ApiAddress {
     port: Number(env["QUORATE_API_PORT"] ?? config.api?.port),
     certFile: env["QUORATE_API_CERT_FILE"] ?? config.api?.certFile,
   };
+}
+
+/** The token file of the process that a configuration describes, with the environment's override. */
+export function tokensFileOf(configFile: string, env: Env): string {
+  const named = String(peekConfig(configFile)?.api?.tokensFile ?? "tokens.json");
+  return env["QUORATE_API_TOKENS_FILE"] || resolve(dirname(configFile), named);
 }
 
 /** How a command finds its configuration: `--config`, then QUORATE_CONFIG, then the first usual file that exists here. */

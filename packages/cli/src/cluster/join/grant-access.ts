@@ -5,12 +5,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { PeerId, Trustee } from "@quorate/core";
-import {
-  createApiToken,
-  formatTokenList,
-  holderOf,
-  readTokensFile,
-} from "@quorate/http/api-tokens";
+import { createApiToken, holderOf } from "@quorate/http/api-tokens";
 import type { ClusterConfig } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { replaceFile, securityOf } from "@quorate/settings";
@@ -22,6 +17,7 @@ import { readSavedText } from "../../shell/signed-files.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../access/card-file.ts";
 import { withCluster } from "../access/cluster-access.ts";
+import { changeTokens } from "../access/token-list.ts";
 import type { ClusterDirectory } from "../create/cluster-directory.ts";
 import {
   AUTHORITIES,
@@ -158,14 +154,16 @@ async function giveEtcdUser(
 async function giveToken(tokensFile: string, folder: string, nodeId: string): Promise<boolean> {
   const name = `node.${nodeId}`;
   const file = join(folder, SUBMITTER_TOKEN_FILE);
-  const tokens = readTokensFile(tokensFile);
-  const kept = existsSync(file) ? readSavedText("the token file", file).trim() : "";
-  if (holderOf(kept, tokens)?.role === "read") return false;
-  const { token, entry } = createApiToken(name, "read");
-  const others = tokens.filter((other) => other.name !== name);
-  await replaceFile(tokensFile, formatTokenList([...others, entry]));
-  await replaceFile(file, `${token}\n`);
-  return true;
+  let isNew = false;
+  await changeTokens(tokensFile, async (tokens) => {
+    const kept = existsSync(file) ? readSavedText("the token file", file).trim() : "";
+    if (holderOf(kept, tokens)?.role === "read") return tokens;
+    const { token, entry } = createApiToken(name, "read");
+    await replaceFile(file, `${token}\n`);
+    isNew = true;
+    return [...tokens.filter((other) => other.name !== name), entry];
+  });
+  return isNew;
 }
 
 /** A trustee that has left keeps its credentials while it drains, which a thief can use too. */
