@@ -1,11 +1,12 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createNodeClient, type NodeClient } from "@quorate/api";
-import { parseNodeId, unwrap } from "@quorate/core";
+import { createNodeClient, fetchApi, type NodeClient } from "@quorate/api";
+import { LIMITS, parseNodeId, unwrap } from "@quorate/core";
 import { freePort } from "@quorate/devkit";
 import { appCommand, planJoin, readReadiness, startApp, writeCluster } from "@quorate/localcluster";
 import { expect, test } from "vitest";
 import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
+import { jsonRpc } from "../scenarios/lib/json-rpc.ts";
 import { quorate, soon, started, startWorld } from "./world.ts";
 
 /** By number: 1 to 4 from the beginning, 5 comes later. */
@@ -163,4 +164,20 @@ test("nodes that all come back at other addresses find each other", async () => 
   await Promise.all(nodes.map((one) => one.start({ env })));
   const { checks } = await node(2).status();
   expect(checks.find((c) => c.name === "peers")?.detail).toMatch(/^2 other/);
+});
+
+test("the submitter refuses a removed trustee's token once its last charter has closed", async () => {
+  const { submitter } = cluster;
+  const statusFor = async (name: string) => {
+    const token = (await readFile(join(cluster.directory, name, "submitter.token"), "utf8")).trim();
+    return (await fetchApi({ url: submitter.url, token }, "/v1/status")).status;
+  };
+  expect(await statusFor("trustee-1")).toBe(200);
+  // A start reads the contract at once, and a running submitter only once a minute.
+  await submitter.stop();
+  await jsonRpc(servers.anvil.rpcUrl, "evm_increaseTime", [LIMITS.charterGraceSeconds + 60]);
+  await jsonRpc(servers.anvil.rpcUrl, "anvil_mine", [100]);
+  await submitter.start();
+  await soon(() => statusFor("trustee-1")).toBe(401);
+  expect(await statusFor("trustee-2")).toBe(200);
 });

@@ -7,10 +7,10 @@ import { withoutFormerTrustees } from "./compose-access.ts";
 test("a trustee's token works only while a valid charter is known to list the trustee", async () => {
   const holders = ["node.anna", "node.ben", "ben"].map((name) => createApiToken(name, "read"));
   const listed = holders.map(({ entry }) => entry);
-  let former = null;
+  let names = null;
   const access = withoutFormerTrustees(
     () => listed,
-    () => former,
+    () => names,
   );
   const server = createHttpServer({
     ...access,
@@ -26,8 +26,10 @@ test("a trustee's token works only while a valid charter is known to list the tr
       .statusCode;
 
   expect(await Promise.all(holders.map(ask))).toEqual([503, 503, 200]);
-  former = [];
+  names = { current: ["anna"], former: null };
+  expect(await Promise.all(holders.map(ask))).toEqual([200, 503, 200]);
+  names = { current: ["anna"], former: [] };
   expect(await Promise.all(holders.map(ask))).toEqual([200, 200, 200]);
-  former = ["ben"];
+  names = { current: ["anna"], former: ["ben"] };
   expect(await Promise.all(holders.map(ask))).toEqual([200, 401, 200]);
 });

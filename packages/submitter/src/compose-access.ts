@@ -6,8 +6,15 @@ import { rotatingSecurityOf } from "@quorate/settings/internal";
 /** What `api.port` and `ledger.port` have in common. */
 export type Access = Omit<HttpServerOptions, "port">;
 
-/** Returns the names that only closed charters list, or null until the charters have been read. */
-export type FormerTrustees = () => readonly string[] | null;
+/** The trustees whose tokens the charters decide about. */
+export interface TrusteeNames {
+  readonly current: readonly string[];
+  /** The names that only closed charters list, or null until the contract has been read. */
+  readonly former: readonly string[] | null;
+}
+
+/** Returns null until the charters have been read. */
+type ReadNames = () => TrusteeNames | null;
 
 /** What precedes a trustee's name in the name of its token. */
 const TRUSTEE_TOKEN = "node.";
@@ -19,34 +26,38 @@ const TRUSTEE_TOKEN = "node.";
 export function composeAccess(
   { api: { host, tokensFile, certFile, keyFile } }: SubmitterSettings,
   { clock, logger }: TokenFileDependencies,
-  formerTrustees: FormerTrustees,
+  readNames: ReadNames,
 ): Access {
   return {
     host,
     logger,
-    ...withoutFormerTrustees(tokensOf(tokensFile, { clock, logger }), formerTrustees),
+    ...withoutFormerTrustees(tokensOf(tokensFile, { clock, logger }), readNames),
     tls: certFile === undefined ? undefined : rotatingSecurityOf({ certFile, keyFile }, logger),
   };
 }
 
 /**
  * Refuses the token `node.NAME` of each trustee whom no valid charter lists any more. Until those
- * are known, all trustees wait, or each restart would let a former one read the ledger.
+ * are known, only the current charter's trustees are admitted and the others wait. Otherwise each
+ * restart would let a former one read the ledger.
  */
 export function withoutFormerTrustees(
   tokens: TokenSource,
-  formerTrustees: FormerTrustees,
+  readNames: ReadNames,
 ): Pick<Access, "tokens" | "callerWaits"> {
   return {
     tokens: () => {
       const listed = tokens();
-      const former = new Set(formerTrustees()?.map((nodeId) => TRUSTEE_TOKEN + nodeId));
+      const former = new Set(readNames()?.former?.map((nodeId) => TRUSTEE_TOKEN + nodeId));
       if (listed instanceof Error || former.size === 0) return listed;
       return listed.filter(({ name }) => !former.has(name));
     },
-    callerWaits: (caller) =>
-      caller.startsWith(TRUSTEE_TOKEN) && formerTrustees() === null
-        ? "it has not read the charters yet"
-        : null,
+    callerWaits: (caller) => {
+      if (!caller.startsWith(TRUSTEE_TOKEN)) return null;
+      const names = readNames();
+      if (names === null) return "it has not read the charters yet";
+      const isCurrent = names.current.includes(caller.slice(TRUSTEE_TOKEN.length));
+      return isCurrent || names.former !== null ? null : "it has not read the contract yet";
+    },
   };
 }

@@ -326,7 +326,7 @@ async function compose(
       onDamage: (error) => service.ledger?.noteDamage(error),
     });
   const access = composeAccess(settings, shared, () =>
-    startUp.problem === null ? charters.formerTrustees() : null,
+    startUp.problem === null ? charters.trusteeNames() : null,
   );
   tokenMetrics(metrics, access.tokens);
   const ledgerServer = reader && composeLedgerServer(settings, reader, access);

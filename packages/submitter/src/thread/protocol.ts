@@ -13,6 +13,7 @@ import type {
 } from "@quorate/ports";
 import type { Need, Options } from "@quorate/runtime";
 import type { SubmitterSettings } from "@quorate/settings";
+import type { TrusteeNames } from "../compose-access.ts";
 import type { PoolShare } from "../compose-stores.ts";
 import type { MetricsUpdate } from "./shared-metrics.ts";
 import type { Thrown } from "./thrown.ts";
@@ -102,7 +103,7 @@ export interface MainMethods {
   noteTask(outcome: TaskOutcome): void;
   fatal(thrown: Thrown): void;
   charters(read: "readConfig" | "follow", options: Options): Promise<ChartersRead>;
-  formerTrustees(none: null): readonly string[];
+  trusteeNames(none: null): TrusteeNames;
   finalizedHead(
     read: ChainRead<{ readonly mode: FinalityMode }>,
     options: Options,

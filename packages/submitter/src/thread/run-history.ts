@@ -10,7 +10,7 @@ import { logNodeWarnings } from "@quorate/settings/internal";
 import { configureNode } from "@quorate/settings/internal/configure-node";
 import { createAuditLog, createLedgerDatabase } from "@quorate/store-postgres";
 import { systemClock } from "@quorate/telemetry";
-import { composeAccess } from "../compose-access.ts";
+import { composeAccess, type TrusteeNames } from "../compose-access.ts";
 import {
   composeCollector,
   composeLedger,
@@ -51,18 +51,18 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
   });
   const { settings } = setup;
   const hasPort = setup.ledger !== null && settings.ledger.port !== undefined;
-  let formerTrustees: readonly string[] | null = null;
-  const refreshFormerTrustees = async (): Promise<void> => {
-    formerTrustees = await link.call("formerTrustees", null);
+  let trusteeNames: TrusteeNames | null = null;
+  const refreshTrusteeNames = async (): Promise<void> => {
+    trusteeNames = await link.call("trusteeNames", null);
   };
-  const access = hasPort && composeAccess(settings, { clock, logger }, () => formerTrustees);
+  const access = hasPort && composeAccess(settings, { clock, logger }, () => trusteeNames);
   const ledgerServer = access ? composeLedgerServer(settings, reader, access) : null;
   link.listen({
     ...reader,
     listen: async (_none, options) => await ledgerServer?.start(options),
     start: async ({ revision, config }, options) => {
       await store.start(options);
-      if (hasPort) await refreshFormerTrustees();
+      if (hasPort) await refreshTrusteeNames();
       options.signal.throwIfAborted();
       history.onConfig(config);
       history.start(revision);
@@ -73,7 +73,7 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     },
     report: () => {
       pollsMissed = 0;
-      if (formerTrustees !== null) void refreshFormerTrustees();
+      if (trusteeNames !== null) void refreshTrusteeNames();
       const { totalCount, idleCount, waitingCount } = pool;
       return {
         status: history.status(),

@@ -407,6 +407,13 @@ describe("a removed trustee", () => {
     await charters.follow();
     expect(charters.formerTrustees()).toEqual([FIRST.trustees[3].nodeId]);
 
+    const restarted = world.charters();
+    const current = SMALLER.trustees.map(({ nodeId }) => nodeId);
+    await restarted.readConfig();
+    expect(restarted.trusteeNames()).toEqual({ current, former: null });
+    await restarted.follow();
+    expect(restarted.trusteeNames()).toEqual({ current, former: [FIRST.trustees[3].nodeId] });
+
     await world.propose(after(SMALLER, { trustees: FIRST.trustees, threshold: 3 }));
     await charters.follow();
     expect(charters.formerTrustees()).toEqual([]);

@@ -226,6 +226,18 @@ export class TrustedCharters {
   }
 
   /**
+   * The names in the current charter, and the former ones. `former` is null until the contract has
+   * been read, because any earlier charter may have closed.
+   */
+  trusteeNames(): {
+    readonly current: readonly NodeId[];
+    readonly former: readonly NodeId[] | null;
+  } {
+    const current = this.#known.at(-1)?.charter.trustees.map(({ nodeId }) => nodeId) ?? [];
+    return { current, former: this.#look === null ? null : this.formerTrustees() };
+  }
+
+  /**
    * When a replaced charter expires, by the chain's clock, in ms since the Unix epoch. Null if it is
    * still in force or already closed, or if the contract has not been read yet.
    */
