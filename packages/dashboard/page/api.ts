@@ -28,8 +28,11 @@ export function takeLinkedToken(): boolean {
 export class ApiError extends Error {
   /** The HTTP status code, or 0 if there was no response or its body was not JSON. */
   readonly status: number;
-  constructor(status: number, message: string) {
+  /** The API's error code, if the response had one. */
+  readonly code: string | undefined;
+  constructor(status: number, message: string, code?: string) {
     super(message);
+    this.code = code;
     this.status = status;
   }
 }
@@ -53,8 +56,8 @@ export async function read<T>(path: string): Promise<T | ApiError> {
     });
     const body: unknown = await response.json();
     if (response.ok) return body as T;
-    const { error } = (body ?? {}) as { error?: { message?: string } };
-    return new ApiError(response.status, error?.message ?? "it was refused");
+    const { error } = (body ?? {}) as { error?: { code?: string; message?: string } };
+    return new ApiError(response.status, error?.message ?? "it was refused", error?.code);
   } catch {
     return new ApiError(0, "it does not answer");
   }

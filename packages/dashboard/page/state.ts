@@ -218,17 +218,19 @@ async function readSubmitter(change: Change): Promise<void> {
     const answer = await read<T>(path);
     return answer instanceof ApiError ? null : answer;
   };
-  const [status, sender, scores, page] = await Promise.all([
-    part<SubmitterView["status"]>("/v1/status"),
+  const [answer, sender, scores, page] = await Promise.all([
+    read<SubmitterView["status"]>("/v1/status"),
     part<SubmitterView["sender"]>("/v1/sender"),
     part<Pick<SubmitterView, "reputations">>("/v1/reputations"),
     part<Pick<SubmitterView, "submissions">>("/v1/submissions?limit=50&order=newest"),
   ]);
-  const problem = status === null ? "the submitter does not answer" : null;
+  const failure = answer instanceof ApiError ? answer : null;
+  const status = answer instanceof ApiError ? null : answer;
+  const problem = failure && `the submitter's status is unavailable: ${failure.message}`;
   const lists = { reputations: scores?.reputations ?? [], submissions: page?.submissions ?? [] };
   change(() => ({
     submitter: { problem, explorerUrl: null, status, sender, ...lists },
-    problem: problem === null ? null : new ApiError(0, problem),
+    problem: failure,
     feed: problem === null ? "live" : "lost",
   }));
 }

@@ -1,6 +1,7 @@
 import type { Problem } from "@quorate/api";
 import { verdictOf } from "@quorate/api/internal";
 import type { ComponentChildren } from "preact";
+import { describeFailure } from "./failure.ts";
 import { clockTime, type Tone } from "./format.ts";
 import { Icon, type IconName, Prose } from "./parts.tsx";
 import type { State } from "./state.ts";
@@ -14,9 +15,12 @@ const ICONS = { good: "check", warn: "alert", bad: "cross" } as const;
 export function Verdict({ state }: { state: State }) {
   const { status, problem: failure, problems, kind, nowMs } = state;
   if (failure !== null) {
-    const silent = `This ${kind === "submitter" ? "submitter" : "node"} does not answer`;
-    const detail = failure.status === 0 ? "The page shows what it last reported. Ask another node." : failure.message;
-    return <Card tone="bad" icon="cross" headline={silent} detail={detail} />;
+    const { headline, detail, alert } = describeFailure(kind === "submitter" ? kind : "node", failure);
+    return (
+      <Card tone="bad" icon="cross" headline={headline} detail={detail}>
+        {alert && <p class="advice"><a href={`runbooks#${alert}`}>Runbook</a></p>}
+      </Card>
+    );
   }
   if (problems === null) return <Card tone="quiet" icon="clock" headline="Checking…" detail="" />;
   const { tone, headline, detail, problem } = verdictOf(status, problems, nowMs);

@@ -51,7 +51,7 @@ export async function lookAtNode(
     ...(await checkPayerKey(settings, clock)),
     ...checkForeignKeys(settings),
     ...(await checkKeptFiles(settings, runsHere)),
-    checkTokens(api.tokensFile),
+    checkTokens(api.tokensFile, "vote"),
     ...(await checkSubmitterToken(settings.submitter, settings.ledger.sources)),
     ports,
     ...checkAnnounced(network),

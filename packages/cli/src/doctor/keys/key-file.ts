@@ -1,9 +1,9 @@
-import { constants, createReadStream } from "node:fs";
+import { constants, createReadStream, existsSync } from "node:fs";
 import { access, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { isExposed, whyUnreadable } from "@quorate/core";
-import { readTokensFile, roleOfToken } from "@quorate/http/api-tokens";
+import { type ApiRole, readTokensFile, roleOfToken } from "@quorate/http/api-tokens";
 import { type NodeSettings, readSecret } from "@quorate/settings";
 import { parseSeed, readSettingFile } from "@quorate/settings/setting-file";
 import { codeOf, messageOf } from "../../shell/failure.ts";
@@ -77,13 +77,24 @@ export async function checkVoteJournal(path: string): Promise<DoctorCheck> {
 
 const accessProblem = (path: string, mode: number) => access(path, mode).then(() => null, codeOf);
 
-/** Checks the API tokens file, without which a node or submitter does not start. */
-export function checkTokens(path: string): DoctorCheck {
-  const { ok, fail } = verdicts("API tokens");
+/**
+ * Checks the API tokens file, without which a node or submitter does not start.
+ * @param needed a role that at least one token should have
+ */
+export function checkTokens(path: string, needed?: ApiRole): DoctorCheck {
+  const { ok, warn, fail } = verdicts("API tokens");
+  const create = `quorate token create --name NAME --role ${needed ?? "ROLE"} --file ${path}`;
   try {
-    return ok(`${readTokensFile(path).length} in ${path}`);
+    const tokens = readTokensFile(path);
+    if (needed === undefined || tokens.some(({ role }) => role === needed))
+      return ok(`${tokens.length} in ${path}`);
+    return warn(`no token in ${path} has the role ${needed}`, `create one: ${create}`);
   } catch (error) {
-    return fail(messageOf(error), "use the tokens.json that was made with the keys");
+    const remedy = existsSync(path) ? "repair the file" : `create new tokens (${create})`;
+    return fail(
+      messageOf(error),
+      `${remedy}, and do not restart: a running process reads it again, but none starts without it. An old copy revives revoked tokens`,
+    );
   }
 }
 
