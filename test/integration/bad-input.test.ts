@@ -236,7 +236,7 @@ test("a node whose key is in no trustee set runs, says why it is not ready, and 
   });
   try {
     const url = `http://127.0.0.1:${port}`;
-    await soon(async () => (await readReadiness(url)).reasons).toMatch(
+    await soon(async () => (await readReadiness(url, { token: nodeAt(0).token })).reasons).toMatch(
       /this node's key \(12D3KooW\w+\) is not in the trustee set of epoch 1/,
     );
     const response = await fetchApi({ url, token: nodeAt(0).token }, "/v1/votes", {

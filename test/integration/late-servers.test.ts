@@ -8,7 +8,7 @@ import { newDirectory, soon, started } from "./world.ts";
 
 /** Until an app says in `/ready` that it waits for this address. It is healthy meanwhile. */
 async function untilWaitingFor(app: LocalApp, address: string): Promise<void> {
-  const reasons = async () => (await readReadiness(app.url)).reasons;
+  const reasons = async () => (await readReadiness(app.url, { token: app.token })).reasons;
   await soon(reasons).toMatch(new RegExp(`^started: waiting: .*${address}`));
   const health = await fetch(`${app.url}/health`);
   expect([health.status, await health.json()]).toMatchObject([200, { status: "ok" }]);

@@ -154,8 +154,8 @@ test("forged keys in etcd get no entry, and stop nothing", async () => {
 });
 
 test("writers that are killed or stopped under load leave one tree without a gap", async () => {
-  const projects = async ({ url }: { url: string }) =>
-    (await (await fetch(`${url}/ready`)).text()).includes("at revision");
+  const projects = async (app: { url: string; token: string }) =>
+    (await (await fetchAt(app, "/ready")).text()).includes("at revision");
   // Only here, for a writer that a busy machine holds up for so long ends.
   const shortLease = { env: { QUORATE_LEASE_TTL_SECONDS: "5" } };
   await Promise.all(submitters.map((app) => app.stop()));

@@ -35,4 +35,4 @@ export type {
 export { describeTrustees, type Verdict, verdictOf } from "./observers/verdict.ts";
 export { namedOpenApiDocument } from "./openapi.ts";
 export { OUTCOME_PAGE } from "./outcomes.ts";
-export { publicCheck, publicProblem } from "./public-readiness.ts";
+export { DETAILS_WITHHELD, publicCheck, publicProblem } from "./public-readiness.ts";

@@ -1,37 +1,35 @@
 import { expect, test } from "vitest";
-import { problemOf, problemsHeard, problemsOfChecks } from "./problems.ts";
+import { DIAGNOSED_REMEDIES } from "./diagnoses.ts";
+import { type AlertName, problemOf, problemsOfChecks, REMEDIES } from "./problems.ts";
 import { publicCheck, publicProblem } from "./public-readiness.ts";
 
-const failing = (name: string) => ({ name, ok: false, detail: "invoice-17 holds: 42" });
+const TEXTS = ["invoice-17", "invoice-17 holds: 42", "t3 is absent: it has missed invoice-17"];
 
-test.each(["delivery", "forged outcomes", "jobs", "ledger", "sending", "a future check"])(
-  "the check %s shows no id without a token, also where a node repeats it",
-  (name) => {
-    const own = ["anna", "this process", "submitter"].flatMap((owner) =>
-      problemsOfChecks(owner, [failing(name)]),
-    );
-    const shown = [...own, ...problemsHeard(own)].map(publicProblem);
-    expect(JSON.stringify([publicCheck(failing(name)), shown])).not.toMatch(/invoice|42/);
-    for (const { cause } of shown) expect(cause).toContain(name);
-  },
-);
-
-test("aborted ids, deposits and the reason of a freeze are hidden", () => {
-  const frozen = "the sender is frozen, and signs nothing new: by ada: invoice-17";
-  const problems = [
-    problemOf("warning", "TransactionAborted", "ids were aborted: invoice-17"),
-    problemOf("warning", "TransactionTimedOut", "too few trustees voted in time: on invoice-17"),
-    problemOf("warning", "DepositsOverdue", "main has overdue deposits: invoice-17"),
-    ...problemsHeard([problemOf("critical", "SubmissionsStuck", frozen)]),
-  ];
-  expect(JSON.stringify(problems.map(publicProblem))).not.toContain("invoice");
+test("no check shows its detail without a token, whether it passes or fails", () => {
+  for (const name of ["etcd", "log", "tokens", "sending", "a future check"])
+    for (const ok of [true, false]) {
+      const shown = publicCheck({ name, ok, detail: "invoice-17" });
+      expect(shown).toMatchObject({ name, ok });
+      expect(JSON.stringify(shown)).not.toContain("invoice");
+    }
 });
 
-test("an outage is described in full", () => {
-  const check = { name: "etcd", ok: false, detail: "no member answers: etcd:2379" };
-  const own = problemsOfChecks("submitter", [check]);
-  const lost = problemOf("critical", "QuorumLost", "nothing is decided: 1 trustees can vote");
-  const problems = [...own, ...problemsHeard(own), lost];
-  expect(publicCheck(check)).toEqual(check);
-  expect(problems.map(publicProblem)).toEqual(problems);
+test("no problem shows its cause, or a remedy that was written for it", () => {
+  for (const alert of Object.keys(REMEDIES) as AlertName[])
+    for (const text of TEXTS) {
+      const shown = publicProblem({ ...problemOf("warning", alert, text), remedy: text });
+      expect(shown).toMatchObject({ alert, severity: "warning" });
+      expect(JSON.stringify(shown)).not.toContain("invoice");
+    }
+});
+
+test("an outage keeps its alert, its diagnosis and the advice for it", () => {
+  const check = { name: "etcd", ok: false, detail: "full", diagnosis: "etcd-full" };
+  expect(problemsOfChecks("anna", [check]).map(publicProblem)).toMatchObject([
+    {
+      alert: "EtcdClusterUnhealthy",
+      diagnosis: "etcd-full",
+      remedy: DIAGNOSED_REMEDIES["etcd-full"],
+    },
+  ]);
 });

@@ -1,53 +1,34 @@
+// What `/ready` shows to a caller without a token. Any detail, cause or specific remedy may name an
+// id or a value, so none is copied: only names, codes and this package's fixed texts are shown.
+
+import { remedyFor } from "./diagnoses.ts";
 import type { Check } from "./fields.ts";
-import type { Problem } from "./problems.ts";
+import { type Problem, REMEDIES } from "./problems.ts";
 
-/**
- * The checks that describe only servers, trustees and this machine. Any other check may name an id
- * or a value when it fails, as PostgreSQL's refusals do, or repeat an operator's note.
- */
-const PUBLIC_CHECKS: ReadonlySet<string> = new Set([
-  "account",
-  "chain endpoint",
-  "charter",
-  "disk",
-  "etcd",
-  "etcd members",
-  "etcd quota",
-  "EVM signer",
-  "load",
-  "log",
-  "membership",
-  "peers",
-  "signer",
-  "standing",
-  "started",
-  "tokens",
-]);
+/** Stands in for a check's detail and a problem's cause. */
+export const DETAILS_WITHHELD = "the details need a token (quorate status shows them)";
+/** No token would show the details of this failure. */
+const TOKENS_REFUSED =
+  "the token file is unusable, so every token is refused (quorate doctor says why)";
 
-/** The alerts that describe only servers and trustees, for problems that come from no check. */
-const PUBLIC_ALERTS: ReadonlySet<Problem["alert"]> = new Set([
-  "ClockSkew",
-  "ProcessUnhealthy",
-  "QuorumAtRisk",
-  "QuorumLost",
-  "TrusteeAbsent",
-  "TrusteeBanned",
-]);
-
-const HIDDEN = "the details need a token (quorate status shows them)";
-
-/** A check as `/ready` shows it to a caller without a token. */
-export function publicCheck(check: Check): Check {
-  return check.ok || PUBLIC_CHECKS.has(check.name) ? check : { ...check, detail: HIDDEN };
+export function publicCheck({ name, ok, advisory, diagnosis }: Check): Check {
+  return {
+    name,
+    ok,
+    detail: name === "tokens" ? TOKENS_REFUSED : DETAILS_WITHHELD,
+    ...(advisory !== undefined && { advisory }),
+    ...(diagnosis !== undefined && { diagnosis }),
+  };
 }
 
-/** A problem as `/ready` shows it to a caller without a token. Its details follow a colon. */
-export function publicProblem(problem: Problem): Problem {
-  const [, heard = "", subject] = /^(the submitter says: )?(.*?): /.exec(problem.cause) ?? [];
-  if (subject === undefined) return problem;
-  // A failing check's problem begins with "OWNER, CHECK", or with "CHECK" if a submitter told it.
-  const check = heard === "" ? /^(?:this process|\S+), (.+)$/.exec(subject)?.[1] : subject;
-  const isPublic =
-    check === undefined ? PUBLIC_ALERTS.has(problem.alert) : PUBLIC_CHECKS.has(check);
-  return isPublic ? problem : { ...problem, cause: `${heard}${subject}: ${HIDDEN}` };
+export function publicProblem({ alert, severity, remedy, diagnosis, since }: Problem): Problem {
+  const fixed = [remedyFor(diagnosis), ...Object.values(REMEDIES)].find((text) => text === remedy);
+  return {
+    alert,
+    severity,
+    cause: alert === "TokenFileUnusable" ? TOKENS_REFUSED : DETAILS_WITHHELD,
+    remedy: fixed ?? `See the runbook ${alert}.`,
+    ...(diagnosis !== undefined && { diagnosis }),
+    since,
+  };
 }

@@ -1,4 +1,4 @@
-import { askJson, type LoggedProcess, spawnLogged, waitReady } from "@quorate/devkit";
+import { type LoggedProcess, spawnLogged, waitReady } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
 import { cleanEnvironment } from "./app-command.ts";
 import { LocalClusterError } from "./errors.ts";
@@ -21,7 +21,12 @@ for _ in $(seq 200); do
 done
 exec nice -n 15 "$@"`;
 
-export interface ReadyOptions extends AbortOptions {
+interface ReadinessOptions extends AbortOptions {
+  /** Without a token, a node or submitter names its failing checks, but gives no details. */
+  readonly token?: string | undefined;
+}
+
+export interface ReadyOptions extends ReadinessOptions {
   /** Tracks the progress of all processes that start together. */
   readonly progress?: StartProgress;
 }
@@ -63,11 +68,11 @@ export async function awaitReady(
   running: LoggedProcess,
   name: string,
   url: string,
-  { signal, progress = new StartProgress() }: ReadyOptions = {},
+  { signal, token, progress = new StartProgress() }: ReadyOptions = {},
 ): Promise<void> {
   let answer = { ready: false, reasons: "it does not answer" };
   const isReady = async (asking: AbortSignal): Promise<boolean> => {
-    const now = await readReadiness(url, { signal: asking });
+    const now = await readReadiness(url, { signal: asking, token });
     if (!asking.aborted) answer = now;
     if (now.reasons !== silenceOf(url)) progress.noteAnswer(name, now);
     return now.ready;
@@ -98,11 +103,14 @@ const silenceOf = (url: string): string => `nothing answers at ${url}`;
 /** Asks `/ready` once. Never throws: an app that does not answer is reported as not ready. */
 export async function readReadiness(
   url: string,
-  { signal }: AbortOptions = {},
+  { signal, token }: ReadinessOptions = {},
 ): Promise<{ readonly ready: boolean; readonly reasons: string }> {
   const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const either = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
-  const answer = await askJson<{ ready: boolean; reasons: string[] }>(`${url}/ready`, either);
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const answer = await fetch(`${url}/ready`, { headers, signal: either })
+    .then((response) => response.json() as Promise<{ ready?: boolean; reasons?: string[] } | null>)
+    .catch(() => null);
   if (answer?.ready === true) return { ready: true, reasons: "" };
   return { ready: false, reasons: answer?.reasons?.join("; ") ?? silenceOf(url) };
 }

@@ -431,7 +431,7 @@ export function managedApp(
     },
     start: async (options) => {
       const running = current?.exit() === null ? current : await launch(options?.env);
-      await awaitReady(running, name, url, options);
+      await awaitReady(running, name, url, { ...options, token: self.token });
     },
     stop: (options) => end("stop", options),
     kill: (options) => end("kill", options),

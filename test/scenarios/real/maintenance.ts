@@ -153,11 +153,11 @@ async function carriesOn(scene: Scene, step: string): Promise<void> {
   scene.say(`waiting for results after ${step}`);
   await scene.recovered(step, nowMs, "confirmed");
   await scene.allVote(nodes, { untilMs: nowMs }, `before ${step}`);
-  for (const { name, url } of [...nodes, ...submitters].filter(({ running }) => running)) {
+  for (const { name, url, token } of [...nodes, ...submitters].filter(({ running }) => running)) {
     const isReady = async (): Promise<boolean> => (await readReadiness(url)).ready;
     if (!(await within(READY_MS, isReady)))
       scene.problems.push(
-        `${name} is not ready after ${step}: ${(await readReadiness(url)).reasons}`,
+        `${name} is not ready after ${step}: ${(await readReadiness(url, { token })).reasons}`,
       );
   }
   // A later step would only wait for its own timeouts.

@@ -1,12 +1,19 @@
+import { dirname, resolve } from "node:path";
 import type { Check } from "@quorate/api";
-import { certificateRefusal, fetchTrusting, type ServerTrust } from "@quorate/http/trust";
-import { proxyAdvice } from "@quorate/ports";
+import { certificateRefusal, fetchTrusting } from "@quorate/http/trust";
+import { plainTextRefusal, proxyAdvice } from "@quorate/ports";
 import { command, flag, toggle } from "../shell/command.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
-import { addressIn, findConfigFile, ownApiUrl, peekConfig } from "../shell/find-tokens.ts";
+import {
+  addressIn,
+  findConfigFile,
+  ownApiUrl,
+  peekConfig,
+  tokensFileOf,
+} from "../shell/find-tokens.ts";
 import { trustFor } from "../shell/find-trust.ts";
-import { apiUrlFrom, type Env, NODE, SUBMITTER } from "../shell/options.ts";
-import { UNVERIFIED } from "./own-api.ts";
+import { apiUrlFrom, type ApiKind, type Env, NODE, SUBMITTER } from "../shell/options.ts";
+import { type Credentials, ownCredentials, UNVERIFIED } from "./own-api.ts";
 
 const TIMEOUT_MS = 5_000;
 
@@ -34,7 +41,9 @@ not ready. A restart would not help it, so a container's check should not use --
     const given = node ?? submitter;
     const base = (given ?? configuredUrl(process.env, config)).replace(/\/+$/, "");
     const trust = given === undefined ? UNVERIFIED : trustFor(given, process.env);
-    const { ok, detail } = await askHealth(base, ready ? "/ready" : "/health", trust);
+    const open = await askHealth(base, ready ? "/ready" : "/health", { trust });
+    const kind = submitter ? "submitter" : "node";
+    const { ok, detail } = await withDetails(open, base, () => credentialsFor(kind, base, config));
     out.answer({ ok, url: base, detail }, ok ? `ok: ${detail}` : null);
     if (!ok && !out.json) out.note(`${out.style.bad("not ok:")} ${detail}`);
     return exitCodeIf(ok);
@@ -56,11 +65,17 @@ interface Health {
 export async function askHealth(
   base: string,
   path: "/health" | "/ready",
-  trust?: ServerTrust,
+  { trust, token }: Credentials = {},
 ): Promise<Health> {
   const send = trust === undefined ? fetch : fetchTrusting(trust);
   try {
-    const response = await send(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await send(`${base}${path}`, {
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+      ...(token !== undefined && {
+        headers: { authorization: `Bearer ${token}` },
+        redirect: "error",
+      }),
+    });
     const answer: Record<string, unknown> = Object(await response.json());
     const { status, ready, reasons } = answer;
     // Check the body too, because another program on this port may answer 200 to any request.
@@ -88,6 +103,47 @@ export async function askHealth(
     const detail = late ? `${base} does not answer in time` : `nothing answers at ${base}`;
     return { ok: false, detail: detail + proxyAdvice(base, process) };
   }
+}
+
+/**
+ * Asks again with a token if a process that is not ready has withheld the reasons. So a routine
+ * probe sends no token, and an observer or a relay never gets one.
+ */
+export async function withDetails(
+  health: Health,
+  base: string,
+  findCredentials: () => Promise<Credentials>,
+): Promise<Health> {
+  if (health.ok || health.checks === undefined) return health;
+  // Loaded late, because a container runs this command every few seconds.
+  const { DETAILS_WITHHELD } = await import("@quorate/api/internal");
+  if (!health.detail.includes(DETAILS_WITHHELD)) return health;
+  const credentials = await findCredentials().catch(() => null);
+  if (credentials?.token === undefined) return health;
+  const detailed = await askHealth(base, "/ready", credentials);
+  return detailed.checks === undefined ? health : detailed;
+}
+
+/** The configured process's `read.token`. For any other URL, the token that other commands send. */
+async function credentialsFor(
+  kind: ApiKind,
+  base: string,
+  config: string | undefined,
+): Promise<Credentials> {
+  const { env } = process;
+  const file = findConfigFile(config, ["node.json"]);
+  const { certFile, ...address } = addressIn(peekConfig(file ?? "") ?? {}, env);
+  if (file !== null && address.port > 0 && ownApiUrl({ ...address, certFile }) === base) {
+    const tokensFile = tokensFileOf(file, env);
+    return ownCredentials({
+      ...address,
+      tokensFile,
+      certFile: certFile && resolve(dirname(file), certFile),
+    });
+  }
+  if (plainTextRefusal("the token", base, env) !== null) return {};
+  const { accessTo } = await import("../shell/clients.ts");
+  return { token: accessTo(kind, base, env).token, trust: trustFor(base, env) };
 }
 
 function checkOf(listed: unknown): Check {

@@ -21,8 +21,8 @@ export interface OwnApi extends ApiAddress {
 }
 
 /**
- * Asks for `/ready` with the `read.token` beside the token file, which adds the details that name
- * ids. If that token is missing or can't be sent safely, it asks without one.
+ * Asks for `/ready` with the `read.token` beside the token file, which adds the details.
+ * If that token is missing or can't be sent safely, it asks without one.
  */
 export async function fetchOwnReadiness(api: OwnApi, signal: AbortSignal): Promise<Response> {
   const detailed = await fetchWithToken(api, signal).catch(() => null);
@@ -30,12 +30,27 @@ export async function fetchOwnReadiness(api: OwnApi, signal: AbortSignal): Promi
 }
 
 async function fetchWithToken(api: OwnApi, signal: AbortSignal): Promise<Response | null> {
-  const url = `${ownApiUrl(api)}/ready`;
-  const token = readSecret(join(dirname(api.tokensFile), "read.token"), "token file");
-  const isSafe = plainTextRefusal("the token", url, process.env) === null;
-  if (!isSafe || roleOfToken(token) !== "read") return null;
-  const certificate = api.certFile && readSettingFile(api.certFile, "certificate file").text;
-  const send = certificate ? fetchTrusting(trustOnly(certificate)) : fetch;
+  const { token, trust } = ownCredentials(api);
+  if (token === undefined) return null;
+  const send = trust === undefined ? fetch : fetchTrusting(trust);
   const headers = { authorization: `Bearer ${token}` };
-  return await send(url, { headers, redirect: "error", signal });
+  return await send(`${ownApiUrl(api)}/ready`, { headers, redirect: "error", signal });
+}
+
+/** A token, and the certificate that a server must have to receive it. */
+export interface Credentials {
+  readonly token?: string | undefined;
+  readonly trust?: ServerTrust | undefined;
+}
+
+/**
+ * The `read.token` beside the token file, if it can be sent safely.
+ * @throws if that file or the certificate can't be read
+ */
+export function ownCredentials(api: OwnApi): Credentials {
+  const token = readSecret(join(dirname(api.tokensFile), "read.token"), "token file");
+  const isSafe = plainTextRefusal("the token", ownApiUrl(api), process.env) === null;
+  if (!isSafe || roleOfToken(token) !== "read") return {};
+  const certificate = api.certFile && readSettingFile(api.certFile, "certificate file").text;
+  return { token, trust: certificate ? trustOnly(certificate) : undefined };
 }

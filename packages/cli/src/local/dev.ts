@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { readFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { hostOf, signingDigest } from "@quorate/core";
 import { askRpc, isEtcdHealthy } from "@quorate/devkit";
 import { argument, command, flag, group, toggle } from "../shell/command.ts";
@@ -16,7 +17,7 @@ import type { Output } from "../shell/terminal.ts";
 import { runAttached } from "../shell/app.ts";
 import { clean, DIR } from "./dev/dev-clean.ts";
 import { ETCD, up } from "./dev/dev-up.ts";
-import { askHealth } from "../doctor/healthcheck.ts";
+import { askHealth, withDetails } from "../doctor/healthcheck.ts";
 
 /** Time for the supervisor to stop, in ms. Slightly more than its own `STOP_BUDGET_MS`. */
 const STOP_TIMEOUT_MS = 35_000;
@@ -226,7 +227,9 @@ async function healthOfPart({ name, kind, url, process: ref, logFile }: DevCompo
   if (!(await isAlive(ref)))
     return { ok: false, detail: `is not running (log: ${logFile}); start it with: ${start}` };
   if (kind === "node" || kind === "submitter") {
-    const { ok, detail } = await askHealth(url, "/ready");
+    const { ok, detail } = await withDetails(await askHealth(url, "/ready"), url, async () => ({
+      token: (await readFile(join(dirname(logFile), name, "read.token"), "utf8")).trim(),
+    }));
     return { ok, detail };
   }
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);

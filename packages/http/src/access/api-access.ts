@@ -84,9 +84,10 @@ function isPlainRead({ headers }: FastifyRequest): boolean {
   return !hasBody && !("upgrade" in headers);
 }
 
-/** Whether a request to an open route carries a valid token, and so may be told more. */
-export function hasValidToken(request: FastifyRequest, tokens: TokenSource): boolean {
-  return !(judgeToken(request, "read", tokens()) instanceof Refusal);
+/** The name of the valid token that a request to an open route carries, or null. */
+export function tokenNameOf(request: FastifyRequest, tokens: TokenSource): string | null {
+  const verdict = judgeToken(request, "read", tokens());
+  return verdict instanceof Refusal ? null : verdict.name;
 }
 
 function judgeToken(

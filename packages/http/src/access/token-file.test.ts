@@ -11,7 +11,7 @@ import { tokensOf } from "./token-file.ts";
 const ada = createApiToken("ada", "vote");
 const ben = createApiToken("ben", "read");
 
-function serverWithFile(checks = []) {
+function serverWithFile(checks = [], options = {}) {
   const path = scratchFile("tokens.json");
   const save = (...holders) => {
     writeFileSync(path, formatTokenList(holders.map(({ entry }) => entry)));
@@ -21,7 +21,7 @@ function serverWithFile(checks = []) {
   let nowMs = 0;
   const tokens = tokensOf(path, { clock: { monotonicMs: () => nowMs }, logger: memoryLogger() });
   const metrics = { contentType: "text/plain", text: async () => "" };
-  const server = testServer({ tokens, metrics, api: NODE_API, checks: () => checks });
+  const server = testServer({ tokens, metrics, api: NODE_API, checks: () => checks, ...options });
   server.addRoutes((app) => {
     app.get("/private", () => "secret");
     app.get("/stream", (_request, reply) => void reply.hijack().raw.write("hello"));
@@ -65,8 +65,8 @@ test.each([
   expect((await ask("/ready")).json()).toMatchObject({ ready: true, problems: [] });
 });
 
-test("a revoked token's stream is closed, and no other", async () => {
-  const { save, pass, server, ask } = serverWithFile();
+test("a revoked token's stream is closed, and every stream once the file is unusable", async () => {
+  const { path, save, pass, server, ask } = serverWithFile();
   const listen = async ({ token }) => {
     const socket = await server.open(head("GET /stream", `authorization: Bearer ${token}`));
     await once(socket, "data");
@@ -78,13 +78,19 @@ test("a revoked token's stream is closed, and no other", async () => {
   await once(revoked, "close");
   await ask("/health");
   expect(kept.readyState).toBe("open");
-  kept.destroy();
+
+  writeFileSync(path, "[,]");
+  pass(HTTP_LIMITS.tokensPollMs);
+  pass(HTTP_LIMITS.tokensGraceMs);
+  await expect.poll(() => kept.readyState, { timeout: 10_000 }).toBe("closed");
 });
 
 test("/ready names an id only to the holder of a valid token", async () => {
-  const { ask } = serverWithFile([{ name: "sending", ok: false, detail: "invoice-17 reverts" }]);
+  const checks = [{ name: "sending", ok: false, detail: "invoice-17 reverts" }];
+  const callerWaits = (caller) => (caller === "ada" ? "it may be a former trustee" : null);
+  const { ask } = serverWithFile(checks, { callerWaits });
   expect((await ask("/ready", ben)).body).toContain("invoice-17");
-  for (const caller of [undefined, createApiToken("eve", "read")]) {
+  for (const caller of [undefined, ada, createApiToken("eve", "read")]) {
     const { statusCode, body } = await ask("/ready", caller);
     expect(statusCode).toBe(503);
     expect(body).not.toContain("invoice-17");

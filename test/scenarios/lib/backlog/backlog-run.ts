@@ -6,7 +6,7 @@ import { MADE_VALUE } from "../bench/made-log.ts";
 import { cpuMsOf } from "../bench/usage.ts";
 import { DUPLICATE, type LogFound, RECORDED, readLogs } from "../check/find.ts";
 import { recordKey } from "../check/judge.ts";
-import { rowsOf } from "../check/ledger.ts";
+import { fetchAt, rowsOf } from "../check/ledger.ts";
 import { readFile } from "../check/log-files.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { readQuantity } from "../json-rpc.ts";
@@ -98,9 +98,11 @@ export class BacklogRun {
   /** At the limit, each node must come to refuse new ids. */
   async expectRefusal(results: number): Promise<void> {
     if (results < LIMITS.undeliveredResultsMax) return;
-    for (const { name, url } of this.cluster.nodes) {
+    for (const { name, url, token } of this.cluster.nodes) {
       const refuses = async (): Promise<boolean> =>
-        (await (await fetch(`${url}/ready`)).text()).includes("results wait for the chain");
+        (await (await fetchAt({ url, token }, "/ready")).text()).includes(
+          "results wait for the chain",
+        );
       await this.#until(`${name} refuses new ids`, refuses, COUNT_MS, STALL_MS + SWEEP_MS);
       this.#context.say(`${name} refuses new ids`);
     }

@@ -73,7 +73,7 @@ async function startAll(apps: readonly LocalApp[], signal: AbortSignal): Promise
       setTimeout(() => enough.abort(), STRAGGLER_WAIT_MS).unref();
     } catch (error) {
       if (signal.aborted || !app.running) throw error;
-      const { ready, reasons } = await readReadiness(app.url);
+      const { ready, reasons } = await readReadiness(app.url, { token: app.token });
       if (!ready) warnings.push(`${app.name} is not ready: ${reasons}`);
     }
   });
