@@ -4,7 +4,7 @@ import { Command, CommanderError } from "commander";
 import type { Commands } from "./shell/command.ts";
 import type { CommandContext, Host } from "./shell/context.ts";
 import { appInvocation } from "./shell/app.ts";
-import { CliError, describeError, EXIT } from "./shell/failure.ts";
+import { CliError, describeError, EXIT, usageError } from "./shell/failure.ts";
 import { nameConfig, nameTokenFile } from "./shell/find-tokens.ts";
 import { addPrecharterFlags } from "./shell/precharter.ts";
 import { addHeadersFlags, readHeadersFlag } from "./shell/rpc-headers/flag.ts";
@@ -157,6 +157,7 @@ export async function buildProgram(host: Host, argv?: readonly string[]): Promis
       "file with the API token, if none is found automatically [QUORATE_TOKEN_FILE]",
     )
     .hook("preAction", async (root, command) => {
+      refuseEmptyFlags(command);
       nameTokenFile(root.opts<{ tokenFile?: string }>().tokenFile);
       nameConfig(command.opts<{ config?: string }>().config);
       if (readHeadersFlag(command, terminal))
@@ -242,6 +243,20 @@ function addConfigFlags(parent: Command): void {
       );
     addConfigFlags(command);
   }
+}
+
+/**
+ * An empty value usually comes from an unset variable, and must not count as an omitted flag. Each
+ * command checks its own cursor in `--after`.
+ */
+function refuseEmptyFlags(command: Command): void {
+  for (const option of command.options) {
+    const name = option.attributeName();
+    const isGiven = command.getOptionValueSource(name) === "cli" && option.long !== "--after";
+    if (isGiven && [command.getOptionValue(name)].flat().includes(""))
+      throw usageError(`${option.long} is empty: give it a value, or leave it out`);
+  }
+  if (command.parent !== null) refuseEmptyFlags(command.parent);
 }
 
 /** Runs one command line, prints any error, and resolves to the exit code. */

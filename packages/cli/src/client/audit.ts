@@ -2,7 +2,7 @@ import { mkdir, rm, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { RpcFailure } from "@quorate/chain-evm/internal";
-import { type Bytes32, formatValue, parseBytes32 } from "@quorate/core";
+import { type Bytes32, formatValue } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
 import { parseSavedJson } from "@quorate/files";
@@ -22,9 +22,9 @@ import { argument, command, flag, repeated, toggle } from "../shell/command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../shell/failure.ts";
 import { namedConfig } from "../shell/find-tokens.ts";
 import { table } from "../shell/table.ts";
-import { readCharterFile, readSavedText } from "../shell/signed-files.ts";
+import { readSavedText } from "../shell/signed-files.ts";
 import type { Output } from "../shell/terminal.ts";
-import { charterServedAt, namedCharter } from "./evidence/trusted-charters.ts";
+import { charterServedAt, fingerprintOfFlag, namedCharter } from "./evidence/trusted-charters.ts";
 
 const EXIT_CODES = { PASS: 0, FAIL: 1, UNFINISHED: 2 } as const;
 const PROGRESS_MS = 2_000;
@@ -51,7 +51,7 @@ const auditCommand = command({
     ),
     charter: flag(
       "--charter <hash or file>",
-      "the cluster's first charter, which you trust (default: that of your configuration)",
+      "the cluster's first charter, which you trust, or its cluster.json (default: that of your configuration)",
     ),
     rpc: flag(
       "--rpc <url>",
@@ -184,11 +184,9 @@ async function optionsOf(
     values.policy === undefined ? null : parsePolicy(readSavedText("policy", values.policy));
   if (policy?.ok === false) throw new Error(`${values.policy}: ${policy.error}`);
   if (!/^\d+$/.test(fromBlock)) throw new Error("--from-block must be a whole number");
-  const fingerprint = parseBytes32(charter);
-  const file = charter === undefined || fingerprint.ok ? null : await readCharterFile(charter);
   return {
     policy: policy?.value,
-    charter: fingerprint.ok ? fingerprint.value : file?.fingerprint,
+    charter: charter === undefined ? undefined : await fingerprintOfFlag(charter),
     since: since === undefined ? undefined : await open(since),
     chain: rpcUrl
       ? contractEventsAt({ rpcUrl, fromBlock: BigInt(fromBlock) }, toolDependencies())

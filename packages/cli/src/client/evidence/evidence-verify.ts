@@ -2,7 +2,6 @@ import {
   type EvidenceVerdict,
   isRecord,
   markedVersion,
-  parseBytes32,
   verifyEvidenceFile,
   whyNewer,
 } from "@quorate/core";
@@ -14,7 +13,7 @@ import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
 import type { Style } from "../../shell/terminal.ts";
 import type { CommandContext } from "../../shell/context.ts";
-import { localCharter, namedCharter } from "./trusted-charters.ts";
+import { localCharter, namedCharter, fingerprintOfFlag } from "./trusted-charters.ts";
 
 export type FileVerdict =
   | ({
@@ -49,7 +48,7 @@ export const verifyFiles = command({
     files: argument<readonly string[]>("<file...>", "files as exported"),
     charter: repeated(
       "--charter <hash or file>",
-      "a charter that you trust: its fingerprint, or charter.json; may be given several times",
+      "a charter that you trust: its fingerprint, charter.json or cluster.json; may be given several times",
     ),
     config: flag(
       "-c, --config <file>",
@@ -114,11 +113,7 @@ function requireTrust(verdict: FileVerdict, trusted: ReadonlySet<string>): FileV
 
 /** The fingerprints of the charters that the user trusts, from `--charter`. */
 async function charterPins(charter: readonly string[]): Promise<readonly string[]> {
-  const named = charter.map(async (text): Promise<string> => {
-    const fingerprint = parseBytes32(text);
-    return fingerprint.ok ? fingerprint.value : (await readCharterFile(text)).fingerprint;
-  });
-  return await Promise.all(named);
+  return await Promise.all(charter.map(fingerprintOfFlag));
 }
 
 /**

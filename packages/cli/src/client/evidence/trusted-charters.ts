@@ -1,9 +1,12 @@
 import { dirname, join, resolve } from "node:path";
 import { type Bytes32, isRecord, parseBytes32 } from "@quorate/core";
 import { readJson } from "@quorate/files";
+import { loadClusterFile } from "@quorate/files/internal";
 import type { CommandContext } from "../../shell/context.ts";
+import { must } from "../../shell/failure.ts";
 import { clusterConfigs, kindIn, namedConfig, peekConfig, urlIn } from "../../shell/find-tokens.ts";
 import type { Env } from "../../shell/options.ts";
+import { readCharterFile } from "../../shell/signed-files.ts";
 
 // Finds the charter that a user trusts without naming it. A configuration that merely lies in the
 // working directory never vouches for a file, because both may have come in one archive.
@@ -60,4 +63,17 @@ export async function localCharter(
   const isInside = (file: string): boolean => dirname(dirname(file)) === join(directory, ".");
   const configs = clusterConfigs("node", { QUORATE_CLUSTER_DIR: directory }).filter(isInside);
   return configs.map((file) => charterIn(file)).find((found) => found !== null) ?? null;
+}
+
+/**
+ * The fingerprint that `--charter` names: as a hash, a charter file or a `cluster.json`.
+ * @throws CliError
+ */
+export async function fingerprintOfFlag(text: string): Promise<Bytes32> {
+  const hash = parseBytes32(text);
+  if (hash.ok) return hash.value;
+  const json = readJson(text);
+  const isClusterFile = json.ok && String(Object(json.value).format).startsWith("quorate-cluster/");
+  return (isClusterFile ? must(loadClusterFile(text)).charter : await readCharterFile(text))
+    .fingerprint;
 }

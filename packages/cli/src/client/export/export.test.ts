@@ -168,3 +168,11 @@ test("an export to a full disk fails, and names no cursor", async () => {
     stderr: "quorate: the output can't be written (the disk is full), so its file is incomplete\n",
   });
 });
+
+test.each(["--rpc", "--charter", "--since", "--token-file", "--accept-gap"])(
+  "audit refuses an empty %s, as from an unset variable",
+  async (flag) => {
+    const said = await quorate("audit", await serveNode(), `--charter=${CHARTER}`, flag, "");
+    expect(said).toEqual(failure(2, `${flag} is empty`));
+  },
+);

@@ -2,6 +2,7 @@ import { cpSync, existsSync, globSync, readFileSync, rmSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";
 import { openCluster } from "../../bridge/setup/cluster-of-bridge.ts";
 import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
+import { fingerprintOfFlag } from "../../client/evidence/trusted-charters.ts";
 import { publishClusterFile } from "../join/publish.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 
@@ -75,6 +76,9 @@ test("a bridge's commands learn as much from a lone cluster.json as from the dir
   const file = { bridge: { destination: { chainId: 31_337 } } };
   const { charter, payers } = await openCluster(at("prod"), file);
   const { contractAddress } = readJson(at("prod/anna/node.json")).chain;
+  expect(await fingerprintOfFlag(at("owner/cluster.json"))).toBe(
+    await fingerprintOfFlag(at("prod/charter.json")),
+  );
   for (const path of ["owner/cluster.json", "owner"]) {
     const cluster = await openCluster(at(path), file);
     expect(cluster).toMatchObject({ clusterId: "quorate", payers, chain: { contractAddress } });
