@@ -1,6 +1,6 @@
 import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
-import { mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { existsSync, readFileSync, type Stats, statSync } from "node:fs";
+import { mkdir, open, rename, rm } from "node:fs/promises";
 import { isIP } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
 
@@ -134,11 +134,31 @@ async function writePair(
 ): Promise<Certificate> {
   const [certFile, keyFile] = [`${path}.pem`, `${path}.key`];
   await mkdir(dirname(path), { recursive: true });
+  const [oldCert, oldKey] = [certFile, keyFile].map((file) =>
+    statSync(file, { throwIfNoEntry: false }),
+  );
   // Delete the old certificate first, so that a crash can't leave it beside the new key.
   await rm(certFile, { force: true });
   const key = KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" });
-  await writeFile(`${certFile}${UNFINISHED}`, `${pem}\n`, { flush: true });
-  await writeFile(keyFile, key, { mode: 0o600, flush: true });
+  await writeAs(`${certFile}${UNFINISHED}`, `${pem}\n`, 0o644, oldCert ?? oldKey);
+  await writeAs(keyFile, key, 0o600, oldKey ?? oldCert);
   await rename(`${certFile}${UNFINISHED}`, certFile);
   return { certFile, keyFile };
+}
+
+/**
+ * Writes a file with exactly this mode, whatever the umask and its previous mode.
+ * @param former the file that it replaces. Its owner stays when root renews a service's files
+ */
+async function writeAs(
+  file: string,
+  content: string | Uint8Array,
+  mode: number,
+  former: Stats | undefined,
+): Promise<void> {
+  await using handle = await open(file, "w", mode);
+  await handle.chmod(mode);
+  if (former !== undefined && process.getuid?.() === 0) await handle.chown(former.uid, former.gid);
+  await handle.writeFile(content);
+  await handle.sync();
 }

@@ -1,12 +1,12 @@
 import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { openAuthority } from "@quorate/pki";
 import { withoutBrackets } from "@quorate/ports";
 import { replaceFile } from "@quorate/settings";
-import { isDue } from "../../doctor/tls/certificates.ts";
+import { certificatesIn, isDue } from "../../doctor/tls/certificates.ts";
 import { CliError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 import { type ClusterDirectory, updateConfig } from "./cluster-directory.ts";
@@ -21,6 +21,49 @@ export const CERTIFICATE_FILES = {
   certFile: "etcd.pem",
   keyFile: "etcd.key",
 } as const;
+
+/** The copies of each CA's certificate in a cluster's directory, by the port that the CA serves. */
+const CA_COPIES = {
+  client: [`*/${CERTIFICATE_FILES.caFile}`, `${MEMBERS}/*/server-ca.pem`],
+  peer: [`${MEMBERS}/*/peer-ca.pem`],
+};
+
+const caFileOf = (directory: string, port: string): string =>
+  join(directory, AUTHORITIES, port, "ca.pem");
+
+/** Whether a CA is in the directory. Their folder may be empty, such as an unused mount point. */
+export const hasAuthorities = (directory: string): boolean =>
+  Object.keys(CA_COPIES).some((port) => existsSync(caFileOf(directory, port)));
+
+const certificatesOf = (file: string): readonly X509Certificate[] =>
+  existsSync(file) ? certificatesIn(Buffer.from(readPem(file))) : [];
+
+/** Whether a file of trusted CAs lists the key of the CA in `caFile`. */
+export function listsAuthority(file: string, caFile: string): boolean {
+  const [authority] = certificatesOf(caFile);
+  return certificatesOf(file).some(({ publicKey }) => authority?.publicKey.equals(publicKey));
+}
+
+/**
+ * Refuses a CA that is missing or differs from the one in use. Deleting the copies of the old one is
+ * the consent to a new one.
+ * @throws CliError
+ */
+export function refuseOtherAuthorities(directory: string): void {
+  for (const [port, patterns] of Object.entries(CA_COPIES)) {
+    const caFile = caFileOf(directory, port);
+    // Opening a damaged CA fails with a more exact message.
+    if (existsSync(caFile) && certificatesOf(caFile).length === 0) continue;
+    const copies = globSync(patterns, { cwd: directory })
+      .map((name) => join(directory, name))
+      .filter((file) => certificatesOf(file).length > 0);
+    if (copies.length === 0 || copies.some((file) => listsAuthority(file, caFile))) continue;
+    const problem = existsSync(caFile) ? "is not the CA in use" : "is missing";
+    throw new CliError(
+      `${caFile} ${problem}, and running processes would refuse the certificates of another CA. Put it back. To replace the CA, first delete ${patterns.join(" and ")} in ${directory}: see docs/operate/etcd.md#replace-a-ca`,
+    );
+  }
+}
 
 /**
  * Issues certificates for each process and each etcd member, and names them in the configurations.
@@ -39,6 +82,7 @@ export async function writeCertificates(
     throw new CliError(
       `the configurations name certificates already, and ${authorities} is missing: restore it, or leave --certificates out if you have your own certificate authority`,
     );
+  refuseOtherAuthorities(directory);
   const hosts = etcd.hosts.map(memberHostOf);
   const wanted = [
     ...[...configs.keys(), ...also].map((name) => ["client", `${name}/etcd`, []] as const),

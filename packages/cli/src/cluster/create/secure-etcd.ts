@@ -11,6 +11,7 @@ import type { Output } from "../../shell/terminal.ts";
 import { type ClusterDirectory, DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
 import {
   AUTHORITIES,
+  hasAuthorities,
   keepFile,
   MEMBERS,
   nameUsers,
@@ -64,7 +65,7 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   if (certificates !== true && revoke.length === 0)
     refuseEtcd(await whyVersionRefused(settings.etcd));
   const authorities = join(directory, AUTHORITIES);
-  const isIssuer = certificates === true || existsSync(authorities);
+  const isIssuer = certificates === true || hasAuthorities(directory);
   const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
   if (certificates === true) {
     out.answer({ issued }, `issued: ${issued.join(", ") || "none"}`);

@@ -1,13 +1,15 @@
 // The submitter's certificate and its CA, as files in the cluster's directory.
 
 import type { X509Certificate } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { httpOrigin, withoutBrackets } from "@quorate/ports";
 import { certificatesIn } from "../../doctor/tls/certificates.ts";
+import { CliError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 import { readConfig } from "./cluster-directory.ts";
+import { listsAuthority } from "./etcd-credentials.ts";
 
 /**
  * The folder of the submitter's CA. It is not etcd's CA, so that no certificate of an etcd member
@@ -34,6 +36,33 @@ export function certificateKindOf(directory: string): "none" | "issued" | "own" 
   // A missing or damaged file is issued again.
   const issuer = readCertificate(directory)?.issuer;
   return issuer === undefined || issuer.includes(SUBMITTER_AUTHORITY) ? "issued" : "own";
+}
+
+/** Whether the CA is in the directory. Its folder may be empty, such as an unused mount point. */
+export const hasSubmitterAuthority = (directory: string): boolean =>
+  existsSync(join(directory, SUBMITTER_AUTHORITY, "ca.pem"));
+
+/**
+ * Refuses to issue a certificate that would replace the nodes' CA, or the operator's own files.
+ * @throws CliError
+ */
+export function refuseReplacement(directory: string): void {
+  const caFile = submitterPath(directory, API_CA_FILE);
+  const folder = join(directory, SUBMITTER_AUTHORITY);
+  const hasIssued = existsSync(caFile);
+  const isOnline = hasSubmitterAuthority(directory);
+  if (hasIssued && isOnline && !listsAuthority(caFile, join(folder, "ca.pem")))
+    throw new CliError(
+      `nothing was changed: ${folder} is not the CA of ${caFile}, so no node would accept its certificate. Put the right CA back, or delete ${caFile} to change the CA. Every trustee must then join again`,
+    );
+  const isIssued = readCertificate(directory)?.issuer.includes(SUBMITTER_AUTHORITY) ?? hasIssued;
+  const present = Object.values(API_FILES)
+    .map((name) => submitterPath(directory, name))
+    .filter((file) => lstatSync(file, { throwIfNoEntry: false }) !== undefined);
+  if (!isIssued && present.length > 0)
+    throw new CliError(
+      `nothing was changed: a new certificate would overwrite ${present.join(" and ")}, which Quorate did not issue. To use your own certificate, put it in place in PEM, and set api.certFile and api.keyFile. Otherwise move your files away`,
+    );
 }
 
 /** Undefined if the file is missing or damaged. */

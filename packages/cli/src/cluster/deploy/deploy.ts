@@ -10,7 +10,12 @@ import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { DIRECTORY, openClusterDirectory } from "../create/cluster-directory.ts";
 import { refuseOtherContract } from "../create/deploy-contract.ts";
-import { AUTHORITIES, ROOT_PASSWORD_FILE } from "../create/etcd-credentials.ts";
+import {
+  AUTHORITIES,
+  hasAuthorities,
+  ROOT_PASSWORD_FILE,
+  refuseOtherAuthorities,
+} from "../create/etcd-credentials.ts";
 import { refuseUnfitNames } from "../create/secure-etcd.ts";
 import { publishClusterFile } from "../join/publish.ts";
 import { ensureContract } from "./contract.ts";
@@ -164,6 +169,7 @@ async function checkEtcdMode(inputs: Inputs, out: Output): Promise<void> {
   const cluster = await openEtcdDeployment(inputs.directory);
   refuseUnfitNames(cluster.charter.trustees.map(({ nodeId }) => nodeId));
   checkMembers(cluster, inputs.etcdHosts);
+  if (hasAuthorities(cluster.directory)) refuseOtherAuthorities(cluster.directory);
   checkChoices(cluster, inputs);
   checkTransport(cluster, inputs, out);
 }

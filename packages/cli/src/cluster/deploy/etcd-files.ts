@@ -8,7 +8,12 @@ import { replaceFile } from "@quorate/settings";
 import { usageError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 import { updateConfig } from "../create/cluster-directory.ts";
-import { AUTHORITIES, MEMBERS, writeCertificates } from "../create/etcd-credentials.ts";
+import {
+  AUTHORITIES,
+  hasAuthorities,
+  MEMBERS,
+  writeCertificates,
+} from "../create/etcd-credentials.ts";
 import type { EtcdDeployment } from "./deployment.ts";
 import {
   isForOtherUrl,
@@ -61,7 +66,7 @@ export async function ensureCertificates(cluster: EtcdDeployment): Promise<Step>
   if (members.some(({ hasTls }) => !hasTls)) return skipped("etcd's URLs begin with http://");
   const { caFile, certFile, userName } = settings.etcd;
   const isSetUp = (caFile ?? certFile ?? userName) !== undefined || cluster.mayBeInUse;
-  if (isSetUp && !existsSync(join(directory, AUTHORITIES)))
+  if (isSetUp && !hasAuthorities(directory))
     return skipped(`the present ones stay, because ${AUTHORITIES} is not in ${directory}`);
   const { length } = await writeCertificates(directory, cluster);
   return done(length === 0 ? "all are valid" : `${length} issued`);

@@ -27,10 +27,12 @@ import {
   API_CA_FILE,
   API_FILES,
   certificateKindOf,
+  hasSubmitterAuthority,
   namesAll,
   readCertificate,
   readHosts,
   readPem,
+  refuseReplacement,
   SUBMITTER_AUTHORITY,
   SUBMITTER_CA_FILE,
   submitterPath,
@@ -43,8 +45,8 @@ const WILDCARD_HOSTS: readonly string[] = ["0.0.0.0", "::"];
 const { done, skipped, waiting } = outcomesOf("https");
 
 /**
- * Refuses URLs that would expose the nodes' tokens, or at which the submitter could not answer.
- * Changes nothing.
+ * Refuses URLs that would expose the nodes' tokens, or at which the submitter could not answer,
+ * and a certificate that would replace a CA or the operator's key. Changes nothing.
  * @throws CliError
  */
 export function checkTransport(
@@ -62,12 +64,14 @@ export function checkTransport(
   if (url === undefined) return;
   const listen = listenAddressOf(cluster, choices);
   const plainUrl = urls.find((one) => !isHttps(one));
-  const servesHttps = certificateKindOf(cluster.directory) === "own" || isDirectHttps(url, listen);
+  const isOwn = certificateKindOf(cluster.directory) === "own";
+  const servesHttps = isOwn || isDirectHttps(url, listen);
   if (!servesHttps) return checkProxy(url, listen, out);
   if (plainUrl !== undefined)
     throw usageError(
       `the submitter serves HTTPS on all its ports, so it would not answer at ${plainUrl}: give only https:// URLs with --submitter-url and --ledger-url`,
     );
+  if (!isOwn) refuseReplacement(cluster.directory);
 }
 
 /** For a submitter that speaks plain HTTP. */
@@ -124,7 +128,7 @@ export async function ensureHttps(
   const hosts = [...new Set([...publicHosts, ...ownHosts, ...LOCAL_HOSTS])];
   const authorityFolder = join(directory, SUBMITTER_AUTHORITY);
   const caFile = submitterPath(directory, API_CA_FILE);
-  const isOffline = existsSync(caFile) && !existsSync(authorityFolder);
+  const isOffline = existsSync(caFile) && !hasSubmitterAuthority(directory);
   const authority = isOffline ? null : await openAuthority(authorityFolder, readPem);
   const ca = readPem(authority?.caFile ?? caFile);
   await writeCaFile(caFile, ca);

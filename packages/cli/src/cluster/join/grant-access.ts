@@ -26,6 +26,8 @@ import {
   newPassword,
   PASSWORD_FILE,
   ROOT_PASSWORD_FILE,
+  hasAuthorities,
+  refuseOtherAuthorities,
   writeCertificates,
 } from "../create/etcd-credentials.ts";
 import { refuseUnfitNames } from "../create/secure-etcd.ts";
@@ -62,6 +64,7 @@ export async function grantAccess(
   const offline = needed.filter((path) => !existsSync(path));
   if (offline.length > 0)
     throw new CliError(`nothing was changed: put ${offline.join(" and ")} back, and repeat this`);
+  if (issuesCertificate) refuseOtherAuthorities(directory);
   const certificate = [CERTIFICATE_FILES.certFile, CERTIFICATE_FILES.keyFile];
   const lacksCertificate = certificate.some((name) => !existsSync(join(folder, name)));
   if (etcd.certFile !== undefined && !issuesCertificate && lacksCertificate)
@@ -118,7 +121,7 @@ async function findHolder(
 /** Distinguishes an operator's own CA from Quorate's CAs that are in offline storage. */
 function hasOwnAuthority(directory: string, { settings }: ClusterDirectory): boolean {
   const { certFile } = settings.etcd;
-  if (certFile === undefined || existsSync(join(directory, AUTHORITIES))) return false;
+  if (certFile === undefined || hasAuthorities(directory)) return false;
   const { issuer } = new X509Certificate(readSavedText("the certificate", certFile));
   return !issuer.includes("O=Quorate authority");
 }
