@@ -80,6 +80,7 @@ export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-u
 export {
   allowsPlainText,
   describeExposure,
+  describeIgnoredEntries,
   exposedHost,
   isLoopback,
   mayHoldCredential,

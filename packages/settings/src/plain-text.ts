@@ -37,7 +37,7 @@ export function findExposures(
     const hosts = new Set(urls.flatMap((url) => exposedHost(url, env) ?? []));
     return [...hosts].map((host) => ({
       host,
-      message: `${setting}: ${describeExposure(credential, host)}`,
+      message: `${setting}: ${describeExposure(credential, host, env)}`,
     }));
   });
 }

@@ -25,10 +25,20 @@ export function tokenRefusal(
     .split(/[\s,"']+/)
     .map((entry) => withoutBrackets(entry.replace(/^tcp:\/\//, "")));
   if (!THIS_MACHINE.test(host) && !listed.includes(host))
-    return `the token would cross the network to ${host} in plain text: use an https:// URL or, if you trust that network, add ${host} to QUORATE_PLAIN_HOSTS`;
+    return `the token would cross the network to ${host} in plain text: use an https:// URL or, if you trust that network, add ${host} to QUORATE_PLAIN_HOSTS${describeIgnored(listed)}`;
   return isProxied(url, runtime)
     ? `the token would pass through HTTP_PROXY in plain text: use an https:// URL, or add ${url.hostname} to NO_PROXY`
     : null;
+}
+
+/** Names the entries with a scheme, path, user, wildcard or port, without what may be secret. */
+function describeIgnored(entries: readonly string[]): string {
+  const malformed = entries.filter((entry) => /[/@*]|^[^:]*:\d*$|\]:/.test(entry));
+  if (malformed.length === 0) return "";
+  const shown = malformed.map((entry) =>
+    entry.replace(/[^/]*@/, "").replace(/([^/:])\/.+/, "$1/…"),
+  );
+  return `. QUORATE_PLAIN_HOSTS ignores ${shown.join(", ")}: an entry is only a host, without a scheme, port or wildcard`;
 }
 
 /** Whether Node sends the requests for an `http://` URL to a proxy. */

@@ -22,6 +22,26 @@ export function isLoopback(host: string): boolean {
  * with `tcp://`, because release 0.6.0 refuses to start with an unknown variable in any other form.
  */
 export function plainHostsOf(env: Environment): string[] {
+  return entriesOf(env).filter((entry) => !MALFORMED.test(entry));
+}
+
+/** An entry with a scheme, a path, a user, a wildcard or a port. */
+const MALFORMED = /[/@*]|^[^:]*:\d*$|\]:/;
+
+/**
+ * A sentence that names the malformed entries of QUORATE_PLAIN_HOSTS, to append to a refusal. Empty
+ * if there are none. It omits an entry's user and path, which may be secret.
+ */
+export function describeIgnoredEntries(env: Environment): string {
+  const malformed = entriesOf(env).filter((entry) => MALFORMED.test(entry));
+  if (malformed.length === 0) return "";
+  const shown = malformed.map((entry) =>
+    entry.replace(/[^/]*@/, "").replace(/([^/:])\/.+/, "$1/…"),
+  );
+  return `. ${PLAIN_HOSTS} ignores ${shown.join(", ")}: an entry is only a host, without a scheme, port or wildcard`;
+}
+
+function entriesOf(env: Environment): string[] {
   const entries = (env[PLAIN_HOSTS] ?? "").toLowerCase().split(/[\s,"']+/);
   return entries.map((entry) => withoutBrackets(entry.replace(/^tcp:\/\//, ""))).filter(Boolean);
 }
@@ -54,8 +74,8 @@ export function mayHoldCredential(url: string): boolean {
  * Says that a credential would be exposed on its way to a host, with both ways forward.
  * @param credential what would be sent, such as "the token"
  */
-export function describeExposure(credential: string, host: string): string {
-  return `${credential} would cross the network to ${host} in plain text: use an https:// URL or, if you trust that network, add ${host} to ${PLAIN_HOSTS}`;
+export function describeExposure(credential: string, host: string, env: Environment): string {
+  return `${credential} would cross the network to ${host} in plain text: use an https:// URL or, if you trust that network, add ${host} to ${PLAIN_HOSTS}${describeIgnoredEntries(env)}`;
 }
 
 /**
@@ -65,7 +85,7 @@ export function describeExposure(credential: string, host: string): string {
  */
 export function plainTextRefusal(credential: string, url: string, env: Environment): string | null {
   const host = exposedHost(url, env);
-  if (host !== null) return describeExposure(credential, host);
+  if (host !== null) return describeExposure(credential, host, env);
   const target = new URL(url);
   const execArgv = globalThis.process?.execArgv ?? [];
   return target.protocol === "http:" && isProxied(target, { env, execArgv })

@@ -101,7 +101,7 @@ export class Login implements Authenticator {
   async #logIn(): Promise<Metadata> {
     const { url, account, timeoutMs, connect } = this.#options;
     const host = exposedHost(url, process.env);
-    if (host !== null) throw refused(describeExposure("etcd's password", host));
+    if (host !== null) throw refused(describeExposure("etcd's password", host, process.env));
     const connection = connect();
     this.#connection = connection;
     try {

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { statSync } from "node:fs";
-import { PLAIN_HOSTS, StoreError } from "@quorate/ports";
+import { describeIgnoredEntries, PLAIN_HOSTS, StoreError } from "@quorate/ports";
 import { Client, type ClientConfig, type Connection } from "pg";
 import { toStoreError, unsuitable } from "../store-error.ts";
 import { CREDENTIAL_REQUESTS, LoginGuard } from "./login-guard.ts";
@@ -86,7 +86,9 @@ export class GuardedClient extends Client {
     if (remoteHost === null) return error;
     const cause = toStoreError(error, "a remote server needs verified TLS");
     if (cause.diagnosis !== "postgres-certificate") return error;
-    const text = `${cause.message}. Set up TLS or, if you trust the network with the password, add ${remoteHost} to ${PLAIN_HOSTS}, or sslmode=disable to postgres.url`;
+    const inherited = process.env["PGSSLMODE"];
+    const ignored = inherited ? `. PGSSLMODE=${inherited} does not apply to a remote server` : "";
+    const text = `${cause.message}${ignored}${describeIgnoredEntries(process.env)}. Set up TLS or, if you trust the network with the password, add ${remoteHost} to ${PLAIN_HOSTS}, or sslmode=disable to postgres.url`;
     return new StoreError("REFUSED", text, { retryable: false, server: "postgres", cause });
   }
 

@@ -35,3 +35,12 @@ test("a remote standby needs TLS although the first server is local", () => {
   const { hosts } = connectionPlan({ url: `postgres://${rest}` });
   expect(hosts.map((place) => tlsOf(rest, place))).toEqual(["none", "verified"]);
 });
+
+test.each([
+  ["PGSSLMODE", "disable", "none"],
+  ["PGSSLMODE", "no-verify", "unverified"],
+  ["PGSSLCERTMODE", "require", "unverified"],
+])("an inherited %s=%s lowers nothing for a remote server", (name, value, local) => {
+  vi.stubEnv(name, value);
+  expect([tlsOf("db.example/main"), tlsOf("127.0.0.1/main")]).toEqual(["verified", local]);
+});

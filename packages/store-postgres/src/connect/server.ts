@@ -70,8 +70,11 @@ export function connectionPlan(server: PostgresServer, place?: Partial<Host>): C
   const address = parsed.value;
   const protections = protectionsOf(server.url);
   const hosts = hostsOf(address, protections.addresses, server.url);
-  const chosen = chosenTlsLevel(address, security, protections);
-  const remoteHost = chosen === null ? remoteHostOf(place ?? hosts[0]) : null;
+  const dialledRemote = remoteHostOf(place ?? hosts[0]);
+  const chosen =
+    chosenTlsLevel(address, security) ??
+    (dialledRemote === null ? impliedLocalLevel(protections) : impliedRemoteLevel(server.url));
+  const remoteHost = chosen === null ? dialledRemote : null;
   const localLevel = protections.prefersTls ? "optional" : "off";
   const level = chosen ?? (remoteHost === null ? localLevel : "full");
   const config: ClientConfig = {
@@ -112,13 +115,12 @@ function hostsOf(
 }
 
 /**
- * The level of TLS that the URL, the settings or PGSSLMODE choose, or null if they choose none.
+ * The level of TLS that the URL or the settings choose, or null if they choose none.
  * `sslmode=prefer` chooses none, because anyone on the path can make it fall back to plain text.
  */
 function chosenTlsLevel(
   { tls, directTls }: PostgresAddress,
   { rootCertificate, certificateChain }: ServerSecurity,
-  { channelBinding, clientCertificate }: Protections,
 ): TlsLevel | null {
   const hasCertificates = rootCertificate !== undefined || certificateChain !== undefined;
   if (tls === "off" && hasCertificates)
@@ -126,10 +128,23 @@ function chosenTlsLevel(
       "the PostgreSQL URL says sslmode=disable, but certificates are configured: remove one of the two",
     );
   if (tls !== null) return tls;
-  if (hasCertificates || directTls) return "full";
-  const ofVariable = TLS_OF_VARIABLE.get(process.env["PGSSLMODE"]);
-  if (ofVariable !== undefined) return ofVariable;
-  return channelBinding === "require" || clientCertificate === "require" ? "encrypted" : null;
+  return hasCertificates || directTls ? "full" : null;
+}
+
+const levelOfVariable = (): TlsLevel | undefined => TLS_OF_VARIABLE.get(process.env["PGSSLMODE"]);
+
+/** The level that PGSSLMODE or a protection implies for a server that may do without TLS. */
+function impliedLocalLevel({ channelBinding, clientCertificate }: Protections): TlsLevel | null {
+  const needsTls = channelBinding === "require" || clientCertificate === "require";
+  return levelOfVariable() ?? (needsTls ? "encrypted" : null);
+}
+
+/** A variable may have been set for another program, so only the URL lowers a remote default. */
+function impliedRemoteLevel(url: string): TlsLevel | null {
+  if (levelOfVariable() === "full") return "full";
+  const parameters = postgresParameters(url);
+  const isRequired = (name: string): boolean => parameters.get(name) === "require";
+  return isRequired("channel_binding") || isRequired("sslcertmode") ? "encrypted" : null;
 }
 
 function tlsOptions(
