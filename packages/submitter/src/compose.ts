@@ -73,6 +73,7 @@ import {
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
+import { certificateChecks } from "./certificate-checks.ts";
 import { composeAccess } from "./compose-access.ts";
 import {
   composeCollector,
@@ -345,7 +346,11 @@ async function compose(
     starting: () => startUp.problem,
     startDiagnosis: () => startUp.diagnosis,
     checks: () => service.checks(),
-    problems: () => problemsOfChecks("submitter", service.checks()),
+    problems: () =>
+      problemsOfChecks("submitter", [
+        ...service.checks(),
+        ...certificateChecks(access.tls, clock.nowMs()),
+      ]),
   });
   server.addRoutes((app) => {
     const sources = {

@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
+import { expiresSoon } from "@quorate/http/internal";
 import { type NodeSettings, type SubmitterSettings, securityOf } from "@quorate/settings";
-import { certificatesIn, isDue, shownAt } from "./certificates.ts";
+import { certificatesIn, shownAt } from "./certificates.ts";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
 
 const TIMEOUT_MS = 3_000;
@@ -25,9 +26,7 @@ export async function checkSubmitterCertificate(
   const leftMs = certificate.validToDate.getTime() - nowMs;
   if (leftMs < 0)
     return [fail(`it expired on ${day}, so no node can reach the submitter`, RENEWAL)];
-  // A public CA's certificate may last only 90 days, and would always be due.
-  const lifetimeMs = certificate.validToDate.getTime() - certificate.validFromDate.getTime();
-  const endsSoon = isDue(certificate, nowMs) && leftMs < lifetimeMs / 4;
+  const endsSoon = expiresSoon(certificate, nowMs);
   return [endsSoon ? warn(`it expires on ${day}`, RENEWAL) : ok(`it expires on ${day}`)];
 }
 
