@@ -10,7 +10,7 @@ const at = useScratch("test");
 const [OLD, LAST] = ["run-1800000000000-7", "run-1800000000001-8"];
 const ENDED = { pid: process.pid, startedAt: "0" };
 const clean = (...flags: string[]) => quorate("dev", "clean", "--dir", at(), ...flags);
-const withAnvil = (run: string) => [`${run}/cluster/a/evm.key`, `${run}/servers/anvil.log`];
+const withAnvil = (run: string) => [`${run}/cluster/trustee-1/evm.key`, `${run}/servers/anvil.log`];
 
 function save(...files: string[]): void {
   for (const file of files) {
@@ -41,7 +41,7 @@ test("dev clean deletes every run, and none of the user's files", async () => {
 });
 
 test("keys that may own ether stay resumable, until --abandon-ether", async () => {
-  save(...withAnvil(OLD), `${LAST}/cluster/a/evm.key`);
+  save(...withAnvil(OLD), `${LAST}/cluster/trustee-1/evm.key`);
   await saveState();
   expect(await clean()).toMatchObject({ code: 1, stderr: expect.stringContaining(LAST) });
   expect(readdirSync(at())).toEqual(["current", LAST, "state.json"]);
@@ -53,5 +53,28 @@ test("nothing is deleted while a cluster runs", async () => {
   save(...withAnvil(LAST));
   await saveState(await processRef(process.pid));
   expect(await clean()).toEqual(failure(1, "dev down"));
-  expect(existsSync(join(at("current"), "cluster/a/evm.key"))).toBe(true);
+  expect(existsSync(join(at("current"), "cluster/trustee-1/evm.key"))).toBe(true);
+});
+
+test("the user's files inside a cluster stay, and an emptied run is not counted again", async () => {
+  const own = ["cluster/trustee-1/my.key", "cluster/my.log", "servers/dump.sql"];
+  const made = [
+    "cluster/trustee-1/blocks/log.db",
+    "cluster/trustee-1/anchor.key",
+    "cluster/submitter/ledger.key",
+    "cluster/trustee-1.log",
+    "servers/etcd/m/wal",
+  ];
+  save(...withAnvil(LAST), ...[...own, ...made].map((file) => `${LAST}/${file}`));
+  expect((await clean()).stdout).toMatch(/: 1$/m);
+  const left = [...own, "cluster", "cluster/trustee-1", "servers"];
+  expect(new Set(readdirSync(at(LAST), { recursive: true }))).toEqual(new Set(left));
+  expect(await clean()).toMatchObject({ code: 0, stdout: expect.stringMatching(/: 0$/m) });
+});
+
+test("dev clean does not advise removing another program's state.json", async () => {
+  writeFileSync(at("state.json"), "{}");
+  const { code, stderr } = await clean();
+  expect([code, stderr]).toEqual([1, expect.stringContaining("--dir")]);
+  expect(stderr).not.toContain("remove");
 });

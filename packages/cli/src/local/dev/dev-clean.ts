@@ -4,7 +4,8 @@ import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, exitCodeIf } from "../../shell/failure.ts";
 import { DEV_DIRECTORY_DEFAULT } from "../../shell/options.ts";
 import { isAlive } from "./process-ref.ts";
-import { deleteRun, forgetLastRun, mayOwnEther, runsIn } from "./runs.ts";
+import { deleteRun } from "./run-files.ts";
+import { forgetLastRun, mayOwnEther, runsIn } from "./runs.ts";
 import { readState } from "./state.ts";
 import { dirFlag } from "./summary.ts";
 
@@ -20,7 +21,8 @@ export const clean = command({
     ),
   },
   examples: ["quorate dev clean"],
-  notes: "Other files in the directory stay. Exit code 1 if a cluster is kept.",
+  notes: `It deletes the files whose names dev up uses, and the data folders etcd, postgres, blocks and ledger
+with all their content. Other files stay. Exit code 1 if a cluster is kept.`,
   run: async ({ dir, abandonEther }, out) => {
     const directory = resolve(dir);
     const state = await readState(directory);

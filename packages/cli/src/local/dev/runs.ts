@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readlink, rm, rmdir, symlink } from "node:fs/promises";
+import { mkdir, readdir, readlink, rm, symlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { CliError } from "../../shell/failure.ts";
+import { ownPathsOf } from "./run-files.ts";
 import { readState } from "./state.ts";
 
 // The directory of `dev up` holds the state file, a link to the last run, and every run until
@@ -12,17 +13,18 @@ const RUN_NAME = /^run-\d{13}-\d+$/;
 const LAST_RUN_LINK = "current";
 const SUPERVISOR_LOG = "supervisor.log";
 const CHAIN_FILE = "chain.json";
-/** Everything that `dev up` writes into a run. */
-const RUN_CONTENTS = ["cluster", "servers", CHAIN_FILE];
 
 export const chainFileOf = (run: string): string => join(run, CHAIN_FILE);
 export const supervisorLogOf = (directory: string): string => join(directory, SUPERVISOR_LOG);
 
-/** The paths of the runs in the directory, oldest first. */
+/** The paths of the runs in the directory, oldest first, unless only the user's files are left. */
 export async function runsIn(directory: string): Promise<string[]> {
   const entries = existsSync(directory) ? await readdir(directory, { withFileTypes: true }) : [];
   const runs = entries.filter((entry) => entry.isDirectory() && RUN_NAME.test(entry.name));
-  return runs.map(({ name }) => join(directory, name)).toSorted();
+  const paths: string[] = [];
+  for (const run of runs.map(({ name }) => join(directory, name)))
+    if ((await ownPathsOf(run)).length > 0) paths.push(run);
+  return paths.toSorted();
 }
 
 /** @throws CliError if the directory has other content, and `dev up` has never used it */
@@ -60,12 +62,6 @@ export async function linkAsCurrent(directory: string, run: string): Promise<voi
  */
 export const mayOwnEther = (run: string): boolean =>
   existsSync(join(run, "cluster")) && !existsSync(join(run, "servers", "anvil.log"));
-
-/** Deletes what `dev up` has written into the run. The folder stays if it holds anything else. */
-export async function deleteRun(run: string): Promise<void> {
-  for (const name of RUN_CONTENTS) await rm(join(run, name), { recursive: true, force: true });
-  if ((await readdir(run)).length === 0) await rmdir(run);
-}
 
 /** Deletes the files that lead to the last run. */
 export async function forgetLastRun(directory: string): Promise<void> {

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { formatMark, whyNewer } from "@quorate/core";
 import { readJson } from "@quorate/files";
@@ -44,7 +44,11 @@ export async function readState(directory: string): Promise<DevState | null> {
   if (newer !== null) throw new CliError(newer);
   if (json.ok && isState(json.value)) return json.value;
   const why = json.ok ? "is not a valid state file" : json.error.why;
-  throw new CliError(`${file} ${why}; remove it if nothing runs there`);
+  const hasRuns = globSync("run-*/cluster/charter.json", { cwd: directory }).length > 0;
+  const advice = hasRuns
+    ? "remove it if nothing runs there"
+    : "it may be another program's, so choose another directory with --dir";
+  throw new CliError(`${file} ${why}; ${advice}`);
 }
 
 /** Replaces the state file atomically. */
