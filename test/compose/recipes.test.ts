@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { ROOT } from "./program.ts";
-import { countCommands, recipe } from "./recipes.ts";
+import { countCommands, recipe, systemdRecipe } from "./recipes.ts";
 
 const read = (path: string) => parse(readFileSync(join(ROOT, path), "utf8"), { merge: true });
 const { node, observer } = read("deploy/trustee/compose.yml").services;
@@ -25,6 +25,11 @@ describe("docs/operate/trustee.md", () => {
   it.each(["Quick start", "Upgrade"])("builds in %s the image that compose runs", (heading) => {
     const [, tag] = /docker build .*-t (\S+)/.exec(recipe(heading).join("\n")) ?? [];
     expect(node.image).toBe(`\${QUORATE_IMAGE:-${tag}}`);
+  });
+
+  it("runs the new release's doctor before an upgrade replaces the node", () => {
+    expect(recipe("Upgrade").join(" ")).toMatch(/ build .* doctor .*compose up/);
+    expect(systemdRecipe("Upgrade").join(" ")).toMatch(/ build.* doctor .*previous.* restart /);
   });
 
   it("has valid shell in the recipes for systemd, which only --all-recipes types", () => {
