@@ -63,12 +63,12 @@ export const outcomePage = z.object({
   waiting: text
     .nullish()
     .describe(
-      "What the node must finish before it has caught up. Null if more entries follow, or if it has caught up. Nodes before 0.7.0 omit it.",
+      "What the node must finish before it has caught up. Null if more entries can be read, or if it has caught up. Nodes before 0.7.0 omit it.",
     ),
   problem: text
     .nullable()
     .describe(
-      "Why the node can't advance the feed, or which listed results the chain has lost. No entry is ever withdrawn.",
+      "Why the node can't advance the feed, or which results the chain has lost. A page ends before a lost result until that is on the chain again.",
     ),
   lacking: text
     .nullable()

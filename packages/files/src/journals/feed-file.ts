@@ -224,6 +224,7 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
         key: hexOf(row["key"]),
         value: unwrap(parseWideValue(row["value"])),
       })),
+    isLost: (key) => query("SELECT 1 FROM lost WHERE key = ?", bytesOf(key)).length > 0,
     countLost: () => numberIn("SELECT count(*) AS n FROM lost") ?? 0,
 
     putId: (key, txId) => void query("INSERT OR IGNORE INTO id VALUES (?, ?)", bytesOf(key), txId),

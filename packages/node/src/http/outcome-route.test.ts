@@ -534,7 +534,7 @@ test("in BFT mode a search of all ids says why it waits, and continues after a r
   expect([asked.lastIndexOf(null), asked.at(-1)]).toEqual([0, "30"]);
 });
 
-test("a result that the chain loses is reported across a restart until it is back, and listed once", async () => {
+test("a result that the chain loses is reported and withheld across a restart until it is back, and listed once", async () => {
   const world = await setUp();
   for (const txId of ["kept", "lost"]) {
     world.record(txId);
@@ -546,7 +546,9 @@ test("a result that the chain loses is reported across a restart until it is bac
   const problem = "results that were final are no longer on the chain: lost";
   for (const step of [() => {}, world.start]) {
     await step();
-    expect(await world.get()).toMatchObject({ outcomes, caughtUp: false, problem });
+    const [kept] = outcomes;
+    const stalled = { caughtUp: false, waiting: "lost results must be delivered again", problem };
+    expect(await world.get()).toMatchObject({ outcomes: [kept], next: kept.cursor, ...stalled });
     expect(world.finality()).toMatchObject([{ severity: "critical", alert: "FinalityLost" }]);
     expect(world.metrics.value("finality_lost", { kind: "result" })).toBe(1);
     expect([world.feed.lost.get("lost"), world.feed.lost.get("kept")]).toEqual([7n, undefined]);
@@ -557,6 +559,60 @@ test("a result that the chain loses is reported across a restart until it is bac
   expect(world.finality()).toEqual([]);
 });
 
+/** A world whose feed has stored "kept", "lost" and "later", and whose chain has lost the second. */
+async function withLostResult() {
+  const world = await setUp();
+  for (const txId of ["kept", "lost"]) {
+    world.record(txId);
+    await world.pass();
+  }
+  const [kept, lost] = (await world.get()).outcomes;
+  world.chain.reorg(1);
+  await world.pass(30);
+  world.record("later");
+  await world.pass();
+  return { world, kept, lost };
+}
+
+test("a reader waits at a lost result without polling, and continues in order when it is back", async () => {
+  const { world, kept, lost } = await withLostResult();
+  expect(await world.names({ after: lost.cursor })).toEqual(["result later"]);
+  const read = vi.spyOn(world.feed, "read");
+  const waiting = world.names({ after: kept.cursor, waitMs: "60000" });
+  await vi.waitFor(() => expect(read).toHaveBeenCalled());
+  await world.pass(30);
+  // One read for each comparison with the contract.
+  expect(read.mock.calls.length).toBeLessThanOrEqual(5);
+  world.chain.plant("lost", 7n);
+  await world.pass(40);
+  expect(await waiting).toEqual(["result lost", "result later"]);
+});
+
+test("results above a rollback are withheld until they have been compared with the contract", async () => {
+  const world = await setUp();
+  for (const txId of ["kept", "lost"]) {
+    world.record(txId);
+    await world.pass();
+  }
+  vi.spyOn(world.chain, "recordsAt").mockRejectedValue(new Error("no state"));
+  world.chain.reorg(1);
+  await world.pass(30);
+  expect(await world.names()).toEqual(["result kept"]);
+  expect(await world.get()).toMatchObject({ waiting: expect.stringMatching(/checks whether/) });
+});
+
+test("a rebuilt feed omits a result that can't return, and lists those after it", async () => {
+  const { world } = await withLostResult();
+  for (const txId of ["kept", "lost", "later"])
+    world.decided.set(txId, { kind: "SUBMIT", value: 7n });
+  await world.stop();
+  world.path = scratchFile("rebuilt");
+  await world.start();
+  await world.pass(400);
+  expect((await world.names()).toSorted()).toEqual(["result kept", "result later"]);
+  expect(await world.get()).toMatchObject({ caughtUp: true, problem: null });
+});
+
 test("a lost result whose key gets another value stays lost, and a lost charter is named", async () => {
   const world = await setUp();
   world.record("a");
@@ -565,7 +621,8 @@ test("a lost result whose key gets another value stays lost, and a lost charter 
   world.chain.reorg(1);
   world.chain.plant("a", 8n);
   await world.pass(120);
-  expect((await world.get()).outcomes).toMatchObject([{ txId: "a", value: "7" }]);
+  expect(await world.get()).toMatchObject({ outcomes: [], caughtUp: false });
+  expect(world.feed.lost.get("a")).toBe(7n);
   expect(world.finality(2)[0].cause).toMatch(/no longer on the chain: a; charter 2 was final/);
 });
 

@@ -116,6 +116,7 @@ export interface FeedFile {
   putLost(result: SpentKey): void;
   deleteLost(key: Hex): void;
   listLost(limit: number): readonly SpentKey[];
+  isLost(key: Hex): boolean;
   countLost(): number;
 
   putId(key: Hex, txId: TxId): void;

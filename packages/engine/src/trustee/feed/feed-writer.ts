@@ -36,7 +36,7 @@ const LISTED_MAX = 10_000;
  * its id and its final record. The first half waits in the file, and the second one lists it.
  */
 export class FeedWriter {
-  /** Tells of new entries, once they are durable. */
+  /** Tells of new entries, once they are durable, and of each comparison that may release some. */
   readonly news = new News();
   readonly #options: FeedOptions;
   readonly #deps: WriterDependencies;
@@ -160,6 +160,7 @@ export class FeedWriter {
       file.setRewind(rewind);
     });
     this.#rewind = rewind;
+    this.news.tell();
   }
 
   /**

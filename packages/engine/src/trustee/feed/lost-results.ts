@@ -1,6 +1,6 @@
 import { LIMITS, type TxId, type Value } from "@quorate/core";
 import type { BlockRef, Chain, Hex, SpentKey } from "@quorate/ports";
-import type { FeedFile, FeedRewind } from "@quorate/ports/internal";
+import type { FeedEntry, FeedFile, FeedRewind } from "@quorate/ports/internal";
 import { Job, type Running } from "@quorate/runtime";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
@@ -89,6 +89,18 @@ export class LostResults implements Running {
   /** The id's value, if its result is among the listed ones. */
   get(txId: TxId): Value | undefined {
     return this.#lost.find((result) => result.txId === txId)?.value;
+  }
+
+  /**
+   * Whether readers must wait at this entry, because its result is lost, or is still being compared.
+   * It asks the file, so the answer is right directly after a start, and beyond the listed results.
+   */
+  withholds({ kind, key, block }: FeedEntry): boolean {
+    const { file, writer } = this.#deps;
+    if (kind !== "result" || writer.rewind === null) return false;
+    const isAbove = block === null || block > writer.rewind.afterBlock;
+    if (this.#isComparing && isAbove) return true;
+    return (this.count > 0 || !this.#isLoaded) && file.isLost(key);
   }
 
   run(options: Options): Promise<void> {

@@ -49,7 +49,7 @@ export type FeedRead =
       /** The place of the last entry, or that at which the page began if it is empty. */
       readonly next: FeedPlace;
       readonly isCaughtUp: boolean;
-      /** What the node must finish before it has caught up. Null if more entries follow. */
+      /** What the node must finish before it has caught up. Null if more entries can be read. */
       readonly waiting: string | null;
     }
   /** The file has no such place, because it is not the file that had it. */
@@ -77,6 +77,11 @@ const FORGED_MS = 86_400_000;
 
 const SOLE_PROVIDER =
   "the node has only one chain provider, which could invent a result, so the feed waits: add a second provider to chain.rpcUrls, or set chain.quorum to 1 if this one is your own node";
+
+const WAITING = {
+  comparing: "it checks whether the chain has lost results",
+  lost: "lost results must be delivered again",
+} as const;
 
 const joined = (texts: readonly (string | null)[]): string | null =>
   texts.filter((text) => text !== null).join("; ") || null;
@@ -215,7 +220,7 @@ export class OutcomeFeed implements Running {
     }
   }
 
-  /** Resolves when there are new entries, when the feed is closed, or when the signal aborts. */
+  /** Resolves when there may be new entries, when the feed is closed, or when the signal aborts. */
   nextEntries(options: Options): Promise<void> {
     return this.#writer.news.next(options);
   }
@@ -269,8 +274,15 @@ export class OutcomeFeed implements Running {
     const position = after?.position ?? 0;
     const stamp = position <= size ? file.stampAt(position) : undefined;
     if (stamp === undefined || stamp !== (after?.stamp ?? stamp)) return { kind: "outdated" };
-    const entries = file.entries(position, Math.min(size, position + limit));
+    const stored = file.entries(position, Math.min(size, position + limit));
+    // Programs act on a page's entries before they read its problem, so it ends before a lost result.
+    const end = stored.findIndex((entry) => this.lost.withholds(entry));
+    const entries = end === -1 ? stored : stored.slice(0, end);
     const next = entries.at(-1) ?? { position, stamp };
+    if (end !== -1) {
+      const waiting = this.lost.count > 0 ? WAITING.lost : WAITING.comparing;
+      return { kind: "page", entries, next, isCaughtUp: false, waiting };
+    }
     const isLast = next.position === size;
     const waiting = isLast ? this.#whyIncomplete() : null;
     return { kind: "page", entries, next, isCaughtUp: isLast && waiting === null, waiting };
@@ -280,8 +292,8 @@ export class OutcomeFeed implements Running {
     const { file, isBehind } = this.#deps;
     if (isBehind?.()) return "it is behind the log";
     if (!this.#records.isComplete) return this.#records.waiting;
-    if (!this.lost.isCompared) return "it checks whether the chain has lost results";
-    if (this.lost.count > 0) return "lost results must be delivered again";
+    if (!this.lost.isCompared) return WAITING.comparing;
+    if (this.lost.count > 0) return WAITING.lost;
     if (file.lastUnnamed() !== null) return "it searches for the ids of results";
     if (!this.#omissions.isComplete) return this.#omissions.waiting;
     if (!this.#aborts.isComplete) return "it searches for final aborts";
