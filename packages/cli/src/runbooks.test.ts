@@ -160,7 +160,9 @@ describe("messages, help and pages", () => {
     );
   const namedInPage = (page: string) => [...namedIn(unwrapped(page)), ...unprefixedIn(page)];
   const named = [...files, ...pages].flatMap((name) => {
-    const text = readFileSync(join(ROOT, name), "utf8");
+    const whole = readFileSync(join(ROOT, name), "utf8");
+    // An upgrade step begins with the last release's names, which may be gone.
+    const text = name === "CHANGELOG.md" ? whole.replaceAll(/^- `[^:\n]+`: /gm, "- ") : whole;
     const lines = name.endsWith(".md") ? namedInPage(text) : namedIn(text);
     return lines.map((line) => ({ name, line }));
   });

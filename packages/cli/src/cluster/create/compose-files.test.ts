@@ -30,7 +30,8 @@ describe("cluster create --compose", () => {
 
   it("sets every variable that docker-compose.yml has of a cluster", () => {
     const used = new Set([...compose.matchAll(/\$\{(QUORATE_[A-Z_]+)/g)].map(([, name]) => name));
-    used.delete("QUORATE_IMAGE");
+    for (const optional of ["QUORATE_IMAGE", "QUORATE_PLAIN_HOSTS", "QUORATE_CHAIN_QUORUM"])
+      used.delete(optional);
     const set = file("compose.env")
       .split("\n")
       .map((line) => line.split("=")[0]);
