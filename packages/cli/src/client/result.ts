@@ -128,8 +128,15 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
 
 export const COMMANDS = { result };
 
-function describeReading({ record, final }: Reading): readonly (readonly [string, string])[] {
-  if (record === null) return [["value", "none: the id is unused, open or aborted"]];
+export function describeReading({
+  record,
+  final,
+}: Reading): readonly (readonly [string, string])[] {
+  if (record === null)
+    return [
+      ["value", "none in the contract now, but it may still get one"],
+      ["retry", "under a new id only if `quorate tx` shows a final abort"],
+    ];
   return [
     ["value", formatValue(record.value)],
     ["final", describeFinality(final)],
