@@ -70,6 +70,8 @@ export const DIAGNOSED_REMEDIES = {
   "job-fails": "Fix what the error names. The process retries, and continues its other work.",
   "sender-frozen":
     "Investigate the reason for the freeze. Then run: quorate submissions unfreeze --reason TEXT",
+  "sender-rollback":
+    "Pause the programs that act on results, because the chain has lost final blocks. Do not retry a lost result under a new id. Then follow the runbook FinalityLost, which says when and where to resume the sender.",
   "sending-fails":
     "The submitter runs, and keeps trying. Fix what the cause names. For more, run: quorate doctor --config submitter.json",
   "signer-fails":

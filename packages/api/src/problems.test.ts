@@ -57,9 +57,9 @@ test("waiting results point to the submitter's own problem, unless it does not a
 
 test("a long line ends in an ellipsis, and never in part of an address", () => {
   const address = `0x${"7f".repeat(20)}`;
-  for (let before = 240; before < 310; before++) {
+  for (let before = 540; before < 610; before++) {
     const line = oneLine(`${"-".repeat(before)}${address} needs funds, ${"and more ".repeat(9)}`);
-    expect(line.length).toBeLessThanOrEqual(300);
+    expect(line.length).toBeLessThanOrEqual(600);
     expect(line).toMatch(/…$/);
     expect(line.match(/0\w*/)?.[0] ?? address).toBe(address);
   }

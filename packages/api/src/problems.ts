@@ -185,11 +185,12 @@ export function diagnosed(found: Problem, diagnosis: string | undefined): Proble
   return remedy === undefined ? found : { ...found, remedy, diagnosis };
 }
 
-const LINE_CHARS_MAX = 300;
+/** It has room for a freeze after a rollback, with its block's hash and the lost ids. */
+const LINE_CHARS_MAX = 600;
 
 /**
  * Sanitises another process's text for display: one line, without control characters, of at most
- * 300 characters. A longer text ends in an ellipsis, and never in part of an address or a hash.
+ * 600 characters. A longer text ends in an ellipsis, and never in part of an address or a hash.
  */
 export function oneLine(words: string): string {
   const line = words.replace(/[\p{C}\s]+/gu, " ");

@@ -16,7 +16,7 @@ export { CompactedError } from "./servers/compacted-error.ts";
 export { distinctEndpoints, lacksSecondProvider } from "./servers/distinct-endpoints.ts";
 export { postgresParameters } from "./servers/postgres-url.ts";
 export { currentSecurity } from "./servers/security.ts";
-export { DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
+export { DIAGNOSES, type Diagnosis, diagnoseFreeze, diagnosisOf } from "./servers/diagnosis.ts";
 export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
 export type { Payer } from "./ordering/courier.ts";
 export type {

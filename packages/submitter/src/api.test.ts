@@ -255,6 +255,15 @@ it("tells of a frozen sender and of a PostgreSQL that is away, before any check 
   expect(await alerts()).toEqual(["PostgreSQLDown"]);
 });
 
+it.each([
+  ["block 39 (0xab) was considered final, but is no longer on the chain", /^Pause the programs/],
+  ["by ada: block 39 was considered final", /^Investigate/],
+])("a freeze gets the advice that suits its reason: %s", async (reason, remedy) => {
+  const { ask, store, sender } = await leader();
+  await store.freeze(sender, reason);
+  expect((await ask("/v1/problems")).body.problems[0].remedy).toMatch(remedy);
+});
+
 it("counts the backlog for its problems only while something is quarantined", async () => {
   const { ask, store, lease } = await leader("a", "b", "c");
   const counts = vi.spyOn(store, "counts");

@@ -34,7 +34,7 @@ import {
   type SubmissionStore,
   type ViolationHistory,
 } from "@quorate/ports";
-import { diagnosisOf } from "@quorate/ports/internal";
+import { diagnoseFreeze, diagnosisOf } from "@quorate/ports/internal";
 import { jsonOf } from "./json-of.ts";
 
 const { routes } = SUBMITTER_API;
@@ -172,7 +172,7 @@ async function problemsOf(context: SubmitterApiContext) {
   if (frozen !== null && !problems.some(({ cause }) => cause.includes(`: ${frozen.reason}`))) {
     const cause = `the sender is frozen, and signs nothing new: ${frozen.reason}`;
     const stuck = problemOf("critical", "SubmissionsStuck", cause, isoTime(frozen.sinceMs));
-    problems.push(diagnosed(stuck, "sender-frozen"));
+    problems.push(diagnosed(stuck, diagnoseFreeze(frozen.reason)));
   }
   return problems;
 }

@@ -180,7 +180,7 @@ async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck
   if (!blocks.ok) return skip(blocks.problem);
   const hashes = blocks.value.map((block) => block?.hash);
   if (hashes.every((hash) => hash !== undefined && hash === hashes[0]))
-    return ok(`${hashes.length} endpoints hold the same block ${height}`);
+    return ok(`${hashes.length} endpoints hold the same block ${height} (${hashes[0]})`);
   const said = usable.map(({ endpoint }, i) => `${endpoint}: ${hashes[i]?.slice(0, 12) ?? "none"}`);
   return fail(
     `the endpoints differ about block ${height} (${said.join(", ")})`,

@@ -176,7 +176,7 @@ test.each<[string, (world: World, lease: Lease) => unknown, ...RegExp[]]>([
     ({ chain }) => chain.mine(10),
     /^ok rpc/,
     /^warn rpc .*10 blocks behind/,
-    /^ok agreement/,
+    /^ok agreement: .* block \d+ \(0x[0-9a-f]{64}\)/,
   ],
   ["a head that stands still", ({ clock }) => clock.advance(600_000), /^warn rpc .*s old/],
   ["no money", holding(0n), /^fail balance/],
@@ -195,6 +195,17 @@ test.each<[string, (world: World, lease: Lease) => unknown, ...RegExp[]]>([
       await store.reserve(lease, { batch: id, windowMax: 8, gasLimit: 1n });
     },
     /^warn nonces: .*in no mempool/,
+  ],
+  [
+    "a freeze after a rollback",
+    async ({ store, sender, enqueue }, lease) => {
+      const { id, certificate } = certifiedBatch([await enqueue("a")]);
+      await store.certify(lease, certificate);
+      await store.reserve(lease, { batch: id, windowMax: 8, gasLimit: 1n });
+      await store.freeze(sender, "block 9 (0xab) was considered final, but is no longer there");
+    },
+    /^warn nonces: .*in no mempool → .*wait until it is unfrozen/,
+    /^fail frozen: .* → Pause the programs/,
   ],
   [
     "a frozen sender",

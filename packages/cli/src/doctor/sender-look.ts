@@ -1,5 +1,7 @@
+import { remedyFor } from "@quorate/api/internal";
 import { type EvmAddress, isoTime, PENDING_STATES } from "@quorate/core";
 import type { Election, EndpointReport, SubmissionStore } from "@quorate/ports";
+import { diagnoseFreeze } from "@quorate/ports/internal";
 import type { SchemaState } from "@quorate/store-postgres";
 import { unknownTransactions } from "./postgres/differences.ts";
 import { type ChainWorld, highestOf, lookAtChain, NO_KEY } from "./chain-look.ts";
@@ -153,12 +155,16 @@ async function checkSender(
     if (nextNonce === pending) return ok(detail);
     return warn(
       `${detail}: ${nextNonce - pending} signed transactions are in no mempool`,
-      "a leading submitter sends the same bytes again within a few blocks; see its log if this persists",
+      frozen
+        ? "the sender is frozen, and those that the chain has lost wait until it is unfrozen: see the check frozen"
+        : "a leading submitter sends the same bytes again within a few blocks; see its log if this persists",
     );
   };
   const { ok, fail } = verdicts("frozen");
   const advice =
-    "investigate the reason, then: quorate submissions unfreeze --reason TEXT (it shows what differs first)";
+    frozen && diagnoseFreeze(frozen.reason) === "sender-rollback"
+      ? remedyFor("sender-rollback")
+      : "investigate the reason, then: quorate submissions unfreeze --reason TEXT (it shows what differs first)";
   return [
     await checkNonces(),
     frozen ? fail(`since ${isoTime(frozen.sinceMs)}: ${frozen.reason}`, advice) : ok("no"),

@@ -7,6 +7,7 @@ import {
   type SenderState,
   type SenderStore,
 } from "@quorate/ports";
+import { diagnoseFreeze } from "@quorate/ports/internal";
 import { throwIfFenced } from "@quorate/runtime";
 import type { SubmitterUses } from "../uses.ts";
 import type { Options } from "../../shared/uses.ts";
@@ -103,7 +104,7 @@ async function readState(
   const frozen = state?.frozen ?? null;
   metrics.frozen.set({}, frozen === null ? 0 : 1);
   const text = frozen && `the sender is frozen: ${frozen.reason}`;
-  problems.set("frozen", text, undefined, "sender-frozen");
+  problems.set("frozen", text, undefined, diagnoseFreeze(frozen?.reason ?? ""));
   return state;
 }
 

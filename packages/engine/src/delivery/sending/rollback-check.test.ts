@@ -1,3 +1,4 @@
+import { diagnoseFreeze } from "@quorate/ports/internal";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { ADDRESS, HOUR_MS, names, SEVEN, tx } from "../../testing/fixtures.ts";
 import { SenderWorld } from "../../testing/sender-world.ts";
@@ -82,6 +83,7 @@ describe("while idle", () => {
     expect(await frozen()).toContain("was considered final");
     await world.queue("next");
     await world.heads(30);
+    expect(diagnoseFreeze(await frozen())).toBe("sender-rollback");
     expect(world.problems.text).toMatch(/wait to be delivered again: a$/m);
     expect(world.chain.sent).toHaveLength(sent);
     await unfreeze();
@@ -96,6 +98,7 @@ describe("while idle", () => {
     await noticeCount();
     expect(await reopened()).toEqual({ nonces: 1, results: 1, txIds: ["a"] });
     expect(await frozen()).toContain("nonce 1 was considered final");
+    expect(diagnoseFreeze(await frozen())).toBe("sender-rollback");
   });
 
   test("a lost result whose charter has expired is signed again", async () => {
