@@ -234,7 +234,9 @@ describe("the operator's step", () => {
         envelope: { ...Object.fromEntries(texts), topic },
       };
       await changeEtcd({ "violations/open/accusation": JSON.stringify({ evidence }) });
-      return await quorate(...main.cluster(), ...NAME, ...elsewhere(), "--dry-run");
+      // The ban leaves three trustees, all of whom the old threshold needs.
+      const flags = ["--dry-run", "--unsafe-threshold"];
+      return await quorate(...main.cluster(), ...NAME, ...elsewhere(), ...flags);
     };
     const { bans } = await accusedWith(Buffer.alloc(64));
     expect(bans).toContainEqual(
@@ -552,7 +554,10 @@ test("whatever meets pre-charter data says so, and names the command", async () 
   const supervisor = { pid: 0, startedAt: "0" };
   writeFileSync(world.path("dev", "state.json"), JSON.stringify({ ...stopped, supervisor }));
   await expect(findResumable(world.path("dev"))).rejects.toThrow(says);
-  const set = [`journalFile=${world.path("cluster", ONE, "votes.journal")}`];
+  const set = [
+    `journalFile=${world.path("cluster", ONE, "votes.journal")}`,
+    `chain.rpcUrls=${world.servers.anvil.rpcUrl}`,
+  ];
   const settings = loadSettings({
     schema: nodeSchema,
     file: join(same.out, ONE, "node.json"),
