@@ -4,28 +4,7 @@ export type {
   FullOutcomeJournal,
   FullRetentionStore,
 } from "./full-ports.ts";
-export type { BlockTrace, BlockTracing } from "./ordering/block-tracing.ts";
-export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";
-export type {
-  ReviewFile,
-  ReviewProgress,
-  SuspectRecord,
-  SuspectState,
-} from "./journals/review-file.ts";
-export { CompactedError } from "./servers/compacted-error.ts";
-export { distinctEndpoints, lacksSecondProvider } from "./servers/distinct-endpoints.ts";
-export { postgresParameters } from "./servers/postgres-url.ts";
-export { currentSecurity } from "./servers/security.ts";
-export { DIAGNOSES, type Diagnosis, diagnoseFreeze, diagnosisOf } from "./servers/diagnosis.ts";
-export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
-export type { Payer } from "./ordering/courier.ts";
-export type {
-  ContinuityState,
-  HistoryContinuity,
-  Rollback,
-  SeenEtcd,
-  TallyContinuity,
-} from "./servers/continuity.ts";
+export type { ChainCursor, CursorFile, KnownBlock } from "./journals/cursor-file.ts";
 export type {
   FeedComparison,
   FeedEntry,
@@ -34,6 +13,28 @@ export type {
   FeedPlace,
   FeedRewind,
   FeedSearch,
+  FeedTrailStart,
   FinalRecord,
 } from "./journals/feed-file.ts";
-export type { ChainCursor, CursorFile, KnownBlock } from "./journals/cursor-file.ts";
+export type {
+  ReviewFile,
+  ReviewProgress,
+  SuspectRecord,
+  SuspectState,
+} from "./journals/review-file.ts";
+export type { BlockTrace, BlockTracing } from "./ordering/block-tracing.ts";
+export type { Payer } from "./ordering/courier.ts";
+export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";
+export { CompactedError } from "./servers/compacted-error.ts";
+export type {
+  ContinuityState,
+  HistoryContinuity,
+  Rollback,
+  SeenEtcd,
+  TallyContinuity,
+} from "./servers/continuity.ts";
+export { DIAGNOSES, type Diagnosis, diagnoseFreeze, diagnosisOf } from "./servers/diagnosis.ts";
+export { distinctEndpoints, lacksSecondProvider } from "./servers/distinct-endpoints.ts";
+export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
+export { postgresParameters } from "./servers/postgres-url.ts";
+export { currentSecurity } from "./servers/security.ts";

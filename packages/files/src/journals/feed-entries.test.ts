@@ -106,12 +106,27 @@ test("a damaged key does not hide its entry, and a lost last entry is noticed", 
   await expect(open(path)).rejects.toThrow("entry 3 is missing");
 });
 
-test("doctor notices a damaged index of the keys", async () => {
+test("a damaged index of the keys hides no entry, and doctor notices it", async () => {
   const { path } = await feedOfThree();
   const bytes = readFileSync(path);
-  bytes[bytes.lastIndexOf(Buffer.alloc(6, 0xa2)) + 5] ^= 1;
+  const database = new DatabaseSync(path);
+  const index = database.prepare("SELECT rootpage FROM sqlite_schema WHERE name = 'by_key'").get();
+  database.close();
+  bytes[bytes.indexOf(Buffer.alloc(6, 0xa2), (index.rootpage - 1) * 4_096) + 5] ^= 1;
   writeFileSync(path, bytes);
   expect(() => verifySqlite(path, FEED_FILE)).toThrow("an index is damaged");
+  const file = await open(path);
+  expect(() => file.entriesOf(hashOf("a2"))).toThrow(DAMAGED);
+});
+
+test("a lost result has its entry's value, and a damaged key is noticed", async () => {
+  const { path } = await feedOfThree();
+  const lost = ["a2", "b1"].map((byte) => ({ key: hashOf(byte), value: RECORD.value }));
+  const file = await open(path);
+  for (const { key } of lost) file.putLost(key);
+  expect(file.listLost(9)).toEqual(lost);
+  file.putLost(hashOf("a4"));
+  expect(() => file.listLost(9)).toThrow(DAMAGED);
 });
 
 test("a result that is damaged while it waits for its id is never returned", async () => {
@@ -138,6 +153,7 @@ test("entries of 0.6.0 keep their cursors, and get checksums across restarts and
   const second = await open(path);
   expect([second.addChecksums(), second.addChecksums()]).toEqual([true, false]);
   expect(second.entries(0, 2_501)).toEqual(entries);
+  expect(entries.flatMap(({ key }) => second.entriesOf(key))).toEqual(entries);
   await second.close();
   change(path, "UPDATE entry SET value = '0' WHERE position IN (1, 1001, 2511)");
   const third = await open(path);

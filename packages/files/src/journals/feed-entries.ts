@@ -19,6 +19,19 @@ export const ENTRY_CHECKSUM_TABLES = `
   CREATE TABLE checksummed (id INTEGER PRIMARY KEY CHECK (id = 1), through INTEGER NOT NULL);
   INSERT INTO checksummed VALUES (1, 0);`;
 
+/**
+ * A damaged index would hide an entry, whose outcome would then be listed again. So, as in the spent
+ * index, the entries that share a key's prefix form a bucket, which has the sum of their checksums.
+ */
+export const KEY_BUCKET_TABLE = `
+  CREATE TABLE bucket (prefix BLOB PRIMARY KEY, crc_sum INTEGER NOT NULL) WITHOUT ROWID;
+  INSERT INTO bucket
+    SELECT ${KEY_PREFIX}, sum(crc) FROM entry_checksum CROSS JOIN entry USING (position) GROUP BY 1;
+  CREATE TRIGGER summed AFTER INSERT ON entry_checksum BEGIN
+    INSERT INTO bucket SELECT ${KEY_PREFIX}, new.crc FROM entry WHERE position = new.position
+      ON CONFLICT DO UPDATE SET crc_sum = crc_sum + excluded.crc_sum;
+  END;`;
+
 /** An entry's checksum is the CRC-32 of this array as JSON, so its form is a stored format. */
 type Fields = [
   position: number,
@@ -40,6 +53,11 @@ const SELECT = `
     iif(tx_hash IS NULL, NULL, '0x' || lower(hex(tx_hash))), reason, single_endpoint, forged_at_ms,
     crc, position <= (SELECT through FROM checksummed)
   FROM entry LEFT JOIN entry_checksum USING (position)`;
+const IN_BUCKET = `${KEY_PREFIX} = substr(?1, 1, 6)`;
+/** Selects how many entries the index has in a bucket, and whether their checksums have its sum. */
+const CHECK_BUCKET = `
+  SELECT count(*), sum(crc) IS (SELECT crc_sum FROM bucket WHERE prefix = substr(?1, 1, 6))
+  FROM entry LEFT JOIN entry_checksum USING (position) WHERE ${IN_BUCKET}`;
 const IN_RANGE = "position > ? AND position <= ?";
 
 /** How many entries one step reads. That takes about 10 ms, during which votes wait. */
@@ -73,9 +91,11 @@ export class FeedEntries {
   }
 
   withKey(key: Hex): FeedEntry[] {
+    const bytes = Buffer.from(key.slice(2), "hex");
+    const [count, isWhole] = this.#query(CHECK_BUCKET, bytes)[0] ?? [];
+    if (isWhole !== 1) throw corruption("the index of its keys is damaged");
     // Whole keys are compared only after the verification, or a damaged key would hide its entry.
-    const prefix = Buffer.from(key.slice(2), "hex");
-    const entries = this.#select(`${KEY_PREFIX} = substr(?, 1, 6)`, prefix).map(entryOf);
+    const entries = count === 0 ? [] : this.#select(IN_BUCKET, bytes).map(entryOf);
     return entries.filter((entry) => entry.key === lowerCase(key));
   }
 

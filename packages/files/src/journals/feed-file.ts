@@ -3,8 +3,8 @@ import { appendFileSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
-import { assert, NewerFormatError, parseTxId, parseWideValue, unwrap } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import { assert, NewerFormatError, parseTxId, parseWideValue } from "@quorate/core";
+import type { Hex, SpentKey } from "@quorate/ports";
 import type { FeedFile, FeedRewind, FinalRecord } from "@quorate/ports/internal";
 import {
   atomically,
@@ -14,7 +14,12 @@ import {
   type SqliteFormat,
 } from "@quorate/sqlite";
 import { hasTable } from "./array-query.ts";
-import { ENTRY_CHECKSUM_TABLES, FeedEntries, KEY_PREFIX } from "./feed-entries.ts";
+import {
+  ENTRY_CHECKSUM_TABLES,
+  FeedEntries,
+  KEY_BUCKET_TABLE,
+  KEY_PREFIX,
+} from "./feed-entries.ts";
 import { HOLE_TABLE, holesBelow, unbrokenFrom, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
 
@@ -84,6 +89,14 @@ export const FEED_FILE: SqliteFormat = {
        after TEXT NOT NULL
      );`,
     ENTRY_CHECKSUM_TABLES + UNNAMED_CHECKSUM_TABLE,
+    `${KEY_BUCKET_TABLE}
+     ALTER TABLE lost DROP COLUMN value;
+     ALTER TABLE rewind ADD COLUMN held_hash TEXT;
+     CREATE TABLE trail_start (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       hash TEXT NOT NULL,
+       position INTEGER
+     );`,
   ],
   verifyRows,
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
@@ -139,6 +152,15 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
 
   const numberIn = (sql: string, ...values: SQLInputValue[]): number | undefined =>
     (query(sql, ...values)[0]?.["n"] as number | null | undefined) ?? undefined;
+
+  /** The table `lost` has no checksums, so the value comes from a row that has one. */
+  const lostResultOf = (key: Hex): SpentKey => {
+    const listed = withEntries((entries) => entries.withKey(key));
+    const result = listed.find(({ kind }) => kind === "result");
+    const value = result?.value ?? unnamed("key = ?", bytesOf(key))[0]?.value;
+    if (value === undefined) throw named(corruption("the key of a lost result is damaged"));
+    return { key, value };
+  };
 
   return {
     open: async () => {
@@ -209,23 +231,28 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
     },
 
     rewind: () => query("SELECT * FROM rewind").map(rewindOf)[0] ?? null,
-    setRewind: ({ atMs, afterBlock, position, heldAt }) =>
-      void query("REPLACE INTO rewind VALUES (1, ?, ?, ?, ?)", atMs, afterBlock, position, heldAt),
+    setRewind: ({ atMs, afterBlock, position, heldAt, heldHash }) => {
+      const sql = "REPLACE INTO rewind VALUES (1, ?, ?, ?, ?, ?)";
+      query(sql, atMs, afterBlock, position, heldAt, heldHash);
+    },
     resultsAbove: (block, after, through) =>
       withEntries((entries) => entries.above(block, after, through)).flatMap(({ key, value }) =>
         value === null ? [] : { key, value },
       ),
     unnamedAbove: (block) => unnamed("block > ?", block),
-    putLost: ({ key, value }) =>
-      void query("INSERT OR IGNORE INTO lost VALUES (?, ?)", bytesOf(key), value.toString()),
+    putLost: (key) => void query("INSERT OR IGNORE INTO lost VALUES (?)", bytesOf(key)),
+    isLost: (key) => query("SELECT 1 FROM lost WHERE key = ?", bytesOf(key)).length > 0,
     deleteLost: (key) => void query("DELETE FROM lost WHERE key = ?", bytesOf(key)),
     listLost: (limit) =>
-      query("SELECT * FROM lost LIMIT ?", limit).map((row) => ({
-        key: hexOf(row["key"]),
-        value: unwrap(parseWideValue(row["value"])),
-      })),
-    isLost: (key) => query("SELECT 1 FROM lost WHERE key = ?", bytesOf(key)).length > 0,
+      query("SELECT key FROM lost LIMIT ?", limit).map((row) => lostResultOf(hexOf(row["key"]))),
     countLost: () => numberIn("SELECT count(*) AS n FROM lost") ?? 0,
+    trailStart: () => {
+      const [row] = query("SELECT * FROM trail_start");
+      if (row === undefined) return null;
+      return { hash: row["hash"] as Hex, position: row["position"] as number | null };
+    },
+    setTrailStart: ({ hash, position }) =>
+      void query("REPLACE INTO trail_start VALUES (1, ?, ?)", hash, position),
 
     putId: (key, txId) => void query("INSERT OR IGNORE INTO id VALUES (?, ?)", bytesOf(key), txId),
     takeId: (key) => {
@@ -285,6 +312,7 @@ function rewindOf(row: Row): FeedRewind {
     afterBlock: BigInt(row["after_block"] as number),
     position: row["position"] as number | null,
     heldAt: BigInt(row["held_at"] as number),
+    heldHash: row["held_hash"] as Hex | null,
   };
 }
 
@@ -308,7 +336,7 @@ function recordOf(row: Row): FinalRecord {
 }
 
 function verifyRows(database: DatabaseSync): void {
-  // A damaged index hides an entry from the writer, which could then list its outcome again.
+  // The node notices a damaged index only when it looks up the hidden key.
   const verdict =
     hasTable(database, "entry") && database.prepare("PRAGMA integrity_check(entry)").get();
   if (verdict && verdict["integrity_check"] !== "ok") throw corruption("an index is damaged");

@@ -49,6 +49,7 @@ async function setUp(nodeId = "t1") {
     confirmed: new Map(),
     isBehind: false,
     singleEndpoint: false,
+    finalityMode: FINALITY,
     lacksSecondProvider: false,
     sync: async () => {},
     feed: undefined,
@@ -88,7 +89,7 @@ async function setUp(nodeId = "t1") {
     const file = createFeedFile(world.path, { cluster: fingerprint });
     // The simulated clock does not wait for real I/O.
     await file.open().catch(() => {});
-    const follower = new RecordFollower(FINALITY, {
+    const follower = new RecordFollower(world.finalityMode, {
       ...shared,
       file: cursorFile,
       sinks: () => [feed.sink],
@@ -129,7 +130,7 @@ async function setUp(nodeId = "t1") {
       const parts = { follower, clock, lost: feed.lost, metrics: gauges };
       return problemsOfChecks(nodeId, finalityChecks({ ...parts, charters: { lostEpoch } }));
     };
-    Object.assign(world, { feed, metrics, finality });
+    Object.assign(world, { feed, metrics, finality, follower, cursorFile });
     await world.pass();
   };
   onTestFinished(() => world.stop());
@@ -611,6 +612,128 @@ test("a rebuilt feed omits a result that can't return, and lists those after it"
   await world.pass(400);
   expect((await world.names()).toSorted()).toEqual(["result kept", "result later"]);
   expect(await world.get()).toMatchObject({ caughtUp: true, problem: null });
+});
+
+/** A feed that lists the result "a", which is in the chain's newest final block. */
+async function setUpWithResult(blocks = 0) {
+  const world = await setUp();
+  world.finalityMode = { kind: "confirmations", blocks };
+  world.chain.mine(200);
+  await world.start();
+  world.record("a");
+  world.chain.mine(blocks);
+  await world.pass();
+  expect(await world.names()).toEqual(["result a"]);
+  return world;
+}
+
+/** Makes the endpoints refuse every block that the chain has now. */
+function refuseBlocks({ chain }, code) {
+  const [{ blockAt }, newest] = [chain, chain.tip.number];
+  return vi.spyOn(chain, "blockAt").mockImplementation(async (number, options) => {
+    if (number <= newest) throw new ChainError(code, "refused", { retryable: true });
+    return await blockAt(number, options);
+  });
+}
+
+const LOSES_HASHES = {
+  "its endpoints refuse the old blocks": (world) => refuseBlocks(world, "RPC_ERROR"),
+  "its hashes are moved aside": (world) => world.cursorFile.setCursor({ trail: [], rewinds: [] }),
+};
+
+test.each(Object.keys(LOSES_HASHES))("a node finds a lost result although %s", async (how) => {
+  const world = await setUpWithResult();
+  await world.stop();
+  LOSES_HASHES[how](world);
+  world.chain.reorg(1);
+  world.chain.mine(100);
+  const outage = vi.spyOn(world.chain, "recordsAt").mockRejectedValue(new Error("away"));
+  await world.start();
+  expect([(await world.get()).caughtUp, world.finality()]).toEqual([false, []]);
+  for (let id = 0; id < 2_100; id++) world.record(`id-${id}`);
+  await world.pass(60);
+  outage.mockRestore();
+  await world.start();
+  await world.pass(600);
+  expect([world.feed.lost.get("a"), world.follower.rewinds.length]).toEqual([7n, 1]);
+  expect(world.finality()).toMatchObject([{ alert: "FinalityLost" }]);
+});
+
+test.each(Object.keys(LOSES_HASHES))(
+  "if nothing is lost and %s, a node compares its newest results once, and raises no alarm",
+  async (how) => {
+    const world = await setUpWithResult();
+    for (let id = 0; id < 2_500; id++) world.record(`id-${id}`);
+    await world.pass(60);
+    await world.stop();
+    LOSES_HASHES[how](world);
+    world.chain.mine(100);
+    const reads = vi.spyOn(world.chain, "recordsAt");
+    await world.start();
+    await world.start();
+    expect(reads.mock.calls.flatMap(([keys]) => keys)).toHaveLength(2_000);
+    expect([world.follower.rewinds, world.finality()]).toEqual([[], []]);
+    expect(world.feed.read(null, 9_999).isCaughtUp).toBe(true);
+  },
+);
+
+test.each(["running", "down"])(
+  "a lost result that is delivered again stays lost until that is final (node %s)",
+  async (state) => {
+    const world = await setUpWithResult(64);
+    const { chain } = world;
+    chain.reorg(65);
+    await world.pass(60);
+    chain.plant("a", 7n);
+    chain.mine(20);
+    await world.pass(30);
+    expect(world.feed.lost.get("a")).toBe(7n);
+    if (state === "down") await world.stop();
+    chain.reorg(21);
+    chain.mine(200);
+    await (state === "down" ? world.start() : world.pass(60));
+    expect(world.feed.lost.get("a")).toBe(7n);
+    chain.plant("a", 7n);
+    for (const blocks of [20, 64]) {
+      chain.mine(blocks);
+      await world.pass(40);
+    }
+    expect(world.finality()).toEqual([]);
+  },
+);
+
+test("a result that a rollback has moved to an unfinal block is lost with that block", async () => {
+  const world = await setUpWithResult(64);
+  const { chain } = world;
+  chain.reorg(65);
+  chain.plant("a", 7n);
+  chain.mine(20);
+  await world.pass(90);
+  expect([world.follower.rewinds.length, world.finality()]).toEqual([1, []]);
+  await world.stop();
+  chain.reorg(21);
+  chain.mine(200);
+  await world.start();
+  expect([world.follower.rewinds.length, world.feed.lost.get("a")]).toEqual([1, 7n]);
+});
+
+test("a rollback that can't be compared is reported until the feed is rebuilt, and not after", async () => {
+  const world = await setUpWithResult();
+  await world.stop();
+  writeFileSync(world.path, "x".repeat(8_192));
+  world.chain.reorg(1);
+  await world.start();
+  await world.pass(60);
+  world.clock.jump(2 * 86_400_000);
+  expect(world.finality()[0].cause).toMatch(/can't tell yet/);
+  await world.stop();
+  rmSync(world.path);
+  const outage = vi.spyOn(world.chain, "finalizedHead").mockRejectedValue(new Error("away"));
+  await world.start();
+  expect(world.finality()).toEqual([]);
+  outage.mockRestore();
+  await world.pass(120);
+  expect(world.finality()).toEqual([]);
 });
 
 test("a lost result whose key gets another value stays lost, and a lost charter is named", async () => {

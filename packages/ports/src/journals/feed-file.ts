@@ -48,6 +48,15 @@ export interface FeedRewind {
   readonly position: number | null;
   /** The highest block at which the contract has shown one of those results since. */
   readonly heldAt: bigint;
+  /** That block's hash, until the block is final. */
+  readonly heldHash: Hex | null;
+}
+
+/** The last start of the follower's trail that the feed has seen. */
+export interface FeedTrailStart {
+  readonly hash: Hex;
+  /** The feed's size before that start. Null once the contract has shown its newest results. */
+  readonly position: number | null;
 }
 
 /** How far an unfinished search of all decided ids has got. */
@@ -113,11 +122,13 @@ export interface FeedFile {
   resultsAbove(block: bigint, after: number, through: number): readonly SpentKey[];
   unnamedAbove(block: bigint): readonly SpentKey[];
   /** Notes that the contract no longer holds a result. Ignores a known key. */
-  putLost(result: SpentKey): void;
+  putLost(key: Hex): void;
+  isLost(key: Hex): boolean;
   deleteLost(key: Hex): void;
   listLost(limit: number): readonly SpentKey[];
-  isLost(key: Hex): boolean;
   countLost(): number;
+  trailStart(): FeedTrailStart | null;
+  setTrailStart(start: FeedTrailStart): void;
 
   putId(key: Hex, txId: TxId): void;
   /** Removes the key's id, and returns it. It has no checksum, so compare its hash with the key. */

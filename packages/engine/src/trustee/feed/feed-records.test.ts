@@ -35,7 +35,8 @@ async function start(coverage) {
     fillHoles() {},
   };
   const problems = new Problems({ clock, logger });
-  const records = new FeedRecords({}, { clock, logger, problems, writer, follower, onStored() {} });
+  const calls = { onStoring() {}, onStored() {} };
+  const records = new FeedRecords({}, { clock, logger, problems, writer, follower, ...calls });
   void records.run(testScope());
   await clock.advance(1);
   const pass = (fromBlock, throughBlock, final = throughBlock) =>

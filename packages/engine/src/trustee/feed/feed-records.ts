@@ -21,6 +21,8 @@ export interface RecordsDependencies extends Uses<"clock" | "logger" | "problems
   readonly writer: FeedWriter;
   /** The id's value, if the node has recently read it from the contract. */
   readonly confirmed: (txId: TxId) => Value | null;
+  /** Called before records are stored. */
+  readonly onStoring: () => void;
   /** Called after records were stored, since some may be unnamed. */
   readonly onStored: () => void;
   /** Called after a rewind was stored, since results may be lost. */
@@ -249,7 +251,7 @@ export class FeedRecords implements Running, RecordSink {
   }
 
   async #store(keys: RecordedKeys["keys"], coverage: Coverage): Promise<void> {
-    const { writer, onStored } = this.#deps;
+    const { writer, onStoring, onStored } = this.#deps;
     const { singleEndpoint } = this.#options;
     const records = keys.map(
       ({ key, value, block = null, txHash = null }): FinalRecord => ({
@@ -260,6 +262,7 @@ export class FeedRecords implements Running, RecordSink {
         singleEndpoint,
       }),
     );
+    onStoring();
     await writer.addRecords(records.sort(byBlock), coverage);
     if (records.length > 0) onStored();
   }

@@ -142,7 +142,7 @@ export class FeedWriter {
     const overlaps =
       last !== null && (last.position !== 0 || last.heldAt > shared || file.countLost() > 0);
     const afterBlock = overlaps && last.afterBlock < shared ? last.afterBlock : shared;
-    const next = { atMs: rewind.atMs, afterBlock, position: null, heldAt: 0n };
+    const next = { atMs: rewind.atMs, afterBlock, position: null, heldAt: 0n, heldHash: null };
     file.transact(() => {
       if (coverage !== null) file.setCoverage(coverage);
       file.setRewind(next);
@@ -151,11 +151,11 @@ export class FeedWriter {
     this.#rewind = next;
   }
 
-  /** Stores which results the contract lacks and holds, together with the search's progress. */
+  /** Stores which results are lost and which are final again, together with the search's progress. */
   setLost(lost: readonly SpentKey[], held: readonly SpentKey[], rewind: FeedRewind): void {
     const { file } = this.#deps;
     file.transact(() => {
-      for (const result of lost) file.putLost(result);
+      for (const { key } of lost) file.putLost(key);
       for (const { key } of held) file.deleteLost(key);
       file.setRewind(rewind);
     });

@@ -1,17 +1,20 @@
-import { LIMITS, type TxId, type Value } from "@quorate/core";
+import type { TxId, Value } from "@quorate/core";
 import type { BlockRef, Chain, Hex, SpentKey } from "@quorate/ports";
-import type { FeedEntry, FeedFile, FeedRewind } from "@quorate/ports/internal";
+
+import type { FeedEntry, FeedFile, FeedRewind, KnownBlock } from "@quorate/ports/internal";
+
 import { Job, type Running } from "@quorate/runtime";
-import { recentBlock } from "../../shared/contract/recent-records.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FollowerStatus } from "../records/record-follower.ts";
+import { isRefusal } from "../records/trail.ts";
+import { type Comparison, type ContractState, compareResults } from "./compare-results.ts";
 import type { FeedWriter } from "./feed-writer.ts";
 
 export interface LostDependencies extends Uses<"clock" | "logger" | "problems"> {
   readonly file: FeedFile;
   readonly writer: FeedWriter;
   readonly follower: FollowerStatus;
-  readonly chain: Pick<Chain, "finalizedHead" | "recordsAt">;
+  readonly chain: ContractState & Pick<Chain, "blockAt">;
 }
 
 /** A result that was final, and that the contract no longer holds. */
@@ -20,15 +23,6 @@ export interface LostResult {
   /** Null if the node has not found the id. */
   readonly txId: TxId | null;
   readonly value: Value;
-}
-
-/** What the contract's state holds of some results. */
-interface Comparison {
-  /** The block whose state was read. */
-  readonly block: bigint;
-  readonly held: readonly SpentKey[];
-  /** The contract holds no value under these keys, or another one. */
-  readonly lost: readonly SpentKey[];
 }
 
 export const LOST_JOB = "comparing the outcome feed with the contract";
@@ -43,10 +37,10 @@ const NAMED_MAX = 5;
 /**
  * Finds the results that the feed holds and the chain has lost. After each rewind it asks the
  * contract's state for every result above the shared block, the newest first, and stores its
- * position. The missing ones stay listed in the feed, and are reported until they are back.
+ * position. The missing ones stay listed in the feed, and are reported until they are final again.
  *
- * The state is read at the final block or 16 blocks below the head, whichever is newer, because an
- * older state may be pruned.
+ * The state that it reads may not be final. So it watches that block until it is, and reads the
+ * state again if an ordinary reorg removes the block.
  */
 export class LostResults implements Running {
   /** How many results are lost. */
@@ -55,9 +49,14 @@ export class LostResults implements Running {
   readonly #job: Job;
   #lost: readonly LostResult[] = [];
   #isLoaded = false;
+  /** The last read of the lost results, if it found some in a block that is not final yet. */
+  #returning: Comparison | null = null;
+  /** When this process could first begin the present comparison, by the monotonic clock. */
+  #dueAtMs: number;
 
   constructor(dependencies: LostDependencies) {
     this.#deps = dependencies;
+    this.#dueAtMs = dependencies.clock.monotonicMs();
     const plan = {
       name: LOST_JOB,
       everyMs: (): number | null => this.#pauseMs(),
@@ -72,6 +71,11 @@ export class LostResults implements Running {
     const { writer, follower } = this.#deps;
     const isApplied = (follower.rewinds.at(-1)?.atMs ?? 0) <= (writer.rewind?.atMs ?? 0);
     return this.#isLoaded && isApplied && !this.#isComparing;
+  }
+
+  /** How long this process has had for the comparison, in ms. */
+  get comparingMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#dueAtMs;
   }
 
   /** Names the lost results. Null if there is none. */
@@ -118,7 +122,8 @@ export class LostResults implements Running {
   }
 
   #pauseMs(): number | null {
-    if (!this.#isComparing) return this.count > 0 ? PAUSE_MS.lost : null;
+    const awaitsFinality = (this.#deps.writer.rewind?.heldHash ?? null) !== null;
+    if (!this.#isComparing) return this.count > 0 || awaitsFinality ? PAUSE_MS.lost : null;
     return this.#deps.follower.final === null ? PAUSE_MS.unsure : PAUSE_MS.step;
   }
 
@@ -129,46 +134,91 @@ export class LostResults implements Running {
     const { rewind } = writer;
     if (final === null || rewind === null) return;
     if (this.#isComparing) await this.#compareMore(rewind, final, options);
-    if (!this.#isComparing && this.count > 0) await this.#readAgain(final, options);
+    else await this.#awaitFinality(rewind, final, options);
+    if (writer.rewind !== null && !this.#isComparing && this.count > 0)
+      await this.#readAgain(writer.rewind, final, options);
   }
 
   /** Begins with the unnamed records, because one that is named later gets a higher position. */
   async #compareMore(rewind: FeedRewind, final: BlockRef, options: Options): Promise<void> {
-    const { file, logger } = this.#deps;
-    const { afterBlock, position } = rewind;
+    const { file, chain, logger } = this.#deps;
+    const { afterBlock, position, heldAt, heldHash } = rewind;
     const next = position === null ? file.size() : Math.max(0, position - STEP_ENTRIES);
     const results =
       position === null
         ? file.unnamedAbove(afterBlock)
         : file.resultsAbove(afterBlock, next, position);
-    const comparison = await this.#compare(results, final, options);
-    const { lost } = comparison;
-    const isStored = this.#store(rewind, { ...rewind, position: next }, comparison);
-    if (isStored && lost.length > 0)
+    const { block, held, lost } = await compareResults(chain, results, final, options);
+    // The new block stands for the earlier steps' block too, but only if it descends from that one.
+    if (
+      heldHash !== null &&
+      !(await this.#isOnChain({ number: heldAt, hash: heldHash }, options))
+    ) {
+      this.#store(rewind, { ...rewind, position: null, heldHash: null });
+      return;
+    }
+    const isNewer = held.length > 0 && (heldHash === null || block.number > heldAt);
+    const newest = {
+      heldAt: block.number,
+      heldHash: block.number > final.number ? block.hash : null,
+    };
+    const after = { ...rewind, ...(isNewer && newest), position: next };
+    if (this.#store(rewind, after, lost) && lost.length > 0)
       logger.error("results that were final are no longer on the chain", {
         key: lost[0]?.key,
         results: lost.length,
       });
   }
 
-  async #readAgain(final: BlockRef, options: Options): Promise<void> {
-    const { writer, logger } = this.#deps;
-    const { rewind } = writer;
-    const comparison = await this.#compare(this.#lost, final, options);
-    if (rewind === null || !this.#store(rewind, rewind, comparison)) return;
-    const { held } = comparison;
-    if (held.length > 0)
+  /** Repeats the comparison if the block that held its results has left the chain. */
+  async #awaitFinality(rewind: FeedRewind, final: BlockRef, options: Options): Promise<void> {
+    const { heldAt, heldHash } = rewind;
+    if (heldHash === null) return;
+    if (!(await this.#isOnChain({ number: heldAt, hash: heldHash }, options))) {
+      this.#store(rewind, { ...rewind, position: null, heldHash: null });
+      this.#dueAtMs = this.#deps.clock.monotonicMs();
+    } else if (heldAt <= final.number) this.#store(rewind, { ...rewind, heldHash: null });
+  }
+
+  /** Removes the lost results that a final block holds again. */
+  async #readAgain(rewind: FeedRewind, final: BlockRef, options: Options): Promise<void> {
+    const { chain, logger } = this.#deps;
+    const returning = this.#returning ?? (await compareResults(chain, this.#lost, final, options));
+    const { block, held } = returning;
+    this.#returning = null;
+    if (held.length === 0 || !(await this.#isOnChain(block, options))) return;
+    if (block.number > final.number) {
+      this.#returning = returning;
+      return;
+    }
+    const isNewer = rewind.heldHash === null && block.number > rewind.heldAt;
+    const after = isNewer ? { ...rewind, heldAt: block.number } : rewind;
+    if (this.#store(rewind, after, [], held))
       logger.info("lost results are on the chain again", { results: held.length });
   }
 
+  /** A block that the endpoints refuse counts as gone, so that a newer one is read in its place. */
+  async #isOnChain({ number, hash }: KnownBlock, options: Options): Promise<boolean> {
+    const found = await this.#deps.chain
+      .blockAt(number, { ...options, agreed: true })
+      .catch((error: unknown) => {
+        if (isRefusal(error)) return null;
+        throw error;
+      });
+    return found?.hash === hash;
+  }
+
   /** @returns false if the chain has gone back again during the comparison, which is then void */
-  #store(before: FeedRewind, after: FeedRewind, comparison: Comparison): boolean {
+  #store(
+    before: FeedRewind,
+    after: FeedRewind,
+    lost: readonly SpentKey[] = [],
+    returned: readonly SpentKey[] = [],
+  ): boolean {
     const { writer } = this.#deps;
     if (writer.rewind !== before) return false;
-    const { block, held, lost } = comparison;
-    const heldAt = held.length > 0 && block > after.heldAt ? block : after.heldAt;
-    writer.setLost(lost, held, { ...after, heldAt });
-    this.#load();
+    writer.setLost(lost, returned, after);
+    if (lost.length > 0 || returned.length > 0) this.#load();
     return true;
   }
 
@@ -181,26 +231,5 @@ export class LostResults implements Running {
     }));
     this.count = file.countLost();
     this.#isLoaded = true;
-  }
-
-  async #compare(
-    results: readonly SpentKey[],
-    final: BlockRef,
-    options: Options,
-  ): Promise<Comparison> {
-    const { chain } = this.#deps;
-    const block = results.length === 0 ? final : await recentBlock(chain, final, options);
-    const how = { ...options, agreed: true, checksChainId: true };
-    const held: SpentKey[] = [];
-    const lost: SpentKey[] = [];
-    for (let at = 0; at < results.length; at += LIMITS.chainBatchMax) {
-      const some = results.slice(at, at + LIMITS.chainBatchMax);
-      const keys = some.map(({ key }) => key);
-      const records = await chain.recordsAt(keys, block.number, how);
-      for (const [i, result] of some.entries())
-        if (records[i]?.value === result.value) held.push(result);
-        else lost.push(result);
-    }
-    return { block: block.number, held, lost };
   }
 }

@@ -14,6 +14,7 @@ import { type FeedOptions, FeedWriter } from "./feed-writer.ts";
 import { IdSearch, SEARCH_JOB } from "./id-search.ts";
 import { type Bookmark, type IdSource, journalIds, recentIds, tallyIds } from "./id-sources.ts";
 import { LOST_JOB, type LostDependencies, LostResults } from "./lost-results.ts";
+import { MISSED_JOB, MissedRollbacks } from "./missed-rollbacks.ts";
 import { type OmissionDependencies, OmissionSearch } from "./omission-search.ts";
 
 /** What a node needs to keep an outcome feed. */
@@ -64,7 +65,7 @@ const JOBS = {
 } as const;
 const ALL_JOBS = [JOBS, ABORT_JOBS]
   .flatMap(Object.values<string>)
-  .concat(RECORD_JOB, SEARCH_JOB, LOST_JOB);
+  .concat(RECORD_JOB, SEARCH_JOB, LOST_JOB, MISSED_JOB);
 
 /** How often ids are written and the status is refreshed, in ms. */
 const KEEP_MS = 5_000;
@@ -106,6 +107,7 @@ export class OutcomeFeed implements Running {
   readonly #aborts: FeedAborts;
   readonly #search: IdSearch;
   readonly #omissions: OmissionSearch;
+  readonly #missed: MissedRollbacks;
   #state: "new" | "open" | "stopped" = "new";
   #forged: readonly FeedEntry[] = [];
   /** The last read that failed. It is repeated until it succeeds, and is a problem until then. */
@@ -122,7 +124,9 @@ export class OutcomeFeed implements Running {
     const writer = new FeedWriter(options, dependencies);
     const onStored = (): void => this.#search.wake();
     const onRewound = (): void => this.lost.wake();
-    const records = new FeedRecords(options, { ...dependencies, writer, onStored, onRewound });
+    const onStoring = (): void => this.#missed.noteTrailStart();
+    const calls = { onStoring, onStored, onRewound };
+    const records = new FeedRecords(options, { ...dependencies, writer, ...calls });
     const parts = { ...dependencies, writer, records, isBehind };
     const { listAborted } = dependencies;
     const tally = tallyIds(store, listDecided);
@@ -135,6 +139,7 @@ export class OutcomeFeed implements Running {
     const tallyFrom = (bookmark: Bookmark): IdSource => tallyIds(store, listDecided, bookmark);
     this.#omissions = new OmissionSearch({ ...parts, tallyFrom, recent, farSources: sources });
     this.lost = new LostResults(parts);
+    this.#missed = new MissedRollbacks({ ...parts, lost: this.lost });
   }
 
   /** Takes the contract's records from the follower. */
@@ -166,7 +171,7 @@ export class OutcomeFeed implements Running {
     this.#state = "open";
     const parts = this.#options.lacksSecondProvider
       ? []
-      : [this.#records, this.#aborts, this.#search, this.#omissions, this.lost];
+      : [this.#records, this.#aborts, this.#search, this.#omissions, this.lost, this.#missed];
     const checksums = checksumJob(JOBS.checksums, this.#deps.file, this.#deps);
     await runTogether([...parts, checksums, new Job(keeping, this.#deps)], options);
   }
@@ -292,7 +297,7 @@ export class OutcomeFeed implements Running {
     const { file, isBehind } = this.#deps;
     if (isBehind?.()) return "it is behind the log";
     if (!this.#records.isComplete) return this.#records.waiting;
-    if (!this.lost.isCompared) return WAITING.comparing;
+    if (!this.lost.isCompared || !this.#missed.isChecked) return WAITING.comparing;
     if (this.lost.count > 0) return WAITING.lost;
     if (file.lastUnnamed() !== null) return "it searches for the ids of results";
     if (!this.#omissions.isComplete) return this.#omissions.waiting;

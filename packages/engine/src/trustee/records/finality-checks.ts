@@ -12,10 +12,10 @@ export interface FinalityDependencies extends NodeUses<"clock" | "metrics"> {
 }
 
 /**
- * A rewind whose results have not been compared with the contract is reported from `after` until
- * `until` ms later. The comparison normally takes seconds, but needs a working outcome feed.
+ * A rewind is reported once the feed has had this many ms to compare its results with the contract,
+ * and has not finished. The comparison normally takes seconds, but needs a working outcome feed.
  */
-const UNCOMPARED_MS = { after: 60_000, until: 86_400_000 } as const;
+const UNCOMPARED_MS = 60_000;
 
 /**
  * Returns a failing check for each kind of loss that a rollback of the chain has caused, and
@@ -25,8 +25,8 @@ export function finalityChecks(dependencies: FinalityDependencies): Check[] {
   const { follower, charters, lost, clock, metrics } = dependencies;
   const last = follower.rewinds.at(-1);
   const ageMs = last === undefined ? 0 : clock.nowMs() - last.atMs;
-  const isUncompared =
-    ageMs >= UNCOMPARED_MS.after && ageMs < UNCOMPARED_MS.until && lost?.isCompared !== true;
+  const comparingMs = Math.min(ageMs, lost?.comparingMs ?? ageMs);
+  const isUncompared = comparingMs >= UNCOMPARED_MS && lost?.isCompared !== true;
   // Without a rewind, an older charter only means that the endpoints lag.
   const epoch = last === undefined ? null : charters.lostEpoch;
   metrics.finalityLost.set({ kind: "result" }, lost?.count ?? 0);

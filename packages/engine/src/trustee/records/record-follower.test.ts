@@ -243,6 +243,64 @@ describe("a chain that contradicts the cursor", () => {
     expect(world.follower.rewinds).toHaveLength(1);
   });
 
+  test("a block that was seen replaced causes a rewind, though it can't be read again", async () => {
+    const world = setUp();
+    const { chain } = world;
+    await world.start();
+    chain.reorg(1);
+    chain.mine(100);
+    const { blockAt } = chain;
+    let reads = 0;
+    vi.spyOn(chain, "blockAt").mockImplementation(async (number) => {
+      if (number !== 3_000n || reads++ === 0) return await blockAt(number);
+      throw new ChainError("RPC_ERROR", "internal error", { retryable: true });
+    });
+    await world.pass(60);
+    expect(world.follower.rewinds).toHaveLength(1);
+  });
+
+  test("a block on which the endpoints disagree is not given up", async () => {
+    const world = setUp();
+    const { chain } = world;
+    await world.start();
+    chain.reorg(1);
+    chain.mine(100);
+    const { blockAt } = chain;
+    const cache = vi.spyOn(chain, "blockAt").mockImplementation(async (number) => {
+      if (number !== 3_000n) return await blockAt(number);
+      throw new ChainError("RPC_DISAGREE", "two hashes", { retryable: true });
+    });
+    await world.pass(600);
+    expect(world.index.coverage().throughBlock).toBe(3_000n);
+    expect(world.follower.problem).toMatch(/two hashes/);
+    cache.mockRestore();
+    await world.pass(60);
+    expect(world.follower.rewinds).toHaveLength(1);
+  });
+
+  test("a hole's logs are dropped if the chain changes while they are read", async () => {
+    let hasForked = false;
+    const world = setUp((read, _, to) => {
+      if (hasForked || to >= 3_000n) return read;
+      hasForked = true;
+      world.chain.reorg(1);
+      return { ...read, keys: [{ key: "0x01", value: 7n }] };
+    });
+    await world.start(60);
+    expect([world.index.get("0x01"), hasForked]).toEqual([undefined, true]);
+    expect(world.records.covers(3_000n)).toBe(true);
+  });
+
+  test("rewinds slow down although they are minutes apart, and the node restarts", async () => {
+    const world = setUp();
+    await world.start();
+    for (let flips = 0; flips < 12; flips++) {
+      world.chain.reorg(1);
+      await world.start(660);
+    }
+    expect(world.follower.rewinds).toHaveLength(8);
+  });
+
   test("endpoints that lag for a while cause no rewind", async () => {
     const world = setUp();
     const { chain } = world;

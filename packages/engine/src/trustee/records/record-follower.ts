@@ -1,6 +1,6 @@
 import { backoffMs } from "@quorate/core";
 import { type BlockRange, describeHoles, type Rewind } from "@quorate/core/internal";
-import type { BlockRef, Chain, FinalityMode, ReadOptions } from "@quorate/ports";
+import type { BlockRef, Chain, FinalityMode, Hex, ReadOptions } from "@quorate/ports";
 import { Job, type Running, runTogether } from "@quorate/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { FILLER_JOB, HoleFiller, type Obstacle } from "./hole-filler.ts";
@@ -23,6 +23,11 @@ export interface FollowerStatus {
   readonly final: BlockRef | null;
   /** The last times that the chain went back, oldest first. They survive a restart. */
   readonly rewinds: readonly Rewind[];
+  /**
+   * The hash of the oldest block that the follower can check. It changes when the follower has lost
+   * or given up its hashes, and may thus have missed a rollback. Null before the first final block.
+   */
+  readonly trailStart: Hex | null;
   /** Why no new records arrive, if the follower knows. */
   readonly problem: string | null;
   /** Whether one of these holes is still being filled, so that more records are about to arrive. */
@@ -31,6 +36,11 @@ export interface FollowerStatus {
   describeLacking(holes: readonly BlockRange[]): string | null;
   /** Call when a file may have a new hole, or has room again. */
   fillHoles(): void;
+  /**
+   * Call when the contract's state lacks a result that was final before this start of the trail.
+   * The follower then rewinds to the first block, unless it must still wait after its last rewind.
+   */
+  onMissedRollback(trailStart: Hex): Promise<void>;
 }
 
 interface Doubt {
@@ -61,10 +71,10 @@ const DOUBT_POLL_MS = 2_000;
  */
 const BELIEVE_MS = { replaced: 4_000, unreadable: 4_000, absent: 60_000 } as const;
 /**
- * Each rewind doubles those times, up to `max` ms, until no doubt has arisen for `calm` ms. So an
- * endpoint that keeps changing its hashes stalls the follower, and can't keep it rewinding.
+ * Each rewind within this many ms doubles those times, up to this maximum. So an endpoint that keeps
+ * changing its hashes stalls the follower, and can't keep it rewinding.
  */
-const REWIND_MS = { calm: 600_000, max: 86_400_000 } as const;
+const REWIND_MEMORY_MS = 86_400_000;
 /** A final block that is more than this many blocks after the anchor needs a check of the chain id. */
 const JUMP_BLOCKS = 1_000n;
 /** The follower is current if it was at the final block within this many ms. */
@@ -98,8 +108,6 @@ export class RecordFollower implements Running, FollowerStatus {
   #state: State = { kind: "starting" };
   /** When the cursor last reached the final block, by the monotonic clock. */
   #headAtMs = Number.NEGATIVE_INFINITY;
-  /** The rewinds since the last calm period, and the monotonic time of the last. */
-  #recentRewinds = { rewinds: 0, atMs: 0 };
   #lastStep: Promise<unknown> = Promise.resolve();
   #steps = 0;
 
@@ -139,6 +147,10 @@ export class RecordFollower implements Running, FollowerStatus {
     return this.#trail.rewinds;
   }
 
+  get trailStart(): Hex | null {
+    return this.#trail.start?.hash ?? null;
+  }
+
   get problem(): string | null {
     const failures = this.#deps.problems.ofTasks([JOB, FILLER_JOB]).map(({ text }) => text);
     const state = this.#state;
@@ -162,6 +174,18 @@ export class RecordFollower implements Running, FollowerStatus {
 
   fillHoles(): void {
     this.#filler.wake();
+  }
+
+  onMissedRollback(trailStart: Hex): Promise<void> {
+    return this.#inTurn(async () => {
+      const { final } = this;
+      const lastAtMs = this.rewinds.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
+      const mustWait = Math.abs(this.#deps.clock.nowMs() - lastAtMs) < this.#believeMs("replaced");
+      if (final === null || trailStart !== this.trailStart || mustWait) return;
+      this.#rewind(this.#trail.rewindTo(null, final.number));
+      this.#state = { kind: "starting" };
+      this.#job.wake();
+    });
   }
 
   /** Call when the contract has new records at this final block, so that they are read at once. */
@@ -243,7 +267,10 @@ export class RecordFollower implements Running, FollowerStatus {
     const isUnchanged = cursor === final.number && this.#trail.anchor?.hash === final.hash;
     const logs = await this.#readAfter(cursor, final.number, options);
     const doubt = isUnchanged ? null : await this.#findDoubt(final.number, options);
-    if (doubt !== null) return this.#beginDoubt(doubt);
+    if (doubt !== null) {
+      this.#state = doubt;
+      return;
+    }
 
     if (cursor <= final.number) this.#trail.extend(final);
     const isAtHead = logs !== null && logs.throughBlock >= final.number;
@@ -293,50 +320,49 @@ export class RecordFollower implements Running, FollowerStatus {
     return finding === "kept" ? null : { ...doubt, finding, block: anchor.number };
   }
 
-  #beginDoubt(doubt: Doubt): void {
-    const isCalm = doubt.sinceMs - this.#recentRewinds.atMs >= REWIND_MS.calm;
-    if (isCalm) this.#recentRewinds = { rewinds: 0, atMs: 0 };
-    this.#state = doubt;
+  #believeMs(finding: Doubt["finding"]): number {
+    const nowMs = this.#deps.clock.nowMs();
+    const recent = this.rewinds.filter(({ atMs }) => Math.abs(nowMs - atMs) < REWIND_MEMORY_MS);
+    return backoffMs(recent.length, BELIEVE_MS[finding], REWIND_MEMORY_MS);
   }
 
   async #recheck(before: Doubt, final: BlockRef, options: Options): Promise<void> {
     const how = { ...options, checksChainId: true };
     const doubt = await this.#findDoubt(final.number, how);
     if (doubt !== null) {
-      if (doubt.finding !== before.finding) {
+      // A failed read does not take back what the endpoints have shown.
+      const staysReplaced = before.finding === "replaced" && doubt.finding === "unreadable";
+      const finding = staysReplaced ? "replaced" : doubt.finding;
+      if (finding !== before.finding) {
         this.#state = doubt;
         return;
       }
-      const waitMs = backoffMs(
-        this.#recentRewinds.rewinds,
-        BELIEVE_MS[doubt.finding],
-        REWIND_MS.max,
-      );
-      if (doubt.sinceMs - before.sinceMs < waitMs) return;
-      if (doubt.finding === "unreadable") await this.#skipAnchor(doubt, final, options);
-      else this.#rewind(doubt, await this.#trail.planRewind(final.number, how));
+      if (doubt.sinceMs - before.sinceMs < this.#believeMs(finding)) return;
+      if (finding === "unreadable") await this.#giveUpTrail(doubt, final, options);
+      else this.#rewind(await this.#trail.planRewind(final.number, how));
     }
     this.#state = { kind: "catchingUp", final };
   }
 
-  async #skipAnchor(doubt: Doubt, final: BlockRef, options: Options): Promise<void> {
+  /** The new `trailStart` makes the feed compare its newest results with the contract's state. */
+  async #giveUpTrail(doubt: Doubt, final: BlockRef, options: Options): Promise<void> {
     await this.#checkJump(final, options);
-    this.#trail.extend(final);
+    this.#trail.restart(final);
     this.#deps.logger.warn(
       "the chain endpoints no longer serve the last block that the node read, so it can't check that block's hash",
       { block: String(doubt.block) },
     );
   }
 
-  #rewind(doubt: Doubt, rewind: Rewind): void {
-    const { sinks, clock, logger } = this.#deps;
+  #rewind(rewind: Rewind): void {
+    const { sinks, logger } = this.#deps;
+    const block = this.#trail.anchor?.number ?? this.#cursor;
     // The trail goes last. After a crash before it, the next process finds the same doubt.
     for (const sink of sinks()) sink.onRewind(rewind);
     this.#trail.rewind(rewind);
-    this.#recentRewinds = { rewinds: this.#recentRewinds.rewinds + 1, atMs: clock.monotonicMs() };
     logger.error(
       "a final block is no longer on the chain, so the node reads the contract's records again",
-      { block: String(doubt.block), afterBlock: String(rewind.sharedBlock ?? 0n) },
+      { block: String(block), afterBlock: String(rewind.sharedBlock ?? 0n) },
     );
   }
 

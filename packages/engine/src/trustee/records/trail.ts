@@ -30,6 +30,9 @@ const REFUSALS: readonly ChainError["code"][] = ["STATE_PRUNED", "RPC_ERROR", "R
 export const isRefusal = (error: unknown): boolean =>
   error instanceof ChainError && REFUSALS.includes(error.code);
 
+const isDisagreement = (error: unknown): boolean =>
+  error instanceof ChainError && error.code === "RPC_DISAGREE";
+
 /**
  * The hashes of final blocks that a node has seen. The newest is the *anchor*: while the chain has
  * it, the chain has every earlier block too. The older ones tell how far the chain has gone back.
@@ -46,6 +49,11 @@ export class Trail {
     return this.#cursor.trail.at(-1);
   }
 
+  /** The oldest block. The trail can't show a rollback that happened before the node read it. */
+  get start(): KnownBlock | undefined {
+    return this.#cursor.trail[0];
+  }
+
   get rewinds(): readonly Rewind[] {
     return this.#cursor.rewinds;
   }
@@ -60,12 +68,18 @@ export class Trail {
     this.#store({ ...this.#cursor, trail: thinned([...this.#cursor.trail, { number, hash }]) });
   }
 
+  /** Gives up all hashes, and begins again at a final block. */
+  restart({ number, hash }: BlockRef): void {
+    this.#store({ ...this.#cursor, trail: [{ number, hash }] });
+  }
+
+  /** It rejects if the endpoints disagree, because one of them may have seen a rollback. */
   async check(block: KnownBlock, final: bigint, options: ReadOptions): Promise<Finding> {
     const mayBePruned = final - block.number > UNPRUNED_BLOCKS;
     const found = await this.#deps.chain
       .blockAt(block.number, { ...options, agreed: true })
       .catch((error: unknown) => {
-        if (mayBePruned && isRefusal(error)) return null;
+        if (mayBePruned && isRefusal(error) && !isDisagreement(error)) return null;
         throw error;
       });
     if (found !== null) return found.hash === block.hash ? "kept" : "replaced";
@@ -76,10 +90,19 @@ export class Trail {
   async planRewind(final: bigint, options: ReadOptions): Promise<Rewind> {
     let sharedBlock: bigint | null = null;
     for (const block of this.#cursor.trail.toReversed()) {
-      if ((await this.check(block, final, options)) !== "kept") continue;
+      const finding = await this.check(block, final, options).catch((error: unknown) => {
+        if (isDisagreement(error)) return null;
+        throw error;
+      });
+      if (finding !== "kept") continue;
       sharedBlock = block.number;
       break;
     }
+    return this.rewindTo(sharedBlock, final);
+  }
+
+  /** Describes a rewind that happens now. It changes nothing. */
+  rewindTo(sharedBlock: bigint | null, final: bigint): Rewind {
     const nowMs = Math.floor(this.#deps.clock.nowMs());
     return { atMs: Math.max(nowMs, (this.rewinds.at(-1)?.atMs ?? 0) + 1), sharedBlock, final };
   }
