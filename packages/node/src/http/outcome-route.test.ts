@@ -717,6 +717,27 @@ test("a result that a rollback has moved to an unfinal block is lost with that b
   expect([world.follower.rewinds.length, world.feed.lost.get("a")]).toEqual([1, 7n]);
 });
 
+test.each([false, true])(
+  "coverage beyond the chain's end causes a rewind only with a lost result (%s)",
+  async (isLost) => {
+    const world = await setUpWithResult();
+    await world.stop();
+    const database = new DatabaseSync(world.path);
+    database.exec("UPDATE feed SET through_block = through_block | (1 << 30)");
+    database.close();
+    if (isLost) {
+      const { trail } = world.cursorFile.cursor();
+      world.cursorFile.setCursor({ trail: trail.slice(0, -1), rewinds: [] });
+      world.chain.reorg(1);
+    }
+    await world.start();
+    world.record("b");
+    await world.pass(120);
+    expect([world.follower.rewinds.length, world.feed.lost.count]).toEqual([+isLost, +isLost]);
+    expect(await world.names()).toEqual(isLost ? [] : ["result a", "result b"]);
+  },
+);
+
 test("a rollback that can't be compared is reported until the feed is rebuilt, and not after", async () => {
   const world = await setUpWithResult();
   await world.stop();

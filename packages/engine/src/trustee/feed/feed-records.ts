@@ -65,6 +65,8 @@ export class FeedRecords implements Running, RecordSink {
   /** The ranges that the follower has read and the file lacks, in the order of their arrival. */
   #spans: readonly RecordedSpan[] = [];
   #confirmed: readonly Confirmed[] = [];
+  /** The coverage that the file has yet to give up. The follower does not store each such step. */
+  #takenBack: readonly Rewind[] = [];
   /** When the follower last reached the final block, by the monotonic clock. */
   #atHeadMs: number | null = null;
   /** When it last read newer blocks, or else when this part began to run. Null before that. */
@@ -87,7 +89,8 @@ export class FeedRecords implements Running, RecordSink {
   get coverage(): Coverage | null {
     if (!this.#isRunning) return null;
     const stored = this.#deps.writer.coverage;
-    return this.#spans.reduce(cover, stored && this.#newRewinds().reduce(rewound, stored));
+    const rewinds = [...this.#newRewinds(), ...this.#takenBack];
+    return this.#spans.reduce(cover, stored && rewinds.reduce(rewound, stored));
   }
 
   get hasRoom(): boolean {
@@ -159,7 +162,8 @@ export class FeedRecords implements Running, RecordSink {
   }
 
   /** The job reads the rewind from the follower, which also keeps those that a closed feed missed. */
-  onRewind(): void {
+  onRewind(rewind: Rewind): void {
+    if (this.#isRunning) this.#takenBack = [...this.#takenBack, rewind];
     this.#spans = [];
     this.#confirmed = [];
     this.#atHeadMs = null;
@@ -216,9 +220,11 @@ export class FeedRecords implements Running, RecordSink {
       onRewound();
     }
     const spans = new Set(this.#spans);
+    const takenBack = this.#takenBack.length;
     const keys = this.#spans.flatMap((span) => span.keys);
     const { coverage } = this;
-    if (spans.size > 0 && coverage !== null) await this.#store(keys, coverage);
+    if (spans.size + takenBack > 0 && coverage !== null) await this.#store(keys, coverage);
+    this.#takenBack = this.#takenBack.slice(takenBack);
     this.#spans = this.#spans.filter((span) => !spans.has(span));
     follower.fillHoles();
     await this.#addConfirmed();

@@ -339,7 +339,7 @@ export class RecordFollower implements Running, FollowerStatus {
       }
       if (doubt.sinceMs - before.sinceMs < this.#believeMs(finding)) return;
       if (finding === "unreadable") await this.#giveUpTrail(doubt, final, options);
-      else this.#rewind(await this.#trail.planRewind(final.number, how));
+      else await this.#goBack(doubt, final, how);
     }
     this.#state = { kind: "catchingUp", final };
   }
@@ -351,6 +351,24 @@ export class RecordFollower implements Running, FollowerStatus {
     this.#deps.logger.warn(
       "the chain endpoints no longer serve the last block that the node read, so it can't check that block's hash",
       { block: String(doubt.block) },
+    );
+  }
+
+  /**
+   * Coverage beyond a kept anchor does not prove a rollback, because its file may be damaged. So it is
+   * only taken back, and the new `trailStart` lets the feed find out whether results are lost.
+   */
+  async #goBack(doubt: Doubt, final: BlockRef, options: ReadOptions): Promise<void> {
+    const { sinks, logger } = this.#deps;
+    const rewind = await this.#trail.planRewind(final.number, options);
+    const { anchor } = this.#trail;
+    const isAnchorKept = anchor !== undefined && anchor.number === rewind.sharedBlock;
+    if (!isAnchorKept || doubt.block === anchor.number) return this.#rewind(rewind);
+    for (const sink of sinks()) sink.onRewind(rewind);
+    this.#trail.restart(final);
+    logger.warn(
+      "a file of the node covers blocks that the chain does not have, so the node reads on from an earlier block",
+      { block: String(doubt.block), afterBlock: String(anchor.number) },
     );
   }
 
