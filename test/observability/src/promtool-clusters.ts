@@ -10,6 +10,7 @@ import { ROOT } from "./root.ts";
 
 /** The healthy cluster's values. A metric that is not listed here is 0. */
 const HEALTHY: Readonly<Record<string, number>> = {
+  api_tokens_usable: 1,
   backup_last_success_timestamp_seconds: 1e9,
   chain_endpoints: 3,
   chain_endpoints_up: 3,
