@@ -153,7 +153,7 @@ test("a command names the mistake in its configuration", async () => {
 });
 
 test.each([
-  ["", "is empty; remove it"],
+  ["", "is empty; it may be another program's"],
   ['{"phase": "rea', "is not valid JSON"],
   ["\0\0\0\0", "holds only zero bytes"],
   ['{"format": "quorate-dev-state/7"}', "has format version 7"],
