@@ -244,8 +244,8 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "rewinds-without-end",
       rule: "each rewind doubles the wait before the next",
       module: "engine/src/trustee/records/record-follower.ts",
-      text: "this.#recentRewinds.rewinds,",
-      instead: "0,",
+      text: "backoffMs(recent.length,",
+      instead: "backoffMs(0,",
       test: [CHAIN_TROUBLE, "a flapping fork causes few rewinds"],
     },
     {
