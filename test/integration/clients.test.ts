@@ -128,6 +128,9 @@ async function forgetIdInFeeds(txId: string) {
     for await (const path of glob(`${project}/.quorate/dev/*/cluster/${trustee}/**/*.feed`)) {
       using feed = new DatabaseSync(path);
       feed.prepare("UPDATE entry SET tx_id = NULL WHERE tx_id = ?").run(txId);
+      // Otherwise the change counts as damage. The node computes the checksums again.
+      feed.exec("DELETE FROM entry_checksum; DELETE FROM bucket");
+      feed.exec("UPDATE checksummed SET through = 0");
     }
     await dev("restart", trustee);
   }

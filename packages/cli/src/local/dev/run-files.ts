@@ -22,7 +22,7 @@ const OF_A_PROCESS = [
 const OWN_PATH = new RegExp(
   `^(?:${[
     String.raw`chain\.json`,
-    String.raw`servers/(?:etcd|postgres|(?:anvil|postgres)\.log)`,
+    String.raw`servers/(?:etcd|postgres|(?:anvil|postgres)\.log|anvil-\d+\.json)`,
     String.raw`cluster/(?:\.gitignore|charter\.json|${PROCESS}\.log)`,
     `cluster/${PROCESS}/(?:${OF_A_PROCESS.join("|")})`,
   ].join("|")})${COMPANION}$`,
