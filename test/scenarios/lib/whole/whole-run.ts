@@ -36,6 +36,8 @@ export interface WholePlan {
 /** Figures by their label. */
 export type WholeFigures = Record<string, number>;
 
+/** Results come in bursts, which sway a rate between two moments. This one covers the whole load. */
+export const OVERALL_RATE = "results a second from the first vote to the last record";
 export const IDLE_TO_POOL = "idle, ms to the chain's pool";
 /** While so many offered ids are not on the chain, a saturating load waits, and a fixed one is given up. */
 const BACKLOG_MAX = 6_000;
@@ -61,6 +63,7 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   const instruments = { cluster, meters, records, signal };
   const loadMs = (plan.warm + plan.seconds) * 1_000;
   const isSwamped = () => missing() > BACKLOG_MAX;
+  const beganMs = performance.now();
   const load =
     plan.rate === undefined
       ? surge.saturate(loadMs, isSwamped)
@@ -72,7 +75,9 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   const [{ fromMs, costs, timedOut }] = await Promise.all([measureAndDrain(), load]);
 
   const waits = waitsOf(instruments, surge, fromMs);
+  const lastRecordMs = records.seenMs.values().reduce((a, b) => Math.max(a, b));
   const figures: WholeFigures = {
+    [OVERALL_RATE]: (1_000 * (records.count - IDLE_IDS)) / (lastRecordMs - beganMs),
     ...costs,
     "under load, ms to a block: p50": quantile(waits, 0.5),
     "under load, ms to a block: p99": quantile(waits, 0.99),

@@ -3,7 +3,13 @@ import { type Part, rounded, table } from "../bench/part.ts";
 import { quantile } from "../load/quantile.ts";
 import { measureBareSender } from "./bare-sender.ts";
 import { RATE } from "./costs.ts";
-import { IDLE_TO_POOL, runWhole, type WholeFigures, type WholePlan } from "./whole-run.ts";
+import {
+  IDLE_TO_POOL,
+  OVERALL_RATE,
+  runWhole,
+  type WholeFigures,
+  type WholePlan,
+} from "./whole-run.ts";
 
 const DELAY_MS = 50;
 
@@ -51,7 +57,7 @@ export const whole: Part = {
       for (const [i, plan] of round % 2 === 0 ? turns.toReversed() : turns) {
         const name = `round ${round}, ${plan.order}, ${nameOf(plan)}`;
         const run = await runWhole(context, plan, `run-${round}-${i + 1}`);
-        context.say(`${name}: ${rounded(run.figures[RATE])} ${RATE}`);
+        context.say(`${name}: ${rounded(run.figures[OVERALL_RATE])} ${OVERALL_RATE}`);
         runs[i].push(run.figures);
         problems.push(...run.problems.map((problem) => `${name}: ${problem}`));
       }
@@ -78,7 +84,7 @@ export const whole: Part = {
       const [before, now] = rows.filter((row) => row.order === order);
       const times = (label: string) => rounded(now.medians[label] / before.medians[label]);
       return [
-        `Beside ${before.name}: ${times(RATE)} times the rate, and ${times(IDLE_TO_POOL)} times the idle way to the chain's pool.`,
+        `Beside ${before.name}: ${times(OVERALL_RATE)} times the overall rate, and ${times(IDLE_TO_POOL)} times the idle way to the chain's pool.`,
       ];
     };
     const bareSender = alone ? null : quantile(bareRates, 0.5);
