@@ -6,6 +6,8 @@ export {
   type RecentAborts,
 } from "./aborts/abort-words.ts";
 export { tokenRefusal } from "./client/plain-text.ts";
+export { retry } from "./client/retry.ts";
+export { isTransientRefusal, isTransientStatus } from "./client/transient.ts";
 export { DIAGNOSED_REMEDIES, remedyFor } from "./diagnoses.ts";
 export { diagnosed, withProblemsHeard } from "./problems.ts";
 export {

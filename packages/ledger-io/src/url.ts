@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorBody, oneLine } from "@quorate/api";
+import { errorBody, oneLine, RETRY_AFTER_SECONDS } from "@quorate/api";
+import { isTransientRefusal, isTransientStatus } from "@quorate/api/internal";
 import { ok, parseJson } from "@quorate/core";
 import { httpGet } from "@quorate/http/internal";
 import type { ServerTrust } from "@quorate/http/trust";
@@ -14,8 +15,6 @@ const TIMEOUT_MS = 20_000;
  * next source soon.
  */
 const IDLE_MS = 5_000;
-const BUSY = new Set<unknown>([429, 502, 503, 504]);
-const BUSY_MS = 1_000;
 /**
  * Maximum size of any file other than an entry bundle. A hash tile has 8 kB, and a trustee can pad
  * a checkpoint to 96 kB.
@@ -57,7 +56,13 @@ class LedgerPrivateError extends Error {
 export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
   const { origin, pathname } = new URL(url);
   const name = `${origin}${pathname.replace(/\/(checkpoint)?$/, "") || "/ledger"}`;
-  const read = async (path: string, signal: AbortSignal, tries = 4): Promise<Uint8Array | null> => {
+  let hasServedCheckpoint = false;
+  /** `isUp` says that the server has served its checkpoint just now. */
+  const read = async (
+    path: string,
+    signal: AbortSignal,
+    { tries = 4, isUp = false } = {},
+  ): Promise<Uint8Array | null> => {
     const authorization = authorizationFor(name, path, access);
     const response = await httpGet(`${name}/${path}`, {
       ...access.tls,
@@ -73,7 +78,7 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
       if (room < 0) throw new Error("the answer is too long");
       chunks.push(chunk);
     }
-    const { statusCode: status, headers } = response;
+    const { statusCode: status = 0, headers } = response;
     const refusal = status === 200 ? null : refusalIn(Buffer.concat(chunks));
     // The checkpoint needs no token, so a server asks for one only if it lacks that route.
     const lacksRoute = refusal?.code === "NOT_FOUND" || (status === 401 && path === "checkpoint");
@@ -85,10 +90,18 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
       throw new LedgerPrivateError(`${name} is private: ${why}${remedy}`);
     }
     // Object stores answer 403 for a missing file.
-    if (status === 404 || (status === 403 && tile !== undefined)) return null;
-    if (BUSY.has(status)) {
-      await sleep(BUSY_MS, undefined, { signal });
-      if (tries > 1) return await read(path, signal, tries - 1);
+    const isMissing = status === 404 || (status === 403 && tile !== undefined);
+    // A proxy may answer 404 while its server restarts. It then lacks the checkpoint too.
+    const mayBeOutage = status === 404 && refusal === null && hasServedCheckpoint && !isUp;
+    if (isMissing && !mayBeOutage) return null;
+    if (mayBeOutage && path !== "checkpoint") {
+      await read("checkpoint", signal);
+      return await read(path, signal, { tries, isUp: true });
+    }
+    const isTransient = refusal === null ? isTransientStatus(status) : isTransientRefusal(status);
+    if (isTransient || mayBeOutage) {
+      await sleep(1_000 * RETRY_AFTER_SECONDS, undefined, { signal });
+      if (tries > 1) return await read(path, signal, { tries: tries - 1 });
     }
     if (status !== 200) throw new Error(`HTTP ${status}${refusal ? `: ${refusal.message}` : ""}`);
     if (headers["content-type"]?.includes("html"))
@@ -97,6 +110,7 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
     // fault for a forged file.
     if (chunks.length === 0 || (headers["content-encoding"] ?? "identity") !== "identity")
       throw new Error("the answer is empty or compressed");
+    hasServedCheckpoint ||= path === "checkpoint";
     return Buffer.concat(chunks);
   };
   return {

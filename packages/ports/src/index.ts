@@ -76,6 +76,7 @@ export {
   withoutBrackets,
 } from "./servers/addresses.ts";
 export { proxyAdvice, proxyEnvOf } from "./servers/egress-proxy.ts";
+export { isTransientStatus } from "./servers/http-status.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
 export {
   allowsPlainText,

@@ -1,9 +1,10 @@
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createNodeClient } from "./node-client.ts";
+import { WINDOW } from "./vote-queue.ts";
 
 const PEER = `12D3KooW${"a".repeat(44)}`;
 
@@ -18,10 +19,11 @@ async function answering(status: number, body: string | object) {
 }
 
 test("a vote is sent as decimal text, and what the node says comes back", async () => {
-  const taken = { txId: "tx", nodeId: "n", value: "7", outcome: "RECORDED", status: "COLLECTING" };
-  const { client, asked } = await answering(200, taken);
-  expect(await client.vote("tx", "7")).toEqual(taken);
-  expect(asked).toEqual(['POST /v1/votes {"txId":"tx","value":"7"}']);
+  const taken = { txId: "tx", value: "7", outcome: "RECORDED", status: "COLLECTING" };
+  const results = [{ httpStatus: 200, ...taken }];
+  const { client, asked } = await answering(200, { nodeId: "n", results });
+  expect(await client.vote("tx", "7")).toEqual({ ...taken, nodeId: "n" });
+  expect(asked).toEqual(['POST /v1/votes/batch {"votes":[{"txId":"tx","value":"7"}]}']);
 });
 
 test("a refusal keeps the node's code, message and HTTP status, and a receipt that can be one", async () => {
@@ -49,13 +51,14 @@ test("a refusal keeps the node's code, message and HTTP status, and a receipt th
   }
 });
 
+const PENDING = { httpStatus: 202, outcome: "PENDING", status: null };
 const refusal = (code: string) => ({ error: { code, message: "" } });
 test.each([
   [503, "OVERLOADED", refusal("OVERLOADED")],
   [503, "STARTING", refusal("STARTING")],
   [429, "RATE_LIMITED", refusal("RATE_LIMITED")],
   [502, "NOT_A_NODE", "<html>"],
-  [202, "PENDING", { txId: "tx", nodeId: "n", value: "7", outcome: "PENDING", status: null }],
+  [200, "PENDING", { nodeId: "n", results: [{ ...PENDING, txId: "tx", value: "7" }] }],
 ])(
   "after %d %s a vote is sent again each second, until time or the caller ends it",
   async (status, code, body) => {
@@ -88,9 +91,9 @@ async function batching(resultOf, headers = {}) {
   return { client: createNodeClient({ url, token: undefined }), close, requests, flying };
 }
 const RECORDED = { outcome: "RECORDED", status: "COLLECTING" };
-const PARKED = { httpStatus: 202, outcome: "PENDING", status: null, parked: true };
+const PARKED = { ...PENDING, parked: true };
 
-test("votes that may park share four connections, and each gets its own answer", async () => {
+test("concurrent votes share four connections, and each gets its own answer", async () => {
   const { client, requests, flying } = await batching((vote) =>
     vote.txId.length > 128
       ? { httpStatus: 400, ...refusal("TX_ID_INVALID") }
@@ -99,9 +102,9 @@ test("votes that may park share four connections, and each gets its own answer",
   const ids = Array.from({ length: 1_536 }, (_, i) => `tx-${i}`);
   const stop = new AbortController();
   const [long, dropped, ...others] = await Promise.allSettled([
-    client.vote("x".repeat(70_000), "7", { park: true }),
-    client.vote("dropped", "7", { park: true, signal: stop.signal }),
-    ...ids.map((txId) => client.vote(txId, "7", { park: true })),
+    client.vote("x".repeat(70_000), "7"),
+    client.vote("dropped", "7", { signal: stop.signal }),
+    ...ids.map((txId) => client.vote(txId, "7")),
     Promise.resolve(stop.abort(new Error("enough"))),
   ]);
   expect([long.reason.code, dropped.reason.message]).toEqual(["TX_ID_INVALID", "enough"]);
@@ -115,10 +118,112 @@ test("votes that may park share four connections, and each gets its own answer",
   expect([requests[0].prefer, flying.most <= 4]).toEqual(["respond-async", true]);
 });
 
+const idsOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `tx-${i}`);
+
+/** A client whose requests go to a function, so that their order is the order of sending. */
+function scripted(answer: (txIds: string[]) => object[] | Response) {
+  const fetch = async (_url: string, { body }: RequestInit) => {
+    const txIds = JSON.parse(body as string).votes.map(({ txId }) => txId);
+    const results = answer(txIds);
+    if (results instanceof Response) return results;
+    const named = results.map((result, at) => ({ txId: txIds[at], value: "7", ...result }));
+    return Response.json({ nodeId: "n", results: named });
+  };
+  return createNodeClient({ url: "http://127.0.0.1", token: undefined, fetch });
+}
+const TAKEN = { httpStatus: 200, ...RECORDED };
+
+test("votes arrive in the order of the calls, also after an outage, and share a listener", async () => {
+  const arrived: string[] = [];
+  let requests = 0;
+  const client = scripted((txIds) => {
+    if (++requests <= 4) return new Response("<html>", { status: 521 });
+    arrived.push(...txIds);
+    return txIds.map(() => TAKEN);
+  });
+  const { signal } = new AbortController();
+  const ids = idsOf(3_000);
+  const voting = ids.map((txId) => client.vote(txId, "7", { signal }));
+  expect(getEventListeners(signal, "abort")).toHaveLength(1);
+  await Promise.all(voting);
+  expect(arrived).toEqual(ids);
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+test("no vote beyond the window is sent before an earlier one has ended", async () => {
+  const arrived = new Set<string>();
+  let arrivedAtFirstRecord = 0;
+  const client = scripted((txIds) =>
+    txIds.map((txId) => {
+      if (arrived.has(txId)) arrivedAtFirstRecord ||= arrived.size;
+      arrived.add(txId);
+      return arrivedAtFirstRecord > 0 ? TAKEN : PARKED;
+    }),
+  );
+  await Promise.all(idsOf(WINDOW + 300).map((txId) => client.vote(txId, "7")));
+  expect(arrivedAtFirstRecord).toBeLessThanOrEqual(WINDOW);
+  expect(arrived.size).toBe(WINDOW + 300);
+}, 60_000);
+
+test("a parked vote keeps its retryMs while the line moves, and a refused one does not", async () => {
+  const quota = { httpStatus: 503, ...refusal("QUOTA") };
+  const client = scripted((txIds) =>
+    txIds.map((txId, at) => (txId === "stuck" ? quota : at === 0 ? TAKEN : PARKED)),
+  );
+  const voting = [...idsOf(4), "stuck"].map((txId) => client.vote(txId, "7", { retryMs: 1_500 }));
+  const ends = (await Promise.allSettled(voting)).map(({ status }) => status);
+  expect(ends).toEqual([...Array(4).fill("fulfilled"), "rejected"]);
+}, 30_000);
+
+test("an outage ends all waiting votes, without a request for each batch", async () => {
+  let requests = 0;
+  const client = scripted(() => (requests++, new Response("", { status: 502 })));
+  const voting = idsOf(3_000).map((txId) => client.vote(txId, "7", { retryMs: 0 }));
+  const ends = (await Promise.allSettled(voting)).map(({ status }) => status);
+  expect([new Set(ends), requests]).toEqual([new Set(["rejected"]), 4]);
+});
+
+test("a request ends when all its votes are cancelled", async () => {
+  const stop = new AbortController();
+  let isClosed = false;
+  const { url } = await loopbackServer((_request, response) => {
+    response.on("close", () => (isClosed = true));
+    stop.abort(new Error("enough"));
+  });
+  const client = createNodeClient({ url, token: undefined });
+  await expect(client.vote("tx", "7", { signal: stop.signal })).rejects.toThrow("enough");
+  await expect.poll(() => isClosed, { timeout: 4_000 }).toBe(true);
+});
+
+test.each([
+  [408, "<html>", true, true],
+  [429, "<html>", true, true],
+  [500, "<html>", true, true],
+  [521, "<html>", true, true],
+  [524, '{"error":{"code":"GATEWAY"}}', true, true],
+  [404, "404 page not found", false, true],
+  [200, "<html>back soon", false, true],
+  [200, "{}", false, false],
+  [403, "<html>", false, false],
+  [404, '{"error":{"code":"NOT_FOUND"}}', false, false],
+  [500, '{"error":{"code":"INTERNAL"}}', false, false],
+])(
+  "%i %s is transient at a new URL: %s, and where a node has answered: %s",
+  async (status, body, atFirst, later) => {
+    const answer = () => new Response(body, { status });
+    const answers = [answer(), Response.json({ bans: [] }), answer()];
+    const fetch = async () => answers.shift()!;
+    const client = createNodeClient({ url: "http://127.0.0.1", token: undefined, fetch });
+    await expect(client.bans()).rejects.toMatchObject({ retryable: atFirst });
+    await client.bans();
+    await expect(client.bans()).rejects.toMatchObject({ retryable: later });
+  },
+);
+
 test("a parked vote waits for Retry-After, and each timeout says that it may still be cast", async () => {
   const mayBeCast = { message: expect.stringContaining("may still be cast") };
   const slow = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 9 });
-  await expect(slow.client.vote("tx", "7", { park: true, retryMs: 8_000 })).rejects.toMatchObject({
+  await expect(slow.client.vote("tx", "7", { retryMs: 8_000 })).rejects.toMatchObject({
     code: "PENDING",
     ...mayBeCast,
   });
@@ -128,7 +233,7 @@ test("a parked vote waits for Retry-After, and each timeout says that it may sti
     gone.close();
     if (error.code === "UNREACHABLE") throw error;
   };
-  await expect(gone.client.vote("tx", "7", { park: true, onRetry })).rejects.toMatchObject({
+  await expect(gone.client.vote("tx", "7", { onRetry })).rejects.toMatchObject({
     code: "UNREACHABLE",
     ...mayBeCast,
   });
@@ -138,7 +243,7 @@ test("an abort ends the wait for Retry-After", async () => {
   const { client } = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 30 });
   const stop = new AbortController();
   const onRetry = () => void setTimeout(() => stop.abort(new Error("enough")));
-  const voting = client.vote("tx", "7", { park: true, signal: stop.signal, onRetry });
+  const voting = client.vote("tx", "7", { signal: stop.signal, onRetry });
   const outcome = voting.catch((error) => error.message);
   await once(stop.signal, "abort");
   expect(await Promise.race([outcome, setImmediate("still waits")])).toBe("enough");

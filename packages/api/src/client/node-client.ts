@@ -1,16 +1,15 @@
 import { type Json, WAIT_MS_MAX } from "../fields.ts";
-import type { CastVote, FeedMessage, TransactionView } from "../node-answers.ts";
+import type { FeedMessage, TransactionView } from "../node-answers.ts";
 import { NODE_API } from "../node-api.ts";
 import type { fundsReport, watchReport } from "../observers/observed-guards.ts";
 import type { routesReport } from "../observers/observed-routes.ts";
 import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
 import type { OutcomeEntry } from "../outcomes.ts";
-import { RETRY_AFTER_SECONDS } from "../refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
-import { RETRY_MS, sleep } from "./retry.ts";
+import { type RetryOptions, retry, sleep } from "./retry.ts";
 import type { Answer } from "../route.ts";
 import type { BridgeExchange, DepositCheckRequest } from "../observers/tracked-deposits.ts";
-import { type Ballot, type BatchAnswer, VoteBatcher } from "./vote-batcher.ts";
+import { type Ballot, type BatchAnswer, VoteQueue } from "./vote-queue.ts";
 
 const { routes } = NODE_API;
 
@@ -60,18 +59,11 @@ interface WaitOptions extends CallOptions {
   readonly timeoutMs?: number;
 }
 
-interface RetryOptions extends CallOptions {
-  /** How long to retry a `retryable` error, in ms. Default 120,000. With 0 the first refusal is final. */
-  readonly retryMs?: number;
-  /** Called before each pause between retries. */
-  readonly onRetry?: (refusal: ApiError) => void;
-}
-
 interface ParkOptions {
   /**
    * Asks an overloaded node to queue the vote until it has capacity, instead of refusing it. The
-   * vote may then be cast after the call has given up. With this option, `vote` sends concurrent
-   * votes in batches.
+   * vote may then be cast after the call has given up. The default is true for `vote`, and false
+   * for `voteBatch`.
    */
   readonly park?: boolean | undefined;
 }
@@ -114,13 +106,16 @@ export function createNodeClient(access: ApiAccess) {
     const { answer, ...timing } = await server.askTimed(routes.voteBatch, call);
     return { ...answer, ...timing };
   };
-  const batcher = new VoteBatcher((votes) => voteBatch(votes, { park: true }));
+  const parking = new VoteQueue((votes, signal) => voteBatch(votes, { signal, park: true }));
+  const refusable = new VoteQueue((votes, signal) => voteBatch(votes, { signal }));
   return {
     url,
     token: access.token,
     /**
      * Casts the node's own vote, and retries until it is recorded or `retryMs` has passed.
-     * Idempotent for the same value.
+     * Idempotent for the same value. Any number of calls may run at once: their votes go out in the
+     * order of the calls, in batches, and as fast as the node takes them. A vote that waits for its
+     * turn uses up `retryMs` only while no other vote is recorded.
      * @example
      * ```ts
      * import { createNodeClient } from "quorate/client";
@@ -132,13 +127,9 @@ export function createNodeClient(access: ApiAccess) {
     vote: (
       txId: string,
       value: string,
-      options: RetryOptions & ParkOptions = {},
+      { park = true, ...options }: RetryOptions & ParkOptions = {},
     ): Promise<Answer<typeof routes.vote>> =>
-      options.park
-        ? voteParking(batcher, { txId, value }, options)
-        : retry(options, async () =>
-            recorded(await ask(routes.vote, { ...options, body: { txId, value } })),
-          ),
+      (park ? parking : refusable).cast({ txId, value }, options),
     /**
      * Casts up to 256 votes in one request, without retries. Each has its own result, in order.
      * @example
@@ -204,7 +195,7 @@ export function createNodeClient(access: ApiAccess) {
     async *events({ after, ...options }: EventOptions = {}): AsyncGenerator<FeedMessage, void> {
       for (; ; await sleep(100)) {
         const call = { ...options, query: { after }, waitMs: LISTEN_MS };
-        for await (const data of dataOf(await retry(options, () => open(routes.events, call)))) {
+        for await (const data of dataOf(await retry(() => open(routes.events, call), options))) {
           const message: FeedMessage = JSON.parse(data);
           after = message.position;
           if (message.type !== "hello" || !message.resumed) yield message;
@@ -317,68 +308,6 @@ async function* dataOf({ body }: Response): AsyncGenerator<string> {
     }
   } catch {
     // Ignore the error. If the problem persists, the next connection attempt reports it.
-  }
-}
-
-const MAY_BE_CAST = "may still be cast, so repeat it until it is recorded";
-
-/**
- * Returns the vote if it is recorded.
- * @throws ApiError PENDING otherwise
- */
-function recorded<Vote extends CastVote>(vote: Vote): Vote {
-  if (vote.outcome === "RECORDED") return vote;
-  const why = vote.parked
-    ? `the node is overloaded, and has parked the vote on ${vote.txId}. It ${MAY_BE_CAST}`
-    : `the vote on ${vote.txId} is signed, but it is not recorded yet; repeat it`;
-  throw new ApiError("PENDING", `${why}. If this continues, "quorate status" says why`, {
-    httpStatus: 202,
-  });
-}
-
-async function voteParking(batcher: VoteBatcher, ballot: Ballot, options: RetryOptions) {
-  let wasParked = false;
-  let retryAfterMs: number | undefined;
-  const attempt = async () => {
-    retryAfterMs = undefined;
-    const taken = await batcher.cast(ballot, options);
-    wasParked ||= taken.vote.parked === true;
-    if (taken.vote.parked) retryAfterMs = taken.retryAfterMs;
-    return recorded(taken.vote);
-  };
-  // The pause has no jitter, so that votes which were batched together are retried together.
-  const pauseMs = (): number => retryAfterMs ?? 1_000 * RETRY_AFTER_SECONDS;
-  return await retry(options, attempt, pauseMs).catch((cause: unknown) => {
-    const isOpen = cause instanceof ApiError && cause.retryable && cause.code !== "PENDING";
-    if (!wasParked || !isOpen) throw cause;
-    const message = `${cause.message}. The vote was parked earlier, and ${MAY_BE_CAST}`;
-    const { httpStatus, receipt } = cause;
-    throw new ApiError(cause.code, message, { httpStatus, receipt, cause });
-  });
-}
-
-/**
- * The pause between retries does not grow, because other trustees may start the id's deadline at
- * any time.
- */
-const jitteredPauseMs = (): number => 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
-
-async function retry<T>(
-  { retryMs = RETRY_MS, onRetry, signal }: RetryOptions,
-  call: () => Promise<T>,
-  nextPauseMs = jitteredPauseMs,
-) {
-  const untilMs = performance.now() + retryMs;
-  for (;;) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!(error instanceof ApiError && error.retryable)) throw error;
-      const pauseMs = nextPauseMs();
-      if (performance.now() + pauseMs > untilMs) throw error;
-      onRetry?.(error);
-      await sleep(pauseMs, signal);
-    }
   }
 }
 

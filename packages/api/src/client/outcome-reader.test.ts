@@ -103,7 +103,7 @@ test("a stalled feed yields all that it has, and then rejects with the node's re
 
 test("entries that still arrive do not hide a stall", async () => {
   const { client } = await answering(page(1, { problem: "no endpoint answers" }));
-  const reading = readInto([], client.outcomes({ retryMs: 600 }));
+  const reading = readInto([], client.outcomes({ retryMs: 1_600 }));
   await expect(reading).rejects.toMatchObject({ code: "FEED_STALLED" });
 });
 
@@ -125,26 +125,12 @@ test.each([
   expect(asked).toEqual(["c9"]);
 });
 
-test("a node without the feed is told apart from another server", async () => {
-  const names = { clusterId: "c", nodeId: "n", peerId: "p", charter: "f" };
-  const lists = { checks: [], trustees: [] };
-  const counts = { epoch: 1, threshold: 1, totalNodes: 1, openTransactions: 0, pendingVotes: 0 };
-  const status = {
-    ...names,
-    version: "0.5.0",
-    ready: true,
-    rules: { version: 1, policy: "strict-abort", settleMs: 1, deadlineMs: 1 },
-    faultBounds: { specified: 0, safety: 0, liveness: 0, warnings: [] },
-    ...lists,
-    ...counts,
-  };
-  const missing = refusal(404, "NOT_FOUND");
-  const old = await answering(missing, (_after, response) => response.end(JSON.stringify(status)));
-  await expect(old.client.outcomes().next()).rejects.toMatchObject({
-    code: "NO_OUTCOME_FEED",
-    message: expect.stringContaining("runs Quorate 0.5.0"),
-    retryable: false,
-  });
-  const other = await answering(missing);
+test("a reader outlasts a proxy's pages, but not a URL at which no node has answered", async () => {
+  const proxyPage = (status: number) => (_after, response) =>
+    response.writeHead(status).end("<html>");
+  const last = page(1, { caughtUp: true });
+  const { client } = await answering(proxyPage(521), page(1), proxyPage(404), last);
+  expect(await readInto([], client.outcomes({ follow: false }))).toEqual(["c1", "c2"]);
+  const other = await answering(proxyPage(404), last);
   await expect(other.client.outcomes().next()).rejects.toMatchObject({ code: "NOT_A_NODE" });
 });

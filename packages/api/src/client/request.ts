@@ -3,6 +3,7 @@ import { text } from "../fields.ts";
 import { type Receipt, receipt } from "../refusals.ts";
 import { type Answer, EVENT_STREAM, fits, type Route } from "../route.ts";
 import { tokenRefusal } from "./plain-text.ts";
+import { isTransientRefusal, isTransientStatus } from "./transient.ts";
 
 /** Where an API is, and the token for it. */
 export interface ApiAccess {
@@ -46,14 +47,15 @@ export class ApiError extends Error {
   constructor(
     code: string,
     message: string,
-    options: ErrorOptions & Partial<Pick<ApiError, "httpStatus" | "receipt">> = {},
+    options: ErrorOptions & Partial<Pick<ApiError, "httpStatus" | "receipt" | "retryable">> = {},
   ) {
     super(message, { cause: options.cause });
     this.code = code;
     this.httpStatus = options.httpStatus ?? null;
     this.receipt = options.receipt ?? null;
-    // 502 and 504 come from a proxy that can't reach its upstream server.
-    this.retryable = [null, 202, 429, 502, 503, 504].includes(this.httpStatus);
+    const status = this.httpStatus;
+    this.retryable =
+      options.retryable ?? (status === null || status === 202 || isTransientRefusal(status));
   }
 }
 
@@ -103,6 +105,12 @@ interface Server extends ApiAccess {
   readonly advice?: string | undefined;
 }
 
+/** A server, with what its client has learned about it. */
+interface Connection extends Server {
+  /** Whether Quorate has answered at the URL, which proves that the URL is right. */
+  hasAnswered: boolean;
+}
+
 type Parameter = string | number | readonly string[] | undefined;
 
 export interface Call extends CallOptions {
@@ -131,9 +139,10 @@ const RETRY_AFTER_MS_MAX = 30_000;
  */
 export function connect(given: Server) {
   refusePlainText(given);
-  const server = { ...given, url: new URL(given.url).href.replace(/\/+$/, "") };
+  const url = new URL(given.url).href.replace(/\/+$/, "");
+  const server: Connection = { ...given, url, hasAnswered: false };
   return {
-    url: server.url,
+    url,
     ask: async <R extends Route>(route: R, call?: Call) =>
       (await request(server, route, call)).answer as Answer<R>,
     /**
@@ -158,25 +167,37 @@ const refused = z.object({
 });
 
 /** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
-async function request<R extends Route>(server: Server, route: R, call: Call = {}) {
+async function request<R extends Route>(server: Connection, route: R, call: Call = {}) {
   const { kind, url } = server;
   const { response, body } = await exchange(server, pathOf(route, call), call);
   const httpStatus = response.status;
   const answer = isStream(response) ? body : parseJson(body);
-  if (response.ok && fits<R["answer"]>(route.answer, answer))
+  if (response.ok && fits<R["answer"]>(route.answer, answer)) {
+    server.hasAnswered = true;
     return { answer, text: body, response };
+  }
   if (!response.ok && fits(refused, answer) && answer.error.code !== "NOT_FOUND") {
+    server.hasAnswered = true;
     const { code, message = code, receipt: signed } = answer.error;
     throw new ApiError(code, message, {
       httpStatus,
       receipt: fits(receipt, signed) ? signed : null,
     });
   }
+  const code = `NOT_A_${kind.toUpperCase()}`;
+  // While its upstream server restarts, a proxy may also answer 404, or show a maintenance page.
+  const isPlaceholder = response.ok
+    ? answer === null
+    : httpStatus === 404 && !fits(refused, answer);
+  if (isTransientStatus(httpStatus) || (isPlaceholder && server.hasAnswered)) {
+    const message = `another server answers in place of the ${kind} at ${url} (HTTP ${httpStatus}). ${outageAdvice(httpStatus)}`;
+    throw new ApiError(code, message, { httpStatus, retryable: true });
+  }
   const cause = response.ok ? route.answer.safeParse(answer).error : undefined;
   const field = cause?.issues[0]?.path.join(".");
   const or = field ? `, or its field ${field} is not valid` : "";
   throw new ApiError(
-    `NOT_A_${kind.toUpperCase()}`,
+    code,
     `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version${or}${proxyAdvice(httpStatus, url)}`,
     { httpStatus, cause },
   );
@@ -193,9 +214,13 @@ function proxyAdvice(status: number, url: string): string {
     return ". A proxy in front of it must forward the header Authorization, and ask for no password of its own";
   if (status === 404 && new URL(url).pathname !== "/")
     return ". A proxy in front of it must remove its path prefix";
-  if (status === 502 || status === 503) return ". It may be a proxy that can't reach the process";
-  if (status === 504) return ". A proxy in front of it must wait more than 60 s for an answer";
   return "";
+}
+
+function outageAdvice(status: number): string {
+  return status === 504 || status === 524
+    ? "A proxy in front of it must wait more than 60 s for an answer"
+    : "It may be a proxy that can't reach the process";
 }
 
 async function exchange(server: Server, path: string, call: Call) {

@@ -1,5 +1,5 @@
 import type { ValueBits } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
+import { type AbortOptions, type Clock, isTransientStatus } from "@quorate/ports";
 
 import { blockByNumber, finalBlock, newestBlock } from "../client/chain-reads.ts";
 import { createRpcEndpoint, type RpcCall, RpcFailure, withOptions } from "../rpc/json-rpc.ts";
@@ -44,7 +44,8 @@ export async function lookAtChain(
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     const { kind, httpStatus } = error;
-    const isSilent = kind === "unreachable" && (httpStatus === null || httpStatus >= 429);
+    const isSilent =
+      kind === "unreachable" && (httpStatus === null || isTransientStatus(httpStatus));
     const message = `${label}: ${error.message}`;
     throw isSilent
       ? passing("RPC_UNREACHABLE", message, error)

@@ -6,7 +6,7 @@ import {
   type Signature,
   signingDigest,
 } from "@quorate/core";
-import { type Clock, type Logger, SignerError } from "@quorate/ports";
+import { type Clock, isTransientStatus, type Logger, SignerError } from "@quorate/ports";
 import { DeadlineError, withDeadline } from "../rpc/deadline.ts";
 import { httpPost } from "../rpc/http-post.ts";
 import { readBounded, RpcFailure } from "../rpc/json-rpc.ts";
@@ -54,7 +54,7 @@ export async function signMessageRemotely(
   );
   if (status !== 200)
     throw new SignerError(
-      status >= 500 ? "UNREACHABLE" : "REFUSED",
+      isTransientStatus(status) ? "UNREACHABLE" : "REFUSED",
       `signer ${label}: HTTP ${status} for POST /${ROUTE}/PUBLIC_KEY. It must serve that route of Web3Signer, and a proxy must let it through`,
     );
   const signature = signatureOf(text.trim());

@@ -126,6 +126,8 @@ it("asks for a submission by its id only, and tells unknown from unavailable", a
   expect(world.asked).toEqual([]);
   world.answer = says(404, '{"error":{"code":"TX_UNKNOWN"}}');
   expect(await submission("tx-1")).toEqual([404, "TX_UNKNOWN"]);
+  world.answer = says(404, "404 page not found");
+  expect(await submission("tx-1")).toEqual([503, "SUBMITTER_UNAVAILABLE"]);
   world.answer = says(500, "{}");
   expect(await submission("tx-1")).toEqual([503, "SUBMITTER_UNAVAILABLE"]);
 });

@@ -137,7 +137,7 @@ async function submission(
   const path = `/v1/submissions/${encodeURIComponent(name)}`;
   const answer = await ask(link, path, routes.submission.answer);
   if (answer.ok) return answer.body;
-  if (answer.httpStatus === 404) return refuse("NEVER_QUEUED", { txId: name });
+  if (answer.isUnknown) return refuse("NEVER_QUEUED", { txId: name });
   return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
 }
 
@@ -173,17 +173,10 @@ export async function evidenceInHistory(
   const answer = await ask(link, `/v1/evidence?${search.toString()}`, routes.evidence.answer);
   if (answer.ok) return answer.body;
   if (answer.httpStatus === 400) return refuse("QUERY_INVALID", { why: answer.problem });
-  const why =
-    answer.httpStatus === 404
-      ? "this version of the submitter can't list history: upgrade it"
-      : answer.problem;
-  return refuse("SUBMITTER_UNAVAILABLE", { why });
+  return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
 }
 
-/**
- * Fetches one missed-vote violation from the submitter's history. Null if it is not found, which is
- * always the case with a submitter older than release 0.3.0.
- */
+/** Fetches one missed-vote violation from the submitter's history. Null if it is not found. */
 export async function silenceInHistory(
   link: SubmitterLink,
   txId: TxId,
@@ -192,7 +185,7 @@ export async function silenceInHistory(
   const type = "SILENT_FAILURE";
   const path = `/v1/evidence/${encodeURIComponent(txId)}/${peerId}/${type}`;
   const answer = await ask(link, path, routes.evidenceOf.answer);
-  if (!answer.ok && answer.httpStatus === 404) return null;
+  if (!answer.ok && answer.isUnknown) return null;
   if (!answer.ok) return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
   // The evidence parser needs the keys in their original order, which PostgreSQL does not preserve.
   const keys = ["type", "nodeId", "openedAtMs", "deadlineAtMs", "voted"];
@@ -208,7 +201,13 @@ export async function silenceInHistory(
 
 type Answered<Body> =
   | { readonly ok: true; readonly body: Body }
-  | { readonly ok: false; readonly httpStatus: number | null; readonly problem: string };
+  | {
+      readonly ok: false;
+      readonly httpStatus: number | null;
+      readonly problem: string;
+      /** Whether the submitter itself says that it lacks the item. A proxy's 404 proves nothing. */
+      readonly isUnknown?: boolean;
+    };
 
 async function ask<Body>(
   link: SubmitterLink,
@@ -232,7 +231,9 @@ async function ask<Body>(
       httpStatus === 401 || httpStatus === 403
         ? `the submitter refuses this node (HTTP ${httpStatus}): it needs a token with the role read`
         : `the submitter answers HTTP ${httpStatus}${reasonIn(json)}`;
-    return { ok: false, httpStatus, problem };
+    const code: unknown = Object(json).error?.code;
+    const isUnknown = code === "TX_UNKNOWN" || code === "EVIDENCE_UNKNOWN";
+    return { ok: false, httpStatus, problem, isUnknown };
   } catch (error) {
     const problem =
       tlsProblemOf(error) ??

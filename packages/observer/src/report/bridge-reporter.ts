@@ -1,4 +1,4 @@
-import { ApiError, createNodeClient } from "@quorate/api";
+import { createNodeClient } from "@quorate/api";
 import type { BridgeExchange } from "@quorate/api/internal";
 import { type Environment, Health, messageOf } from "@quorate/deposits/internal";
 import type { Task } from "@quorate/runtime/internal";
@@ -12,8 +12,6 @@ import { answerQuery, bridgeIdOf, bridgeReportOf } from "./deposit-report.ts";
  */
 const RETRY_MS = 3_000;
 const PAUSE_MS = 10;
-/** How often to retry a node of release 0.4.0, which lacks this HTTP route, in ms. */
-const OLD_NODE_MS = 30_000;
 
 /**
  * Reports a route's deposits to the node, and answers the node's searches by long polling: the node
@@ -42,9 +40,8 @@ export function bridgeReporter(tracking: TrackerRunner, environment: Environment
         await exchange(signal);
       } catch (error) {
         signal.throwIfAborted();
-        const isOldNode = error instanceof ApiError && error.httpStatus === 404;
-        if (!isOldNode) health.report("report of the deposits", messageOf(error));
-        pauseMs = isOldNode ? OLD_NODE_MS : RETRY_MS;
+        health.report("report of the deposits", messageOf(error));
+        pauseMs = RETRY_MS;
       }
       await environment.clock.sleep(pauseMs, { signal });
     }

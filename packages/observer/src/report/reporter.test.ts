@@ -24,8 +24,9 @@ test("a change is sent at once and the same report every 10 s, whatever fails", 
   const sentWithin = async (ms) => (await environment.clock.advance(ms), world.sent.splice(0));
   expect(await sentWithin(5_000), "its token is missing").toEqual([]);
   writeFileSync(node.tokenFile, "qrt_vote_test", { mode: 0o600 });
-  world.failure = new ApiError("NOT_FOUND", "a node of 0.3.0", { httpStatus: 404 });
+  world.failure = new ApiError("NOT_A_NODE", "a proxy answers", { httpStatus: 404 });
   expect(await sentWithin(20_000)).toEqual(["calm", "calm"]);
+  expect(JSON.stringify(environment.logger)).toContain("a proxy answers");
   Object.assign(world, { report: "theft", failure: null });
   expect(await sentWithin(1_000)).toEqual(["theft"]);
   stop.abort();

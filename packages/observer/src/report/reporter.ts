@@ -1,4 +1,4 @@
-import { ApiError, createNodeClient } from "@quorate/api";
+import { createNodeClient } from "@quorate/api";
 import { type Environment, Health, messageOf } from "@quorate/deposits/internal";
 import type { Task } from "@quorate/runtime/internal";
 import { type ObserverSettings, readSecret } from "@quorate/settings";
@@ -45,8 +45,7 @@ export function reporter<Report>(
         await sendIfDue(signal);
       } catch (error) {
         signal.throwIfAborted();
-        const isOldNode = error instanceof ApiError && error.httpStatus === 404;
-        if (!isOldNode) health.report(`report of ${subject}`, messageOf(error));
+        health.report(`report of ${subject}`, messageOf(error));
       }
     }
   };

@@ -1,4 +1,4 @@
-import { ApiError, type NodeClient } from "@quorate/api";
+import type { NodeClient } from "@quorate/api";
 import type { Route } from "@quorate/chain-evm";
 import { AgreedChain } from "@quorate/chain-evm/internal";
 import {
@@ -188,7 +188,6 @@ async function attempt(reading: Promise<Reading>, signal: AbortSignal): Promise<
     return await reading;
   } catch (error) {
     signal.throwIfAborted();
-    const isOldNode = error instanceof ApiError && error.httpStatus === 404;
-    return { problem: isOldNode ? "that needs a node of 0.5.0 or later" : messageOf(error) };
+    return { problem: messageOf(error) };
   }
 }

@@ -623,9 +623,9 @@ describe("an adapter's installation", () => {
     await expect.poll(() => "adapterFaults" in world.reports.at(-1), WAIT).toBe(false);
   });
 
-  test("a node of 0.4.0 can't check it, and the observer says so", async () => {
+  test("a proxy's 404 leaves it unchecked, and the observer says so", async () => {
     const world = await observe(() => [404, {}]);
-    await expect.poll(world.problem, WAIT).toMatch(/not checked: .*node of 0.5.0/);
+    await expect.poll(world.problem, WAIT).toMatch(/not checked: .*HTTP 404/);
   });
 
   test("an allowed mismatch is not a fault", async () => {

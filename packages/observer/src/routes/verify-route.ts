@@ -56,8 +56,6 @@ export async function verifyRoute(
     return judge(route, status, await node.consumer(consumer, { signal }));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    if (error.httpStatus === 404)
-      return unlessMistyped(route, "unknown", "that needs a node of 0.3.0 or later");
     return { ...unlessMistyped(route, "unknown", error.message), isOutage: true };
   }
 }

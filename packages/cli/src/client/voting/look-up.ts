@@ -1,12 +1,11 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   ApiError,
   type NodeClient,
   type NodeStatus,
   parseArchivedOutcome,
-  RETRY_AFTER_SECONDS,
   type TransactionView,
 } from "@quorate/api";
+import { retry } from "@quorate/api/internal";
 
 /**
  * What a node still reports about an archived id. The value is null if the id was aborted, or was
@@ -28,16 +27,11 @@ export async function readPatiently<T>(
   read: () => Promise<T>,
   timeoutMs = BUSY_MS_DEFAULT,
 ): Promise<T> {
-  const deadlineMs = performance.now() + timeoutMs;
-  for (;;) {
-    try {
-      return await read();
-    } catch (error) {
-      const isBusy = error instanceof ApiError && error.retryable && error.code !== "UNREACHABLE";
-      if (!isBusy || performance.now() >= deadlineMs) throw error;
-      await sleep(RETRY_AFTER_SECONDS * 1_000);
-    }
-  }
+  const onRetry = (error: ApiError): void => {
+    // A mistyped URL should fail at once.
+    if (error.code === "UNREACHABLE") throw error;
+  };
+  return await retry(read, { retryMs: timeoutMs, onRetry });
 }
 
 /** What the node knows of an id, however old. Null if no trustee has voted on it. */

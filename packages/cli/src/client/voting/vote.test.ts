@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { json } from "node:stream/consumers";
+import { createNodeClient } from "@quorate/api";
 import { expect, it } from "vitest";
 import {
   failure,
@@ -9,21 +10,42 @@ import {
   serve,
   useScratch,
 } from "../../testing/fixtures.ts";
+import { follow } from "./vote.ts";
 
 const scratch = useScratch();
 
-it("a vote is retried while the node is overloaded, and the command says so", async () => {
-  const taken = { txId: "tx", nodeId: "n", value: "7", outcome: "RECORDED", status: "COLLECTING" };
+it.each([
+  [503, '{"error":{"code":"OVERLOADED"}}', "OVERLOADED"],
+  [521, "<html>", "NOT_A_NODE"],
+])("a vote is retried after %i %s, and the command says so", async (status, body, code) => {
+  const taken = { httpStatus: 200, txId: "tx", value: "7", outcome: "RECORDED", status: null };
   let asked = 0;
-  const url = await serve((_request, response) => {
-    if (asked++ > 0) response.end(JSON.stringify(taken));
-    else response.writeHead(503).end('{"error":{"code":"OVERLOADED"}}');
+  const url = await serve(({ headers }, response) => {
+    const results = headers.prefer === undefined ? [taken] : [];
+    if (asked++ > 0) response.end(JSON.stringify({ nodeId: "n", results }));
+    else response.writeHead(status).end(body);
   });
   expect(await quorate("vote", "tx", "7", "--yes", "--node", url)).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("RECORDED"),
-    stderr: expect.stringContaining("OVERLOADED; retrying for up to 120 s"),
+    stderr: expect.stringContaining(`${code}; retrying for up to 120 s`),
   });
+});
+
+it("following an id outlasts a proxy's error page, and ends at a permanent refusal", async () => {
+  const answers: [number, string][] = [
+    [524, "<html>"],
+    [404, '{"error":{"code":"TX_UNKNOWN"}}'],
+    [404, "404 page not found"],
+    [401, '{"error":{"code":"TOKEN_UNKNOWN"}}'],
+  ];
+  const url = await serve((_request, response) => {
+    const [status, body] = answers.shift()!;
+    response.writeHead(status).end(body);
+  });
+  const client = createNodeClient({ url, token: undefined });
+  const following = follow(client, "tx", { timeoutMs: 60_000, onStatus: () => {} });
+  await expect(following).rejects.toMatchObject({ code: "TOKEN_UNKNOWN" });
 });
 
 it("with --park, a timeout says that the vote may still be cast", async () => {

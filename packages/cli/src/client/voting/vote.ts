@@ -1,4 +1,5 @@
 import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
+import { retry } from "@quorate/api/internal";
 import {
   fitsValueBits,
   formatValue,
@@ -222,13 +223,12 @@ async function castAndFollow(
 async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, out: Output) {
   let retries = 0;
   const onRetry = (error: ApiError): void => {
-    // Do not retry an unreachable node, so that a mistyped URL fails at once. The exception is a
-    // retry with `--park`, where the node has answered before.
-    if (error.code === "UNREACHABLE" && !(park && retries > 0)) throw error;
+    // A mistyped URL should fail at once. After an earlier answer, the node may be restarting.
+    if (error.code === "UNREACHABLE" && retries === 0) throw error;
     if (retries++ === 0) out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
   };
-  const retry = { retryMs: timeout * 1_000, onRetry, park };
-  const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
+  const options = { retryMs: timeout * 1_000, onRetry, park: park === true };
+  const receipt = await client.vote(txId, value, options).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
     const what =
@@ -279,6 +279,10 @@ export async function follow(
   let seen: TxStatus | null = null;
   let note = "";
   let isSlow = false;
+  const onRetry = (error: ApiError): void => {
+    // A mistyped URL should fail at once.
+    if (error.code === "UNREACHABLE" && seen === null) throw error;
+  };
   for (;;) {
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0)
@@ -286,11 +290,14 @@ export async function follow(
         `${txId} has not ended after ${options.timeoutMs / 1_000} s: it is ${seen ?? "unknown"} at ${client.url}${note}`,
       );
     const other = TX_STATUSES.filter((status) => status !== seen);
-    const tx = await client.transaction(txId, {
-      until: other,
-      timeoutMs: Math.min(leftMs, LONG_POLL_MS),
-      signal: options.signal,
-    });
+    const { signal } = options;
+    const poll = () =>
+      client.transaction(txId, {
+        until: other,
+        timeoutMs: Math.min(Math.max(1, deadlineMs - performance.now()), LONG_POLL_MS),
+        signal,
+      });
+    const tx = await retry(poll, { retryMs: leftMs, onRetry, signal });
     note = tx === null ? "" : loneNote(tx);
     if (!isSlow && seen === "SUBMITTED" && tx?.status === seen) {
       isSlow = true;
