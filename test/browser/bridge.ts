@@ -2,7 +2,6 @@
 import { strict as assert } from "node:assert";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { createNodeClient } from "@quorate/api";
 import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { startAnvil } from "@quorate/devkit";
@@ -61,15 +60,6 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   for (const deposit of paid) await rowOf(deposit).getByText("Paid").waitFor();
   await bridge("dollars").getByText("480,429.5 USDC").waitFor();
   await untilWatched();
-  // On a busy machine a slow vote looks like a wrong clock, until the next vote.
-  const clockWarnings = page.locator("#attention").getByText("ClockSkew");
-  for (let round = 0; (await clockWarnings.count()) > 0 && round < 10; round++) {
-    for (const node of cluster.nodes) await createNodeClient(node).vote(`clock-${round}`, "1");
-    await clockWarnings
-      .first()
-      .waitFor({ state: "detached", timeout: 8_000 })
-      .catch(() => {});
-  }
   await verdict("good", /Everything is working.*No deposit is waiting/);
   await inspectState("healthy", ALL_VIEWS);
 

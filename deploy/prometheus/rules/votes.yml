@@ -116,7 +116,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The clock of {{ $labels.node }} is off"
-          description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later. Check the time service on both machines."
+          description: "The clock of {{ $labels.node }} differs by {{ $value | printf \"%.1f\" }} s from that of another node. Beyond 30 s its gossip is refused, and its votes count later. Check the time service on both machines."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ClockSkew"
       - alert: UnexplainedRecord
         expr: records_unexplained > 0

@@ -107,7 +107,9 @@ const trustee = z.object({
   clockOffsetMs: z
     .number()
     .nullable()
-    .describe("This node's clock minus the time in the trustee's last vote, delays included."),
+    .describe(
+      "This node's clock minus the trustee's, measured by a round trip. Null while it is not known.",
+    ),
   lastVoteAt: time.nullable(),
 });
 export type TrusteeView = Json<typeof trustee>;

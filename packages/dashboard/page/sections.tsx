@@ -45,12 +45,9 @@ export function Trustees({ state }: { state: State }) {
   );
 }
 
-/**
- * Shows a trustee's clock offset. The measurement includes network and batching delays, so a small
- * lag does not indicate a wrong clock.
- */
+/** Shows a trustee's clock offset, which is exact to half of a round trip. */
 function ClockOffset({ offsetMs }: { offsetMs: number | null }) {
-  if (offsetMs === null) return <span class="note">not heard yet</span>;
+  if (offsetMs === null) return <span class="note">not known</span>;
   const seconds = `${Math.abs(offsetMs / 1_000).toFixed(2)} s`;
   const text = Math.abs(offsetMs) < 10 ? "same" : `${seconds} ${offsetMs < 0 ? "ahead" : "behind"}`;
   return Math.abs(offsetMs ?? 0) > 2_000 ? <Badge tone="warn">{text}</Badge> : <span>{text}</span>;

@@ -33,6 +33,7 @@ import {
   SHARES,
   voteTopic,
 } from "./options.ts";
+import { PeerClocks } from "./peer-clocks.ts";
 import { Connector } from "./peers/connector.ts";
 import { parseAddresses } from "./peers/dial.ts";
 import { FrontDoor } from "./peers/front-door.ts";
@@ -80,6 +81,7 @@ export class Libp2pGossip implements Gossip {
   readonly #logger: Logger;
   readonly #metrics: ReturnType<typeof createGossipMetrics> | undefined;
   readonly #connector: Connector;
+  readonly #clocks: PeerClocks;
   readonly #door: FrontDoor;
   readonly #reader: RpcReader;
   readonly #forwarded: WorkBudget;
@@ -116,6 +118,7 @@ export class Libp2pGossip implements Gossip {
       // This size limit fits 32 watch reports, once the full text of announced calls is removed.
       bytesMax: 64 * 1_024,
     });
+    this.#clocks = new PeerClocks(`/quorate/${options.clusterId}/clock/1`, deps.clock);
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
     this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
     this.#metrics =
@@ -218,7 +221,10 @@ export class Libp2pGossip implements Gossip {
       const peerId = toPeerId(remotePeer);
       if (peerId === null || connection.status !== "open") return [];
       const address = remoteAddr.toString();
-      return [{ peerId, address, direction, openedAtMs: timeline.open, roundTripMs }];
+      const clockOffsetMs = this.#clocks.offsetMs(connection);
+      return [
+        { peerId, address, direction, openedAtMs: timeline.open, roundTripMs, clockOffsetMs },
+      ];
     });
     return {
       // Computed lazily, because it enumerates the machine's network interfaces and `/ready` does
@@ -263,6 +269,7 @@ export class Libp2pGossip implements Gossip {
     await this.link.attach(node);
     await this.notices.attach(node);
     await this.watchNotices.attach(node);
+    await this.#clocks.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);
     this.#connector.start(node);
@@ -339,6 +346,7 @@ export class Libp2pGossip implements Gossip {
     let heartbeats = 0;
     router.addEventListener("gossipsub:heartbeat", () => {
       if (heartbeats++ % GOSSIP_LIMITS.ping.everyHeartbeats === 0) pingAll(node);
+      this.#clocks.compareDue(node);
       this.#changes.emit("change");
       reopenStreams();
     });

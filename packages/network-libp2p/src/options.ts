@@ -100,6 +100,18 @@ export const GOSSIP_LIMITS = {
    * may wait for a 3 s timeout at each address before it replies.
    */
   dialBack: { firstMs: 3_000, everyMs: 15_000, answerMs: 30_000, restMs: 1_000, peersAskedMax: 3 },
+  /** The comparison of clocks. @see peer-clocks.ts */
+  clocks: {
+    /** The interval while two clocks agree. Each request opens a stream, and idle nodes pay too. */
+    everyMs: 120_000,
+    /** The interval while they differ or are unknown, so that a correction shows soon. */
+    retryMs: 15_000,
+    /** The largest offset at which clocks agree. */
+    closeMs: 1_000,
+    /** A slower answer is dropped. This keeps the error at half of ClockSkew's two seconds. */
+    roundTripMsMax: 2_000,
+    answerMs: 5_000,
+  },
   /** A stream's flow-control window. It allows 10 MB a second at a round trip of 100 ms. */
   windowBytes: 1_024 * 1_024,
   /**

@@ -76,6 +76,11 @@ export interface PeerConnection {
   readonly openedAtMs: number;
   /** The round-trip time of the last ping, in ms. Null or absent until a ping was measured. */
   readonly roundTripMs?: number | null;
+  /**
+   * This node's clock minus the peer's, in ms, measured by a round trip and exact to a second. Null
+   * or absent while it is not known.
+   */
+  readonly clockOffsetMs?: number | null;
 }
 
 export interface GossipStatus {

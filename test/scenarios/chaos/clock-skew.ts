@@ -9,7 +9,7 @@ const TOLERATED_MS = 5_000;
 const REFUSED_MS = 60_000;
 const LATE_MS = 3_000;
 const SLOW_TRANSACTIONS = 6;
-const CLOCK_MARGIN_MS = 3_000;
+const CLOCK_MARGIN_MS = 1_100;
 const PRELOAD = join(import.meta.dirname, "..", "lib", "cluster", "preload-clock.ts");
 
 const skewedBy = (offsetMs: number) =>
@@ -91,7 +91,6 @@ async function slowTransactions(scene: Scene, name: string): Promise<void> {
 /** A node with the right time shows how far off the others are. */
 async function clocksReported(scene: Scene, offMs: number): Promise<void> {
   const [observer] = scene.honest;
-  // It is told by the last vote that was heard, and a busy machine hears votes late.
   for (const [node, expectedMs] of [
     ["trustee-4", -offMs],
     ["trustee-5", offMs],

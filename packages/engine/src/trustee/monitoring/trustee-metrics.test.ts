@@ -130,8 +130,13 @@ test("a ban is shown until the trustee leaves the charter", () => {
   expect(series("trustee_banned")).toEqual([0, 0, 0]);
 });
 
-test("a clock that is ahead is shown as negative", () => {
-  board.heard(nodeId(1), 5_000, 3_000);
-  expect(series("trustee_clock_offset_seconds")[1]).toBe(-2);
+test("a clock's offset is that of a connection which knows it, and ends with the connection", () => {
+  const to = (clockOffsetMs) => ({ peerId: nodeAt(CLUSTER, 1).peerId, address: "", clockOffsetMs });
+  const connections = [to(-2_000), to(null)];
+  board.refresh(CLUSTER.set, view, { connections, self: nodeAt(CLUSTER, 0).peerId }, []);
+  expect(series("trustee_clock_offset_seconds")).toEqual([null, -2, null]);
   expect(board.clockOffsetMs(nodeId(1))).toBe(-2_000);
+  refresh();
+  expect(series("trustee_clock_offset_seconds")).toEqual([null, Number.NaN, null]);
+  expect(board.clockOffsetMs(nodeId(1))).toBeNull();
 });

@@ -53,7 +53,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
     }),
     clockOffset: factory.gauge({
       name: "trustee_clock_offset_seconds",
-      help: "This node's clock minus the time in the trustee's last vote, network and batching included: negative when the other clock is ahead.",
+      help: "This node's clock minus the trustee's, measured by a round trip: negative when the other clock is ahead. Absent or NaN while it is not known.",
       labels,
     }),
     threshold: factory.gauge({
@@ -123,20 +123,7 @@ export class TrusteeBoard {
     this.#metrics.parked.set({}, votes);
   }
 
-  /**
-   * Updates the clock offset from a vote that its trustee published itself. Both times are ms since
-   * the Unix epoch.
-   */
-  heard(nodeId: NodeId, issuedAtMs: number, nowMs: number): void {
-    if (!this.#known.has(nodeId)) return;
-    this.#offsetsMs.set(nodeId, nowMs - issuedAtMs);
-    this.#metrics.clockOffset.set({ node: nodeId }, (nowMs - issuedAtMs) / MS_PER_SECOND);
-  }
-
-  /**
-   * This node's clock minus the time in the trustee's last vote, in ms. Null until a vote was
-   * received.
-   */
+  /** This node's clock minus the trustee's, in ms. Null while it is not known. */
   clockOffsetMs(nodeId: NodeId): number | null {
     return this.#offsetsMs.get(nodeId) ?? null;
   }
@@ -168,6 +155,10 @@ export class TrusteeBoard {
       if (roundTripMs !== null)
         metrics.roundTrip.set({ node: nodeId }, roundTripMs / MS_PER_SECOND);
     }
+    const compared = status.connections.filter(
+      ({ clockOffsetMs = null }) => clockOffsetMs !== null,
+    );
+    const offsetsMs = new Map(compared.map((c) => [c.peerId, c.clockOffsetMs]));
     for (const node of this.#known) {
       // Report no absence for a removed or banned trustee. It can't vote, so its alert would never
       // clear.
@@ -177,6 +168,7 @@ export class TrusteeBoard {
       const isRelayed = peerId !== undefined && open.has(peerId) && !directPeers.has(peerId);
       metrics.relayed.set({ node }, isRelayed ? 1 : 0);
       metrics.absentSince.set({ node }, (sinceMs ?? 0) / MS_PER_SECOND);
+      this.#noteClock(node, (peerId && offsetsMs.get(peerId)) ?? null);
     }
     metrics.threshold.set({}, set.threshold);
     metrics.trustees.set({}, set.trustees.length);
@@ -190,6 +182,16 @@ export class TrusteeBoard {
     // Skip this check, or one failing etcd member would alert on every node. It has its own alert.
     const own = checks.filter(({ name }) => name !== "etcd members");
     for (const { name, ok } of own) metrics.check.set({ check: name }, ok ? 1 : 0);
+  }
+
+  /** An offset is withdrawn once it is unknown, or a trustee that has left would alert for ever. */
+  #noteClock(node: NodeId, offsetMs: number | null): void {
+    if (offsetMs !== null) {
+      this.#offsetsMs.set(node, offsetMs);
+      this.#metrics.clockOffset.set({ node }, offsetMs / MS_PER_SECOND);
+    } else if (this.#offsetsMs.delete(node)) {
+      this.#metrics.clockOffset.set({ node }, Number.NaN);
+    }
   }
 
   /** Initializes a trustee's counters at 0, so that its first vote shows as an increase. */

@@ -44,7 +44,6 @@ class Door {
   readonly offered: VerifiedVote[] = [];
   readonly blamed: StandaloneViolation[] = [];
   readonly verify = vi.fn(CLUSTER.verify);
-  readonly onHeard = vi.fn();
   full = false;
   readonly receipts: Refusal[] = [];
   readonly held: VerifiedVote[] = [];
@@ -74,7 +73,6 @@ class Door {
     verify: this.verify,
     metrics: nodeMetrics(this.metrics),
     offer: this.#offer,
-    onHeard: this.onHeard,
     onBadSignature: (entry) => void this.blamed.push(entry),
   });
 
@@ -301,13 +299,6 @@ describe("what is refused, and at what cost", () => {
     // Still its trustee's word: it may be one half of a double vote.
     expect(door.held.map((v) => v.vote.txId)).toEqual(["c", "d"]);
     expect(door.blamed).toEqual([]);
-  });
-
-  test("a stale frame tells of its trustee's clock only when it comes from there", () => {
-    const stale = (id: string) => door.frame(0, id, 7, CLUSTER, -2 * LIMITS.clockSkewRejectedMs);
-    door.hear(0, stale("replayed"), 4);
-    door.hear(0, stale("own"), 0);
-    expect(door.onHeard.mock.calls.map(([{ vote }]) => vote.txId)).toEqual(["own"]);
   });
 
   test("stale votes cost only so many signatures, and then none", () => {

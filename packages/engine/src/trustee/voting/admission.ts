@@ -13,7 +13,6 @@ import {
   publicKeyOf,
   readFrame,
   type RefusalReason,
-  type SignedVote,
   toBase64,
   type TxId,
   unwrap,
@@ -64,11 +63,6 @@ export interface AdmissionDependencies
    * minority vote). Two that conflict still prove a double vote.
    */
   readonly onRefusedVote: (vote: VerifiedVote) => void;
-  /**
-   * Called with one vote from each verified gossip message that a trustee published itself, to
-   * estimate that trustee's clock offset.
-   */
-  readonly onHeard?: ((vote: SignedVote) => void) | undefined;
   /** Called once for each gossip message from which a vote was offered to the queue. */
   readonly onOffered?: ((nodeId: NodeId) => void) | undefined;
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
@@ -224,11 +218,6 @@ export class Admission {
       this.#blameAuthor(message, named);
       return refuse("REJECT", "bad_signature");
     }
-    // Sample a trustee's clock only from its own messages. A stale frame may be a replay, so it
-    // must come directly from the trustee.
-    const newest = opened.votes.at(-1);
-    const speaker = stale ? message.forwarder : message.author;
-    if (newest !== undefined && speaker === trustee.peerId) this.#deps.onHeard?.(newest);
     if (banned !== undefined || stale) {
       for (const vote of verified.value) this.#deps.onRefusedVote(vote);
       return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
