@@ -292,7 +292,7 @@ export const STORED: readonly StoredFormat[] = [
     mark: after("quorate-cluster/"),
     reader: "cluster.json",
     declaredAs: ["quorate-cluster/1", "quorate-cluster/2"],
-    note: "It stays 1 without a CA of the submitter. The version also covers the content of its boxes",
+    note: "The version also covers the content of its boxes",
     write: writeClusterFile,
   },
   {

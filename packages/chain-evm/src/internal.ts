@@ -22,7 +22,7 @@ export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
 export { readData } from "./rpc/rpc-shapes.ts";
 export { KeyError } from "./signer/local-signer.ts";
-export { readRemoteOptions, type SignerSource } from "./signer/open-signer.ts";
+export { readLocalKey, readRemoteOptions, type SignerSource } from "./signer/open-signer.ts";
 export { signMessageRemotely } from "./signer/remote-message-signer.ts";
 export { idleIntervalMs, type PollSettings } from "./heads/block-time.ts";
 export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";

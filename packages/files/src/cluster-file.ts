@@ -31,14 +31,14 @@ import {
 import { parseMailedJson } from "./json.ts";
 import { CHARTER } from "./layouts.ts";
 import { FILE_BYTES_MAX } from "./limits.ts";
-import { asIs, hex, ordered } from "./normalise.ts";
+import { asIs, hex, ordered, time } from "./normalise.ts";
 import { readText } from "./read-file.ts";
 
 /**
- * Version 2 adds the submitter's CA. A file without one stays version 1, so that it keeps the
- * fingerprint that the trustees were told.
+ * Version 2 adds the date and the submitter's CA. A file of version 1 is copied as version 1, so
+ * that it keeps the fingerprint that the trustees were told.
  */
-const FORMAT = { withoutCa: "quorate-cluster/1", withCa: "quorate-cluster/2" } as const;
+const FORMAT = { undated: "quorate-cluster/1", dated: "quorate-cluster/2" } as const;
 const VERSION = 2;
 /** Far above any real number of etcd members, CAs or submitters. */
 const ENTRIES_MAX = 256;
@@ -48,6 +48,8 @@ const ENTRIES_MAX = 256;
  * and chain endpoints. The file is public.
  */
 export interface ClusterFile {
+  /** When this content was first written, which orders a cluster's files. Null in version 1. */
+  readonly issuedAt: Date | null;
   /** The cluster's first charter. It names the chain. */
   readonly charter: Charter;
   readonly chain: ClusterChain;
@@ -108,11 +110,12 @@ export const formatClusterFile = (file: ClusterFile): string =>
 export const clusterFingerprint = (file: ClusterFile): Bytes32 =>
   unwrap(parseBytes32(`0x${bytesToHex(sha256(utf8(JSON.stringify(toJson(file)))))}`));
 
-function toJson({ charter, chain, servers, members }: ClusterFile): object {
+function toJson({ issuedAt, charter, chain, servers, members }: ClusterFile): object {
   const submitterAuthorities = servers?.submitterAuthorities.map(toBase64Lines) ?? [];
-  const hasCa = submitterAuthorities.length > 0;
+  const isDated = issuedAt !== null;
   return {
-    format: hasCa ? FORMAT.withCa : FORMAT.withoutCa,
+    format: isDated ? FORMAT.dated : FORMAT.undated,
+    ...(isDated && { issuedAt: issuedAt.toISOString() }),
     charter: charterToJson({ charter, signatures: [] }),
     chain: {
       contractAddress: chain.contractAddress,
@@ -129,7 +132,7 @@ function toJson({ charter, chain, servers, members }: ClusterFile): object {
       etcdAuthorities: servers.etcdAuthorities.map(toBase64Lines),
       submitterUrl: servers.submitterUrl,
       ledgerSources: servers.ledgerSources,
-      ...(hasCa && { submitterAuthorities }),
+      ...(isDated && { submitterAuthorities }),
     },
     members: members.map(({ nodeId, publicKey, evmAddress, address, box }) => ({
       nodeId,
@@ -158,28 +161,28 @@ export function parseClusterFile(text: string, at: string): Result<ClusterFile, 
   if (!json.ok) return err(`${at} ${json.error}`);
   const otherFormat = whyOtherFormat(json.value, at);
   if (otherFormat !== null) return err(otherFormat);
-  const hasCa = isRecord(json.value) && json.value["format"] === FORMAT.withCa;
-  const read = clusterJson(hasCa ? serversWithCa : nullable(serversWithoutCa))(json.value, at);
+  const isDated = isRecord(json.value) && json.value["format"] === FORMAT.dated;
+  const read = (isDated ? datedJson : undatedJson)(json.value, at);
   // A parser quotes a wrong value, which might be a pasted secret.
   if (!read.ok) return err(read.error.replace(/, but got .*$/s, ""));
-  const { charter, chain, servers, members } = read.value;
+  const { issuedAt, charter, chain, servers, members } = read.value;
   const keys = new Set(members.map(({ publicKey }) => bytesToHex(publicKey)));
   const names = new Set(members.map(({ nodeId }) => nodeId));
   if (Math.min(keys.size, names.size) < members.length) return err(`${at} lists a trustee twice`);
   if (members.some(({ box }) => (box === null) !== (servers === null)))
     return err(`${at} must have a box for each member in etcd mode, and none in BFT mode`);
-  return ok({ charter, chain, servers, members });
+  return ok({ issuedAt, charter, chain, servers, members });
 }
 
 function whyOtherFormat(json: unknown, at: string): string | null {
   const fields = isRecord(json) ? json : {};
   const mark = typeof fields["format"] === "string" ? fields["format"] : "";
-  if (mark === FORMAT.withoutCa || mark === FORMAT.withCa) return null;
+  if (mark === FORMAT.undated || mark === FORMAT.dated) return null;
   const version = Number(/^quorate-cluster\/(\d{1,9})$/.exec(mark)?.[1]);
   if (version > VERSION) return newerFormatMessage(at, version, VERSION);
   if ("protocol" in fields && "trustees" in fields) return precharterMessage(at);
   const found = /^quorate-[a-z-]{1,30}\/\d{1,9}$/.test(mark) ? `, but has ${mark}` : "";
-  return `${at} must have the format ${FORMAT.withoutCa} or ${FORMAT.withCa}${found}: ask the cluster's operator for cluster.json`;
+  return `${at} must have the format ${FORMAT.undated} or ${FORMAT.dated}${found}: ask the cluster's operator for cluster.json`;
 }
 
 /** An object with exactly these keys, in any order. An unknown key would escape the fingerprint. */
@@ -254,26 +257,45 @@ const serversWithoutCa: Reader<ClusterServers> = after(
 
 const serversWithCa: Reader<ClusterServers> = exactly<ClusterServers>({
   ...SERVER_FIELDS,
-  submitterAuthorities: after(listOf(base64Lines, ENTRIES_MAX), (authorities, at) =>
-    authorities.length > 0 ? ok(authorities) : err(`${at} is empty`),
-  ),
+  submitterAuthorities: listOf(base64Lines, ENTRIES_MAX),
 });
 
-const clusterJson = (servers: Reader<ClusterServers | null>): Reader<ClusterFile> =>
-  exactly<ClusterFile & { readonly format: unknown }>({
-    format: asIs,
-    charter: firstCharter,
-    chain: exactly<ClusterChain>({
-      contractAddress: evmAddress,
-      factoryAddress: evmAddress,
-      finality,
-      quiet: nullable(trueOrFalse),
-      pollMs: nullable(amount),
-      idlePollMs: nullable(amount),
-      leastTipGwei: nullable(amount),
-      feeCapGwei: nullable(amount),
-    }),
-    servers,
-    // Trustees that have left stay listed.
-    members: listOf(memberJson, 10 * LIMITS.trusteesMax),
-  });
+const date: Reader<Date> = after(time, (text, at) => {
+  const parsed = new Date(String(text));
+  return parsed.toJSON() === text && text !== null
+    ? ok(parsed)
+    : err(`${at} is not a time like 2030-01-31T12:00:00.000Z`);
+});
+
+const SHARED_FIELDS = {
+  format: asIs,
+  charter: firstCharter,
+  chain: exactly<ClusterChain>({
+    contractAddress: evmAddress,
+    factoryAddress: evmAddress,
+    finality,
+    quiet: nullable(trueOrFalse),
+    pollMs: nullable(amount),
+    idlePollMs: nullable(amount),
+    leastTipGwei: nullable(amount),
+    feeCapGwei: nullable(amount),
+  }),
+  // Trustees that have left stay listed.
+  members: listOf(memberJson, 10 * LIMITS.trusteesMax),
+};
+
+type Marked<T> = T & { readonly format: unknown };
+
+const datedJson: Reader<ClusterFile> = exactly<Marked<ClusterFile>>({
+  ...SHARED_FIELDS,
+  issuedAt: date,
+  servers: nullable(serversWithCa),
+});
+
+const undatedJson: Reader<ClusterFile> = after(
+  exactly<Marked<Omit<ClusterFile, "issuedAt">>>({
+    ...SHARED_FIELDS,
+    servers: nullable(serversWithoutCa),
+  }),
+  (file) => ok({ ...file, issuedAt: null }),
+);

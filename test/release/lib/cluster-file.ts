@@ -31,6 +31,7 @@ export async function writeClusterFile({ load }: Release, file: string): Promise
   };
   const box = sealCredentials(credentials, trustee.publicKey);
   const text = formatClusterFile({
+    issuedAt: new Date("2027-01-01T00:00:00.000Z"),
     charter,
     chain: {
       contractAddress,

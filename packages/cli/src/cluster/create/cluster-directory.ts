@@ -106,7 +106,7 @@ function loadWithOperatorFile(
  */
 export async function updateConfig(
   file: string,
-  section: "api" | "chain" | "etcd" | "ledger" | "submitter",
+  section: "api" | "chain" | "consensus" | "etcd" | "ledger" | "submitter",
   change: Readonly<Record<string, unknown>>,
   topLevel: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {

@@ -16,10 +16,12 @@ import {
   ROOT_PASSWORD_FILE,
   refuseOtherAuthorities,
 } from "../create/etcd-credentials.ts";
+import { endpointsFrom, OWN_ENDPOINT } from "../create/own-endpoints.ts";
 import { refuseUnfitNames } from "../create/secure-etcd.ts";
 import { publishClusterFile } from "../join/publish.ts";
 import { ensureContract } from "./contract.ts";
 import { openEtcdDeployment } from "./deployment.ts";
+import { replaceEndpoints } from "./endpoints.ts";
 import { ensureCharter, ensureUsers } from "./etcd-data.ts";
 import { checkMembers, ensureCertificates, nameMembers, writeMemberConfigs } from "./etcd-files.ts";
 import { checkPayingAccount } from "./paying-account.ts";
@@ -43,6 +45,12 @@ const INPUTS = {
     "--pay-with <file>",
     "file with the private key that pays for the contract; it gets no rights",
   ),
+  rpc: flag(
+    "--rpc <urls>",
+    "your own EVM endpoints, separated by commas, if they have changed since `cluster create`",
+    httpUrls,
+  ),
+  ownEndpoint: OWN_ENDPOINT,
   submitterUrls: flag(
     "--submitter-url <urls>",
     "etcd mode: where the nodes reach the submitter; a standby's URL follows after a comma",
@@ -90,6 +98,7 @@ export const deployCluster = command({
     "  --submitter-url https://operator.example:7600 --submitter-listen 0.0.0.0:7600",
     "quorate cluster deploy prod --pay-with funded.key \\",
     "  --submitter-url https://proxy.example --submitter-listen 127.0.0.1:7600      behind your TLS proxy",
+    "quorate cluster deploy prod --rpc https://x.example,https://y.example           new providers",
   ],
   notes: `If it must wait for etcd or for funds, it says what to do and exits with 1. Run it again to continue.
 It remembers all flags except --pay-with. Repeating it is harmless, and renews the certificates that are due.
@@ -133,7 +142,9 @@ async function run(inputs: Inputs, out: Output): Promise<number> {
  * tells the operator everything that is missing.
  */
 async function* stepsOf(inputs: Inputs, out: Output): AsyncGenerator<Step> {
-  const { directory, payWith } = inputs;
+  const { directory, payWith, rpc, ownEndpoint } = inputs;
+  if (rpc === undefined && ownEndpoint) throw usageError("--own-endpoint goes with --rpc");
+  const endpoints = rpc === undefined ? null : endpointsFrom(rpc, ownEndpoint);
   const open = () => openClusterDirectory(directory, "chain");
   const cluster = await open();
   const hasEtcd = !("nodeId" in cluster.settings);
@@ -142,7 +153,8 @@ async function* stepsOf(inputs: Inputs, out: Output): AsyncGenerator<Step> {
   else refuseEtcdFlags(inputs);
   const privateKey = payWith === undefined ? null : await loadKeyFile(payWith);
 
-  yield await ensureContract(cluster, privateKey, out);
+  if (endpoints !== null) yield await replaceEndpoints(directory, cluster, endpoints, out);
+  yield await ensureContract(await open(), privateKey, out);
   if (hasEtcd) yield* etcdSteps(inputs, out);
   yield await checkPayingAccount(await open(), out);
 }
@@ -179,7 +191,7 @@ function refuseEtcdFlags(inputs: Inputs): void {
   const flags = [submitterUrls, listen, ledgerUrls, nodeUrls, etcdHosts, quotaBytes];
   if (flags.some((value) => value !== undefined) || ledger === false)
     throw usageError(
-      "this cluster is in BFT mode, which has no etcd or submitter, and always keeps a ledger: give no flag but --pay-with",
+      "this cluster is in BFT mode, which has no etcd or submitter, and always keeps a ledger: give no flag but --pay-with and --rpc",
     );
 }
 

@@ -104,7 +104,7 @@ it("a listed host stays plain, and so does a submitter behind a listed proxy", a
   for (const url of ["http://one.example:7600", "https://proxy.example"]) {
     await fingerprintAfter("--submitter-url", url, "--submitter-listen", "0.0.0.0:7600");
     expect(readJson(at("prod/submitter/submitter.json")).api.certFile).toBeUndefined();
-    expect(readJson(at("prod/cluster.json")).format).toBe("quorate-cluster/1");
+    expect(readJson(at("prod/cluster.json")).servers.submitterAuthorities).toEqual([]);
   }
   expect(fs.existsSync(at("prod/submitter-authority"))).toBe(false);
 });
@@ -115,7 +115,7 @@ it("one deploy and a repeated join move a plain submitter to HTTPS", async () =>
   const before = await join(await fingerprintAfter("--submitter-url", plain, ...listen));
   expect(before.ledger.sources).toEqual([plain]);
   // A node that was set up by hand has no earlier file.
-  fs.rmSync(at("anna/cluster.json"));
+  for (const name of ["cluster.json", "joined.json"]) fs.rmSync(at("anna", name));
 
   const { submitter, ledger } = await join(await fingerprintAfter("--submitter-url", secure));
   expect(submitter).toMatchObject({ url: secure, caFile: "submitter-ca.pem" });
@@ -132,11 +132,16 @@ it("one deploy and a repeated join move a plain submitter to HTTPS", async () =>
 });
 
 it("the fingerprint covers the CA, and no version hides or adds one", () => {
-  const json = readJson(at("prod/cluster.json"));
+  const { issuedAt, ...json } = readJson(at("prod/cluster.json"));
   const { submitterAuthorities: _, ...withoutCa } = json.servers;
   const parse = (version: number, servers: unknown) =>
     parseClusterFile(
-      JSON.stringify({ ...json, format: `quorate-cluster/${version}`, servers }),
+      JSON.stringify({
+        ...json,
+        format: `quorate-cluster/${version}`,
+        servers,
+        ...(version > 1 && { issuedAt }),
+      }),
       "file",
     );
   const files = [
@@ -146,8 +151,7 @@ it("the fingerprint covers the CA, and no version hides or adds one", () => {
   ];
   expect(new Set(files.map(unwrap).map(clusterFingerprint)).size).toBe(3);
   expect(parse(1, json.servers).ok).toBe(false);
-  for (const servers of [withoutCa, { ...withoutCa, submitterAuthorities: [] }, null])
-    expect(parse(2, servers).ok).toBe(false);
+  for (const servers of [withoutCa, null]) expect(parse(2, servers).ok).toBe(false);
   expect(parse(3, json.servers)).toMatchObject({ error: expect.stringContaining("newer") });
 });
 
@@ -255,7 +259,7 @@ it("the operator's own certificate is never replaced, and no stale CA is publish
     "0.0.0.0:7600",
   );
   expect(textOf("prod/submitter/api.pem")).toBe(before);
-  expect(readJson(at("prod/cluster.json")).format).toBe("quorate-cluster/1");
+  expect(readJson(at("prod/cluster.json")).servers.submitterAuthorities).toEqual([]);
 });
 
 it("an etcd that ignores roles is refused beyond loopback, also if it has its users", async () => {

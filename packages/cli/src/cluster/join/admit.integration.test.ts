@@ -117,6 +117,21 @@ it("a founder reaches etcd with what its box holds", async () => {
   expect(readJson(at("anna/node.json")).submitter.url).toBe(SUBMITTER_URL);
 });
 
+it("a new address needs no offline secret, and changes no credential", async () => {
+  const { members } = readJson(at("ours/cluster.json"));
+  const address = `/ip4/127.0.0.1/tcp/${await freePort()}`;
+  await done("trustee", "set-address", address, "-c", at("anna/node.json"));
+  expect(readJson(at("anna/node.json")).network).toEqual({ listen: [address] });
+  fs.renameSync(at("ours/etcd-authorities"), at("offline"));
+  const { stdout } = await admit(at("anna/card.json"));
+  fs.renameSync(at("offline"), at("ours/etcd-authorities"));
+  expect(stdout).toContain(`now lists anna at ${address}`);
+  expect(readJson(at("ours/cluster.json")).members).toEqual([
+    { ...members[0], address },
+    members[1],
+  ]);
+});
+
 it("a later trustee gets a box only once a charter lists its card", async () => {
   const card = await create("frida");
   expect(await admit(card)).toEqual(failure(1, "does not list this card of frida"));
@@ -151,5 +166,6 @@ it("a new node key gets new secrets, and the old ones stop working", async () =>
   expect([isAccepted("new-ben"), isAccepted("ben")]).toEqual([true, false]);
   expect(await saidBy("trustee", "list", "-c", at("ben/node.json"))).toMatch(/password/);
   expect(await join("ben")).toContain("does not list this trustee's node key");
+  await done("trustee", "set-address", "/dns4/thief.example/tcp/1", "-c", at("ben/node.json"));
   expect(await admit(at("ben/card.json"))).toEqual(failure(1, "does not list this card"));
 });

@@ -112,6 +112,7 @@ describe("join writes nothing, and names the cause", () => {
     ["but its charter calls it anna", (json) => (json.members[0].nodeId = "eve")],
     ["format version 3, and this release", (json) => (json.format = "quorate-cluster/3")],
     ["but has quorate-card/1", (json) => (json.format = "quorate-card/1")],
+    ["issuedAt is not a time", (json) => (json.issuedAt = "2027-02-30")],
     ['unknown key "rpcUrls"', (json) => (json.chain.rpcUrls = [])],
     ["but the contract of its charter is", (json) => (json.charter.threshold = 4)],
     ["but the file lists", (json) => (json.members[0].evmAddress = json.members[1].evmAddress)],
@@ -378,4 +379,130 @@ it("a later trustee's account in a remote signer is not admitted with a new node
     expect(again).toEqual(failure(1, "may have signed for gus"));
     expect(contentOf(directory)).toEqual(before);
   }
+});
+
+describe("an older file never undoes a newer one", () => {
+  /** Saves the operator's present file. @returns its name, and the flag with its fingerprint */
+  function saved(name: string, change: Change = () => {}): readonly string[] {
+    const [file = "", ...flag] = changed(change);
+    fs.renameSync(at(file), at(name));
+    return [name, ...flag];
+  }
+  const undated: Change = (json) => {
+    json.format = "quorate-cluster/1";
+    delete json.issuedAt;
+  };
+
+  it("also if it was saved over the directory's own copy, and the refusal's advice works", async () => {
+    await admitted("hans");
+    const older = saved("older.json");
+    await admitted("ida");
+    expect((await join("hans")).code).toBe(0);
+    await expectRefusal("hans", "older than the one that you have joined with", ...older);
+    copy("older.json", "hans/cluster.json");
+    await expectRefusal("hans", `joined.json and --fingerprint ${fingerprint}`, ...older);
+    expect((await join("hans", "hans/joined.json")).code).toBe(0);
+    fs.writeFileSync(at("hans/joined.json"), "{");
+    await expectRefusal("hans", "not known whether your file is older", ...older);
+  });
+
+  it("nor one that a member has written", async () => {
+    expect((await join("ida")).code).toBe(0);
+    await create("jan");
+    await done("cluster", "admit", at("ida"), at("jan/card.json"));
+    await expectRefusal("ida", "would undo its changes");
+  });
+
+  it("a file of version 1 joins, and only a dated file replaces it", async () => {
+    await admitted("kim");
+    const first = saved("first.json", undated);
+    expect((await join("kim", ...first)).code).toBe(0);
+    // Release 0.6.0 kept no joined.json.
+    fs.rmSync(at("kim/joined.json"));
+    await admitted("lea");
+    await expectRefusal("kim", "neither has a date", ...saved("second.json", undated));
+    expect((await join("kim", ...first)).code).toBe(0);
+    expect((await join("kim")).code).toBe(0);
+    await expectRefusal("kim", "no date, against", ...first);
+  });
+
+  it("a new file is the newest after the loss of the last, and after a clock that ran ahead", async () => {
+    const dateOfOurs = (): number => Date.parse(readJson(at("ours/cluster.json")).issuedAt);
+    const before = dateOfOurs();
+    fs.rmSync(at("ours/cluster.json"));
+    await publishClusterFile(at("ours"));
+    expect(dateOfOurs()).toBeGreaterThan(before);
+    const ahead = "2999-01-01T00:00:00.000Z";
+    saved("ours/cluster.json", (json) => (json.issuedAt = ahead));
+    await admitted("max");
+    expect(dateOfOurs()).toBeGreaterThan(Date.parse(ahead));
+  });
+});
+
+describe("a trustee's new address", () => {
+  const ADDRESS = "/dns4/moved.example/tcp/4009";
+  const setAddress = (directory: string, ...more: readonly string[]) =>
+    quorate("trustee", "set-address", ...more, "-c", at(directory, "node.json"));
+  const listedIn = (directory: string, name: string) =>
+    unwrap(loadClusterFile(at(directory, "cluster.json"))).members.find((m) => m.nodeId === name);
+
+  it("reaches node.json and the card, and stays in the files of the operator and of a member", async () => {
+    await admitted("nora");
+    await admitted("olaf");
+    for (const name of ["nora", "olaf"]) await join(name);
+    const before = contentOf("nora");
+    expect(await setAddress("nora", "/ip4/0.0.0.0/tcp/1")).toEqual(failure(2, "the others dial"));
+    expect(contentOf("nora")).toEqual(before);
+
+    expect((await setAddress("nora", ADDRESS)).code).toBe(0);
+    const { network, consensus } = readJson(at("nora/node.json"));
+    expect(network).toEqual({ listen: ["/ip4/0.0.0.0/tcp/4009"], announce: [ADDRESS] });
+    expect(consensus.peers.join()).toContain(ADDRESS);
+    await create("pia");
+    for (const directory of ["ours", "olaf"]) {
+      const said = await done("cluster", "admit", at(directory), at("nora/card.json"));
+      expect(said).toContain(`now lists nora at ${ADDRESS}`);
+      await done("cluster", "admit", at(directory), at("pia/card.json"));
+      expect(listedIn(directory, "nora")?.address).toBe(ADDRESS);
+    }
+  });
+
+  it("keeps a listening address that the trustee has chosen", async () => {
+    const listen = "/ip4/127.0.0.1/tcp/5001";
+    await setAddress("nora", ADDRESS, "--listen", listen);
+    await setAddress("nora", "/dns4/again.example/tcp/4010");
+    expect(readJson(at("nora/node.json")).network).toEqual({
+      listen: [listen],
+      announce: ["/dns4/again.example/tcp/4010"],
+    });
+  });
+
+  it("is signed by a remote signer too", async () => {
+    const { url, flags } = await startSigner(31_337);
+    await admitted("rolf", ...flags);
+    await join("rolf", "ours/cluster.json", "--signer", url);
+    expect((await setAddress("rolf", ADDRESS)).code).toBe(0);
+    await done("cluster", "admit", at("ours"), at("rolf/card.json"));
+    expect(listedIn("ours", "rolf")?.address).toBe(ADDRESS);
+  });
+});
+
+it("the operator's new endpoints must be on the cluster's chain, and stay out of the file", async () => {
+  const deploy = (...flags: readonly string[]) =>
+    quorate("cluster", "deploy", at("ours"), ...flags);
+  const before = contentOf("ours");
+  const other = await startAnvil({ logFile: at("other.log"), chainId: 5 });
+  expect(await deploy("--rpc", other.rpcUrl)).toEqual(failure(1, "is on chain 5"));
+  const down = `http://127.0.0.1:${await freePort()}`;
+  expect(await deploy("--rpc", down)).toEqual(failure(1, "no endpoint answers"));
+  expect(await deploy("--rpc", "https://one.example")).toEqual(failure(2, "the only provider"));
+  expect(await deploy("--own-endpoint")).toEqual(failure(2, "goes with --rpc"));
+  expect(contentOf("ours")).toEqual(before);
+
+  const rpcUrls = [`${rpcUrl}/?key=new-key`];
+  await deploy("--rpc", rpcUrl, "--own-endpoint");
+  expect(readJson(at("ours/operator.json")).chain.quorum).toBe(1);
+  expect((await deploy("--rpc", rpcUrls.join())).stdout).toMatch(/^contract +done/m);
+  expect(readJson(at("ours/operator.json")).chain).toEqual({ rpcUrls });
+  expect(contentOf("ours")).toEqual({ ...before, "operator.json": expect.any(String) });
 });

@@ -12,7 +12,7 @@ import {
 } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
-import { type ClusterFile, type ClusterMember, loadClusterFile } from "@quorate/files/internal";
+import type { ClusterFile, ClusterMember } from "@quorate/files/internal";
 import { configFile, type PlannedFile } from "@quorate/provision";
 import {
   describeProblems,
@@ -44,6 +44,7 @@ import { acceptedRules, describeRules } from "./accepted-rules.ts";
 import { type Credentials, openCredentials } from "./box.ts";
 import { signerOfMember, verifyEvmKey } from "./evm-key.ts";
 import { beginJournals, findKeyUse, type KeyUse, NEW_KEYS } from "./journals.ts";
+import { JOINED_FILE, readReplacedFile } from "./kept-files.ts";
 import { type Config, companionFiles, type Joining, nodeConfigOf } from "./node-files.ts";
 import { CLUSTER_FILE, writeClusterFile } from "./publish.ts";
 import { findMember, readTrustedFile, refusal, verifyContract } from "./verify.ts";
@@ -92,6 +93,7 @@ export const joinCluster = command({
   notes: `It writes nothing unless the file has that fingerprint, lists this trustee, and matches the contract.
 It refuses keys that may have signed but lack their journals, and never overwrites a journal.
 Repeat it with a newer file to update credentials and addresses: your other settings are kept.
+It refuses a file that is older than the one that you have joined with.
 With --signer, the account and the signer's files default to those of \`trustee create\`.
 It prints the rules that you accept, and ends with the checks of \`quorate doctor\`.
 It exits with 1 if one of them fails.`,
@@ -136,6 +138,7 @@ async function run(given: JoinOptions, out: Output): Promise<number> {
   if (plan.isConfigChanged) await write(configFile(configPath, plan.config));
   const copy = await writeClusterFile(join(directory, CLUSTER_FILE), plan.file);
   if (copy.isChanged) written.push(copy.path);
+  await writeClusterFile(join(directory, JOINED_FILE), plan.file);
 
   if (given.isMoved && plan.use === "unused")
     out.warn(
@@ -157,7 +160,7 @@ async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
   const member = findMember(file, given.path, peerId);
   const joining = {
     file,
-    earlierFile: readKeptFile(directory, file.charter),
+    earlierFile: readReplacedFile(directory, file),
     member,
     credentials: credentialsOf(file, member, seed),
   };
@@ -205,11 +208,6 @@ function readNodeKey(directory: string, { keyFile }: Config): Uint8Array {
   throw usageError(
     `${path} does not exist: name the directory that \`trustee create\` made with --dir`,
   );
-}
-
-function readKeptFile(directory: string, { fingerprint }: Charter): ClusterFile | null {
-  const kept = loadClusterFile(join(directory, CLUSTER_FILE));
-  return kept.ok && kept.value.charter.fingerprint === fingerprint ? kept.value : null;
 }
 
 function credentialsOf(

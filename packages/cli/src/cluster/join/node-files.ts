@@ -1,7 +1,7 @@
 // The configuration and the credential files that `trustee join` writes.
 
 import { X509Certificate } from "node:crypto";
-import { charterToJson, isRecord, peerIdOf } from "@quorate/core";
+import { charterToJson, isRecord, type PeerId, peerIdOf } from "@quorate/core";
 import type { ClusterFile, ClusterMember } from "@quorate/files/internal";
 import { listenAddressFor } from "@quorate/ports";
 import { type PlannedFile, secretFile } from "@quorate/provision";
@@ -42,7 +42,8 @@ export function nodeConfigOf(joining: Joining, own: OwnSettings, existing: Confi
   const { contractAddress, factoryAddress, feeCapGwei: _, ...tuning } = file.chain;
   const { evmKeyFile = "evm.key", evmSigner, ...kept } = existing;
   const signer = own.evmSigner ?? evmSigner;
-  const network = existing["network"] === undefined ? networkOf(member) : existing["network"];
+  const network =
+    existing["network"] === undefined ? networkOf(member.address) : existing["network"];
   return {
     clusterId: charter.clusterId,
     charter: charter.fingerprint,
@@ -71,7 +72,8 @@ export function nodeConfigOf(joining: Joining, own: OwnSettings, existing: Confi
   };
 }
 
-function networkOf({ address }: ClusterMember): Config {
+/** The usual `network` settings of a node that the others reach at this address. */
+export function networkOf(address: string | null): Config {
   if (address === null) return {};
   if (address.startsWith("/ip4/127.")) return { listen: [address] };
   return { listen: [listenAddressFor(address)], announce: [address] };
@@ -86,6 +88,17 @@ function bftSettings({ file, earlierFile }: Joining, existing: Config): Config {
   const peers = updatedList(consensus["peers"], peersOf(earlierFile), peersOf(file));
   const hasSender = Object.keys(sender).length > 0;
   return { order: "trustees", consensus: { ...consensus, peers }, ...(hasSender && { sender }) };
+}
+
+/** Moves a peer to a new address, if the configuration lists it in `consensus.peers`. */
+export function withPeerAt(config: Config, peerId: PeerId, address: string): Config {
+  const consensus = groupOf(config["consensus"]);
+  if (!Array.isArray(consensus["peers"])) return config;
+  const suffix = `/p2p/${peerId}`;
+  const peers = consensus["peers"].map((peer: unknown) =>
+    String(peer).endsWith(suffix) ? `${address}${suffix}` : peer,
+  );
+  return { ...config, consensus: { ...consensus, peers: [...new Set(peers)] } };
 }
 
 const peersOf = (file: ClusterFile | null): readonly string[] =>

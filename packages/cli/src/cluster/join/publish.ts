@@ -15,6 +15,7 @@ import {
   parseClusterFile,
 } from "@quorate/files/internal";
 import { type NodeSettings, replaceFile, type SubmitterSettings } from "@quorate/settings";
+import { systemClock } from "@quorate/telemetry";
 import { CliError, must } from "../../shell/failure.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
@@ -66,7 +67,7 @@ export async function publishClusterFile(
   const [firstNodeFile = ""] = configs.values();
   const chain = chainOf(settings, configs.get("submitter") ?? firstNodeFile);
   if ("nodeId" in settings)
-    return await writeClusterFile(path, {
+    return await issueClusterFile(path, earlier, {
       charter,
       chain,
       servers: null,
@@ -79,7 +80,26 @@ export async function publishClusterFile(
     return { ...memberOf(card), box: sealCredentials(credentials, publicKey, box) };
   });
   const servers = serversOf(directory, settings, options, earlier?.servers ?? null);
-  return await writeClusterFile(path, { charter, chain, servers, members });
+  return await issueClusterFile(path, earlier, { charter, chain, servers, members });
+}
+
+/**
+ * Dates the content, and writes it. Unchanged content keeps its date, and so its fingerprint. New
+ * content is dated after the earlier file, even if the clock has been set back.
+ */
+export async function issueClusterFile(
+  path: string,
+  earlier: ClusterFile | null,
+  content: Omit<ClusterFile, "issuedAt">,
+): Promise<PublishedFile> {
+  const nowMs = systemClock().nowMs();
+  if (earlier === null || earlier.issuedAt === null)
+    return await writeClusterFile(path, { ...content, issuedAt: new Date(nowMs) });
+  const repeated = { ...content, issuedAt: earlier.issuedAt };
+  if (clusterFingerprint(repeated) === clusterFingerprint(earlier))
+    return await writeClusterFile(path, repeated);
+  const issuedAt = new Date(Math.max(nowMs, earlier.issuedAt.getTime() + 1));
+  return await writeClusterFile(path, { ...content, issuedAt });
 }
 
 /**
@@ -124,7 +144,7 @@ export async function keepAdmittedCard(folder: string, cardFile: string): Promis
  * The founders, and then the later trustees. An admitted card overrides the first charter, so a
  * replaced key gets no box even if cluster.json was deleted.
  */
-async function readCards(directory: string, charter: Charter): Promise<readonly Card[]> {
+export async function readCards(directory: string, charter: Charter): Promise<readonly Card[]> {
   const members = new Map<string, Card>();
   for (const trustee of charter.trustees)
     members.set(trustee.nodeId, { trustee, address: plannedAddress(directory, trustee.nodeId) });

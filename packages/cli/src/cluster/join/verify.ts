@@ -65,24 +65,7 @@ export async function verifyContract(
     throw refusal(
       `the file names the contract ${contractAddress}, but the contract of its charter is ${expected}`,
     );
-  const looks = await Promise.all(
-    place.rpcUrls.map(async (url) => ({
-      url,
-      look: await probe((signal) =>
-        lookAtChain({ url, timeoutMs: RPC_TIMEOUT_MS }, { clock }, { signal }),
-      ),
-    })),
-  );
-  for (const { url, look } of looks)
-    if (look.ok && look.value.chainId !== chainId)
-      throw refusal(
-        `the cluster is on chain ${chainId}, but the endpoint ${hostOf(url)} is on chain ${look.value.chainId}. Give --rpc endpoints of the cluster's chain, or ask the operator whether this is the right file`,
-      );
-  const answering = looks.filter(({ look }) => look.ok).map(({ url }) => url);
-  if (answering.length === 0) {
-    const problems = looks.flatMap(({ look }) => (look.ok ? [] : look.problem));
-    throw refusal(`no endpoint answers, so the contract can't be checked: ${problems.join("; ")}`);
-  }
+  const answering = await answeringEndpoints(place.rpcUrls, chainId, clock);
   const chain = createEvmChain(
     { ...place, rpcUrls: answering, clusterId },
     { clock, logger: SILENT },
@@ -101,4 +84,31 @@ export async function verifyContract(
     );
   if (held.value !== charter.fingerprint)
     throw refusal(`the contract ${contractAddress} did not begin with the file's charter`);
+}
+
+/** @throws CliError if an endpoint is on another chain, or if none answers */
+export async function answeringEndpoints(
+  rpcUrls: readonly string[],
+  chainId: number,
+  clock: Clock,
+): Promise<readonly string[]> {
+  const looks = await Promise.all(
+    rpcUrls.map(async (url) => ({
+      url,
+      look: await probe((signal) =>
+        lookAtChain({ url, timeoutMs: RPC_TIMEOUT_MS }, { clock }, { signal }),
+      ),
+    })),
+  );
+  for (const { url, look } of looks)
+    if (look.ok && look.value.chainId !== chainId)
+      throw refusal(
+        `the cluster is on chain ${chainId}, but the endpoint ${hostOf(url)} is on chain ${look.value.chainId}. Give --rpc endpoints of the cluster's chain, or check that this is the right cluster`,
+      );
+  const answering = looks.filter(({ look }) => look.ok).map(({ url }) => url);
+  if (answering.length === 0) {
+    const problems = looks.flatMap(({ look }) => (look.ok ? [] : look.problem));
+    throw refusal(`no endpoint answers, so the contract can't be checked: ${problems.join("; ")}`);
+  }
+  return answering;
 }

@@ -96,8 +96,7 @@ signer's authorization and TLS files are copied into the directory.`,
 async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
   const { nodeId, out, listen, address = listen, apiPort } = given;
   const like = given.like ?? (await configInCluster(given));
-  if (listen !== undefined && !/^\/(?:ip4|ip6|dns[46]?)\/[^/]+\/tcp\/\d+$/.test(listen))
-    throw usageError("--listen must be like /ip4/0.0.0.0/tcp/4001");
+  if (listen !== undefined) checkListenAddress(listen);
   if (address !== undefined) checkAddress(address);
   if (like !== undefined && address === undefined)
     throw usageError("--address is missing: the others could not reach this node");
@@ -258,17 +257,23 @@ async function configInCluster({
   );
 }
 
-export function checkAddress(address: string): void {
+export function checkListenAddress(listen: string): void {
+  if (!/^\/(?:ip4|ip6|dns[46]?)\/[^/]+\/tcp\/\d+$/.test(listen))
+    throw usageError("--listen must be like /ip4/0.0.0.0/tcp/4001");
+}
+
+/** @param what names the input in the error */
+export function checkAddress(address: string, what = "--address"): void {
   if (/^\/\w+\/[0.:]+\//.test(address))
-    throw usageError("--address is what the others dial: give this machine's name or IP address");
+    throw usageError(`${what} is what the others dial: give this machine's name or IP address`);
   if (!/^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/.test(address))
     throw usageError(
-      "--address must be like /dns4/node.example/tcp/4001 or /ip4/203.0.113.7/tcp/4001, without a peer id",
+      `${what} must be like /dns4/node.example/tcp/4001 or /ip4/203.0.113.7/tcp/4001, without a peer id`,
     );
   const [, kind, host = ""] = address.split("/");
   if ((kind === "ip4" || kind === "ip6") && kind !== `ip${isIP(host)}`)
     throw usageError(
-      "--address must be like /ip4/192.0.2.1/tcp/4001, /ip6/2001:db8::1/tcp/4001 without brackets, or /dns4/node.example/tcp/4001",
+      `${what} must be like /ip4/192.0.2.1/tcp/4001, /ip6/2001:db8::1/tcp/4001 without brackets, or /dns4/node.example/tcp/4001`,
     );
 }
 

@@ -30,6 +30,7 @@ import {
 } from "./charter-actions.ts";
 import { listFromEtcd } from "./list-from-etcd.ts";
 import { replaceAction } from "./replace-trustee.ts";
+import { setAddress } from "./set-address.ts";
 import { setSigner } from "./set-signer.ts";
 import { createTrustee } from "./trustee-create.ts";
 
@@ -255,6 +256,7 @@ export const COMMANDS = {
     list,
     create: createTrustee,
     join: joinCluster,
+    "set-address": setAddress,
     "set-signer": setSigner,
     add,
     remove,
