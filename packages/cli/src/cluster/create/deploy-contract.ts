@@ -62,7 +62,7 @@ export const deployContract = command({
     const movedFrom = address === contractAddress ? null : contractAddress;
     if (movedFrom !== null)
       out.warn(
-        `the contract's address is ${address}, not the planned ${movedFrom}: the chain lacks the usual CREATE2 factory, so one was deployed at ${factory}. The ${cluster.configs.size} configurations in ${directory} were rewritten: hand out these new ones`,
+        `the contract's address is ${address}, not the planned ${movedFrom}: the chain lacks the usual CREATE2 factory, so one was deployed at ${factory}. The ${cluster.configs.size} configurations in ${directory} were rewritten`,
       );
     out.answer({ chainId, address, factory, movedFrom, ...made }, address);
   },

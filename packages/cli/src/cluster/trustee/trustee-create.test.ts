@@ -154,6 +154,7 @@ describe("trustee create", () => {
     [["anna", "--like", "node.json"], "--address is missing"],
     [["anna", ...ADDRESS, "--like", "node.json"], "--rpc is missing"],
     [["anna", "--rpc", "https://one.example"], "--rpc goes with --like"],
+    [["anna", "--etcd", "https://etcd.example"], "--etcd and --listen go with --like"],
   ])("refuses %j before any key is made", async (argv, said) => {
     const [name = "", ...more] = argv;
     expect(await create(name, ...more)).toEqual(failure(2, said));

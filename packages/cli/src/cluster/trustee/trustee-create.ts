@@ -26,7 +26,6 @@ import {
   SIGNER,
   SIGNER_FILES,
   signCard,
-  signerFlags,
   signerFrom,
   signerSettings,
   signerUrlWord,
@@ -35,9 +34,7 @@ import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
 import { endpointsFrom, OWN_ENDPOINT } from "../create/own-endpoints.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
-import { readCharterFile } from "../../shell/signed-files.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { directoryOf } from "../create/cluster-directory.ts";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
 
 const INPUTS = {
@@ -54,11 +51,6 @@ const INPUTS = {
     httpUrls,
   ),
   ownEndpoint: OWN_ENDPOINT,
-  cluster: flag(
-    "-c, --cluster <dir>",
-    "in place of --like: the directory that `cluster create` made",
-    directoryOf,
-  ),
   etcd: flag("--etcd <urls>", "with --like: other etcd endpoints, separated by commas", httpUrls),
   listen: flag(
     "--listen <addr>",
@@ -94,8 +86,9 @@ signer's authorization and TLS files are copied into the directory.`,
  * joins a cluster. The only server that it contacts is the remote signer, if there is one.
  */
 async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
-  const { nodeId, out, listen, address = listen, apiPort } = given;
-  const like = given.like ?? (await configInCluster(given));
+  const { nodeId, out, like, listen, address = listen, apiPort } = given;
+  if (like === undefined && (given.etcd ?? listen) !== undefined)
+    throw usageError("--etcd and --listen go with --like: otherwise `trustee join` sets them");
   if (listen !== undefined) checkListenAddress(listen);
   if (address !== undefined) checkAddress(address);
   if (like !== undefined && address === undefined)
@@ -158,11 +151,8 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     joined === null
       ? [
           `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --out DIR`,
-          `or, if the cluster runs already, hand it to a trustee, who proposes it: ${COMMAND} trustee add card.json`,
-          `in that case also hand it to the operator, who adds you to cluster.json: ${COMMAND} cluster admit DIR card.json`,
+          `if the cluster runs already, a trustee proposes it, and the operator admits it: ${COMMAND} trustee add card.json, ${COMMAND} cluster admit DIR card.json`,
           `once you have cluster.json and its fingerprint: ${joinCommand(out, signer)}`,
-          `if you get a directory instead, copy all of it into ${out}, without overwriting any of your files, and set chain.rpcUrls in its node.json to your own endpoints`,
-          ...(signer === null ? [] : [setSignerStep(signer, out)]),
           `for a bridge, make a guardian's key outside the node's directory, and also send its address: ${COMMAND} bridge key ${shellWord(join(observerDirectoryOf(out), "guardian.key"))}`,
         ]
       : [
@@ -216,15 +206,6 @@ function joinCommand(out: string, signer: RemoteSource | null): string {
 }
 
 /**
- * The step that adds the signer to node.json. A new cluster's creator writes that file, and does
- * not know about a trustee's signer.
- */
-function setSignerStep(signer: RemoteSource, out: string): string {
-  const flags = signerFlags(signer, (_, { copy }) => join(out, copy));
-  return `in that case, name your signer in it: ${COMMAND} trustee set-signer --config ${shellWord(join(out, "node.json"))} ${flags}`;
-}
-
-/**
  * @returns false if the first charter that the `--like` configuration names is missing or different
  */
 async function copyFirstCharter(
@@ -235,26 +216,6 @@ async function copyFirstCharter(
   if (!read.ok || read.value.charter.fingerprint !== charter) return false;
   await copyFile(consensus.charterFile, join(out, "charter.json"));
   return true;
-}
-
-/**
- * The path of a node's configuration in the `--cluster` directory. Undefined if no flag asks to
- * join a cluster.
- */
-async function configInCluster({
-  cluster,
-  etcd,
-  listen,
-}: ValuesOf<typeof INPUTS>): Promise<string | undefined> {
-  if ((cluster ?? etcd ?? listen) === undefined) return undefined;
-  if (cluster !== undefined && existsSync(join(cluster, "charter.json"))) {
-    const { trustees } = await readCharterFile(join(cluster, "charter.json"));
-    const file = trustees.map(({ nodeId }) => join(cluster, nodeId, "node.json")).find(existsSync);
-    if (file !== undefined) return file;
-  }
-  throw usageError(
-    "a new node must be told its cluster's charter and chain: give another trustee's node.json with --like",
-  );
 }
 
 export function checkListenAddress(listen: string): void {

@@ -54,15 +54,15 @@ test("a joining trustee gets no EVM key file, and a private copy of the signer's
   expect(existsSync(at("new"))).toBe(false);
 });
 
-test("a founding trustee names its signer with the printed command, and only for its own account", async () => {
+test("a trustee names its signer in an existing configuration, and only for its own account", async () => {
   const { flags, address } = await startSigner(1);
-  const { stderr } = await create("anna", ...flags);
+  await create("anna", ...flags);
   await done("cluster", "create", at("anna/card.json"), "-t", "1", "--out", at("ours"));
   cpSync(at("ours/anna"), at("anna"), { recursive: true });
   await updateConfig(at("anna/node.json"), "chain", { rpcUrls: [RPC[1]] });
   expect((await checkKeyOf("anna")).advice).toContain("trustee set-signer");
 
-  const words = /trustee set-signer .*/.exec(stderr)[0].split(" ");
+  const words = ["trustee", "set-signer", "--config", at("anna/node.json"), ...flags];
   const before = readFileSync(at("anna/node.json"), "utf8");
   const other = await startSigner(1);
   expect(await quorate(...words, ...other.flags)).toEqual(failure(2, "would be invalid"));

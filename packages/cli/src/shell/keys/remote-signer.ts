@@ -38,12 +38,12 @@ export const SIGNER = {
   certKeyFile: flag("--signer-cert-key <file>", "the key of that certificate"),
 };
 
-/** A signer's files: the setting, its flag, and the name of a copy in a node's directory. */
+/** A signer's files: the setting, and the name of a copy in a node's directory. */
 export const SIGNER_FILES = [
-  { setting: "authorizationFile", option: "--signer-authorization", copy: "signer.authorization" },
-  { setting: "caFile", option: "--signer-ca", copy: "signer-ca.crt" },
-  { setting: "certFile", option: "--signer-cert", copy: "signer.crt" },
-  { setting: "certKeyFile", option: "--signer-cert-key", copy: "signer.key" },
+  { setting: "authorizationFile", copy: "signer.authorization" },
+  { setting: "caFile", copy: "signer-ca.crt" },
+  { setting: "certFile", copy: "signer.crt" },
+  { setting: "certKeyFile", copy: "signer.key" },
 ] as const;
 
 type SignerFile = (typeof SIGNER_FILES)[number];
@@ -91,13 +91,6 @@ export function signerSettings(source: RemoteSource, rename: Rename): Record<str
 export function signerUrlWord(source: RemoteSource): string {
   const { origin, href } = new URL(source.url);
   return href === `${origin}/` ? shellWord(origin) : "URL";
-}
-
-/** The signer's flags for a printed command. */
-export function signerFlags(source: RemoteSource, rename: Rename): string {
-  const files = filesOf(source, (path, file) => `${file.option} ${shellWord(rename(path, file))}`);
-  const url = signerUrlWord(source);
-  return [`--signer ${url} --signer-address ${source.address}`, ...Object.values(files)].join(" ");
 }
 
 /**
