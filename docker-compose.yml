@@ -389,7 +389,7 @@ services:
       retries: 3
       start_period: 60s
   alertmanager:
-    image: ${ALERTMANAGER_IMAGE:-prom/alertmanager:v0.27.0}
+    image: ${ALERTMANAGER_IMAGE:-prom/alertmanager:v0.34.0}
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

@@ -62,7 +62,7 @@ packageExtensions:
       fast-check: 4.10.2
       it-length-prefixed: 11.0.1
       libp2p: 3.6.2
-      node: 24.21.0
+      node: 24.24.0
       oxlint: 1.94.0
       oxlint-tsgolint: 7.0.2007
       pg: 8.23.1

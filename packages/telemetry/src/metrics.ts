@@ -53,11 +53,14 @@ const DAY_MS = 86_400_000;
 
 /**
  * Adds the process metrics, with our own gauges for event loop lag, because prom-client's gauges
- * count the sampling interval as lag. prom-client's monitor can't be turned off, so it is set to
- * sample once a day.
+ * count the sampling interval as lag. Its metrics of event loop utilization are left out, because
+ * they too would wake an idle process. Neither sampler can be turned off, so both run once a day.
  */
 function addProcessMetrics(registry: Registry): void {
-  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: DAY_MS });
+  const samplers = { eventLoopMonitoringPrecision: DAY_MS, eventLoopUtilizationTimeout: DAY_MS };
+  collectDefaultMetrics({ register: registry, ...samplers });
+  for (const kind of ["summary", "histogram"])
+    registry.removeSingleMetric(`nodejs_eventloop_utilization_${kind}`);
   for (const figure of LAG_FIGURES)
     registry.removeSingleMetric(`nodejs_eventloop_lag_${figure}_seconds`);
   const delays = monitorEventLoopDelay({ resolution: LAG_SAMPLE_MS });
