@@ -2,11 +2,10 @@ import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { logNodeWarnings } from "./node-warnings.ts";
 
-test("Node's warnings go to the log, but for the one about servers that are named by an IP address", async () => {
+test("Node's warnings go to the log", async () => {
   const before = process.listeners("warning");
   const logger = memoryLogger();
   logNodeWarnings(logger);
-  process.emitWarning("an IP address as ServerName", "DeprecationWarning", "DEP0123");
   process.emitWarning("a leak", "MaxListenersExceededWarning");
   await new Promise((resolve) => setImmediate(resolve));
   process.removeAllListeners("warning");

@@ -4,7 +4,7 @@ import type { Clock, ServerSecurity } from "@quorate/ports";
 import { currentSecurity } from "@quorate/ports/internal";
 import { noop } from "cockatiel";
 import {
-  Etcd3,
+  type Etcd3,
   EtcdPermissionDeniedError,
   GRPCDeadlineExceededError,
   type ICallable,
@@ -13,6 +13,7 @@ import {
 } from "etcd3";
 import type { Identity, Member } from "./choose-cluster.ts";
 import { type Account, Login } from "./login.ts";
+import { openClient } from "./open-client.ts";
 import { keyBytes } from "./ops.ts";
 import {
   certificateExpired,
@@ -188,8 +189,7 @@ export class Endpoint {
     // with equal options.
     const grpcOptions = { ...CHANNEL_OPTIONS, "quorate.connection": randomUUID() };
     const connect = (): Etcd3 =>
-      new Etcd3({
-        hosts: this.url,
+      openClient(this.url, {
         grpcOptions,
         faultHandling: { global: noop, host: () => noop },
         ...tlsOptions(security),

@@ -82,6 +82,8 @@ describe("TLS", () => {
   test.each([
     ["by an unknown authority", ["127.0.0.1"], false, {}, "set etcd.caFile"],
     ["for another host", ["elsewhere.example"], false, ca, "for another host name"],
+    ["for another address", ["127.0.0.2"], false, ca, "for another host name"],
+    ["for the placeholder of an address", ["etcd.invalid"], false, ca, "for another host name"],
     ["that has expired", ["127.0.0.1"], true, ca, "its certificate has expired"],
     ["when it wants ours", ["127.0.0.1"], false, ca, "see etcd.certFile and etcd.keyFile"],
   ])("a certificate %s is named as such", async (_what, names, expired, security, sentence) => {
