@@ -33,6 +33,7 @@ import { askRpcCalls } from "./rpc/rpc-calls.ts";
 import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
 import { checkSubmitterCertificate } from "./tls/submitter-certificate.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
+import { checkNodeVersion } from "./versions/known-faults.ts";
 import { checkOpenLedger } from "./versions/open-ledger.ts";
 
 /** The sources of a process's settings: a file, `--set` flags and the environment. */
@@ -105,7 +106,7 @@ export async function withRpcChecks(
   const { rpcHeadersFile, api } = settings;
   const headers = checkRpcHeaders(rpcHeadersFile, rpcUrls, clock);
   const looks = [checkPlainText(allRoutes), askRpcCalls(api, clock.nowMs()), lookAt()];
-  return [...headers, ...(await Promise.all(looks)).flat()];
+  return [...checkNodeVersion(), ...headers, ...(await Promise.all(looks)).flat()];
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {

@@ -7,6 +7,7 @@ import { openAuthority } from "@quorate/devkit";
 import { expect, onTestFinished, test } from "vitest";
 import {
   checkEtcdVersions,
+  checkNodeVersion,
   checkSqliteVersion,
   hasPermissionHoles,
   ignoresRoles,
@@ -51,6 +52,16 @@ test("doctor names the members with holes, also where they demand a certificate"
       detail: `${old} runs 3.5.33, in which a trustee can bypass its role's permissions`,
     },
   ]);
+});
+
+test("doctor warns of an outdated Node, and names the release to take", () => {
+  const warning = (wanted) => [{ level: "warn", advice: expect.stringContaining(wanted) }];
+  for (const version of ["24.9.0", "24.21.0"])
+    expect(checkNodeVersion(version)).toMatchObject(warning("Node 24."));
+  for (const version of ["25.9.0", "26.2.0"])
+    expect(checkNodeVersion(version)).toMatchObject(warning("Node 26."));
+  for (const version of [undefined, "24.100.0", "26.100.0", "28.0.0"])
+    expect(checkNodeVersion(version)).toEqual([]);
 });
 
 test("doctor warns of an SQLite that can lose commits, and the pinned Node has none", () => {

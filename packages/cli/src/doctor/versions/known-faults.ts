@@ -1,5 +1,6 @@
 import { json } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
+import { NODE_RUNTIME } from "@quorate/devkit";
 import { httpGet } from "@quorate/http/internal";
 import { type NodeSettings, securityOf } from "@quorate/settings";
 import { check, type DoctorCheck, probe } from "../check.ts";
@@ -12,6 +13,8 @@ const ETCD_MENDED = ["3.5.36", "3.6.14", "3.7.5"] as const;
 /** For each minor version, the first release that enforces roles at all (CVE-2026-33343). */
 const ROLES_MENDED = ["3.4.42", "3.5.28", "3.6.9"] as const;
 export const ETCD_UPGRADE = `upgrade to ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
+/** The tested release of each supported major version of Node, in ascending order. */
+const NODE_TESTED = [NODE_RUNTIME.version, "26.15.1"];
 const SQLITE_MENDED = "3.51.3";
 const TIMEOUT_MS = 3_000;
 
@@ -75,6 +78,16 @@ async function askVersion(url: string, etcd: NodeSettings["etcd"], signal: Abort
   const [version] = /^\d+\.\d+\.\d+/.exec(String(Object(await json(response)).etcdserver)) ?? [];
   if (version === undefined) throw new Error("etcd did not report its version");
   return version;
+}
+
+/** Warns about a Node that is older than the tested one, and so may lack security fixes. */
+export function checkNodeVersion(version = process.versions.node): DoctorCheck[] {
+  const major = Number.parseInt(version, 10);
+  const tested = NODE_TESTED.find((one) => Number.parseInt(one, 10) >= major);
+  if (tested === undefined || !isBefore(version, tested)) return [];
+  const detail = `this is Node ${version}, which may lack security fixes for TLS and HTTP`;
+  const advice = `run Quorate's processes and commands on Node ${tested} or later`;
+  return [check("Node.js version", "warn", detail, advice)];
 }
 
 /**
