@@ -38,17 +38,18 @@ const vote = z.unknown().meta({
   type: "object",
   properties: z.toJSONSchema(z.object({ txId, value: votedValue })).properties,
   required: ["txId", "value"],
+  additionalProperties: false,
 });
 
 const BATCH_SIZE = `must be a list of 1 to ${API_LIMITS.votesPerFrameMax}`;
-const batch = z.object(
+const batch = z.strictObject(
   {
     votes: z
       .array(vote, BATCH_SIZE)
       .min(1, BATCH_SIZE)
       .max(API_LIMITS.votesPerFrameMax, BATCH_SIZE),
   },
-  { error: "must have votes" },
+  { error: "must have votes, and no other field" },
 );
 
 const prefer = z.object({

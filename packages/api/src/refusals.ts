@@ -38,15 +38,29 @@ const ANY_ROUTE = {
     message: "this needs a token with the role {needed}; {name} has {role}",
   },
   NOT_FOUND: { status: 404, message: "there is no such route" },
+  REQUEST_TIMEOUT: {
+    status: 408,
+    message: "the request did not arrive in full within {seconds} s; send it again",
+  },
   BODY_TOO_LARGE: { status: 413, message: "the request body is larger than {bytes} bytes" },
+  URL_TOO_LONG: { status: 414, message: "a part of the path is longer than {max} characters" },
   UNSUPPORTED_MEDIA_TYPE: { status: 415, message: "the request body must be application/json" },
   RATE_LIMITED: {
     status: 429,
     message: "more than {max} requests a second by one caller; wait a second",
   },
+  HEADERS_TOO_LARGE: {
+    status: 431,
+    message: "the URL and the headers are larger than {bytes} bytes together",
+  },
   INTERNAL: { status: 500, message: "internal error" },
   STARTING: detailed(503, "the process still waits for a server; the message names it"),
   STOPPING: { status: 503, message: "the server is stopping" },
+  TOO_MANY_CONNECTIONS: {
+    status: 503,
+    message:
+      "this caller already has requests in progress on {max} connections; retry in a second, with fewer at once",
+  },
 } as const satisfies Record<string, Row>;
 
 const VOTES = {
@@ -54,6 +68,13 @@ const VOTES = {
   VALUE_INVALID: {
     ...detailed(400, "the value is malformed, or too wide for the cluster"),
     reason: "malformed",
+  },
+  FIELD_UNKNOWN: {
+    status: 400,
+    code: "BODY_INVALID",
+    reason: "malformed",
+    message:
+      "the vote has the unknown field {field}, which would be neither signed nor stored: send only txId and value",
   },
   NOT_A_TRUSTEE: {
     ...detailed(403, "this node is no trustee of the transaction's epoch"),
@@ -238,7 +259,7 @@ export const ANY_ROUTE_REFUSALS = namesOf(ANY_ROUTE);
 export const VOTE_REFUSALS = [...namesOf(VOTES), "TX_ABORTED", "STORE_UNAVAILABLE"] as const;
 export const POSTGRES_REFUSALS = namesOf(POSTGRES);
 
-/** The value of the Retry-After header in a response that refuses a vote as OVERLOADED. */
+/** The value of the Retry-After header with OVERLOADED and TOO_MANY_CONNECTIONS. */
 export const RETRY_AFTER_SECONDS = 1;
 
 export const codeOf = (name: RefusalName): string => REFUSALS[name].code ?? name;

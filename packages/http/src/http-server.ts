@@ -1,5 +1,4 @@
 import { addAbortListener } from "node:events";
-import type { Socket } from "node:net";
 import { Refusal, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import type { AbortOptions, Logger, ServerSecurity } from "@quorate/ports";
@@ -8,7 +7,7 @@ import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes } from "./access/api-access.ts";
 import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
-import { refusalOf } from "./http-errors.ts";
+import { answerUnreadable, answerUnroutable, refusalOf } from "./http-errors.ts";
 import { keyPairOf, maintainTls } from "./https.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { listenWidely } from "./listeners.ts";
@@ -63,12 +62,14 @@ export interface HttpServer {
 
 /**
  * A server without routes. Those that are added need a token by default. Every error is answered as
- * `{error: {code, message}}`, never with a stack.
+ * `{error: {code, message}}`, never with a stack. An answer forbids caching unless its route sets
+ * `cache-control` itself.
  */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const { tls, tokens, logger } = options;
   const http = {
     headersTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
+    maxHeaderSize: HTTP_LIMITS.httpHeadBytesMax,
     connectionsCheckingInterval: HTTP_LIMITS.httpGraceMs,
   };
   const handshakeTimeout = HTTP_LIMITS.httpRequestTimeoutMs;
@@ -90,20 +91,13 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     onProtoPoisoning: "error",
     onConstructorPoisoning: "error",
     routerOptions: { maxParamLength: HTTP_LIMITS.httpParamCharsMax },
-    frameworkErrors: (error, _request, reply) => {
-      const { status, body } = refusalOf(error);
-      // Write to the raw response, because this hook serves every route and so has no typed reply.
-      reply.raw.writeHead(status, {
-        "content-type": "application/json; charset=utf-8",
-        connection: "close",
-      });
-      reply.raw.end(JSON.stringify(body));
-    },
-    clientErrorHandler: (_error, socket) => answerMalformedRequest(socket),
+    frameworkErrors: (error, _request, reply) => answerUnroutable(error, reply.raw),
+    clientErrorHandler: answerUnreadable,
   });
   let stopping = false;
   let started: ReturnType<typeof listen> | undefined;
   let closed: Promise<void> | undefined;
+  forbidCaching(app);
   shapeErrors(app, options);
   if (tls) maintainTls(app, tls, logger);
   guardRoutes(app, tokens);
@@ -172,6 +166,17 @@ function addressOf({ server }: FastifyInstance): ReturnType<HttpServer["address"
   return { host: address.address, port: address.port };
 }
 
+/**
+ * A proxy may cache whatever lacks this header. It would serve stale answers, also to callers
+ * without a token. This is the first hook, so that it covers the other hooks' refusals.
+ */
+function forbidCaching(app: FastifyInstance): void {
+  app.addHook("onRequest", (_request, reply, done) => {
+    reply.header("cache-control", "no-store");
+    done();
+  });
+}
+
 function shapeErrors(app: FastifyInstance, options: HttpServerOptions): void {
   app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
   app.setErrorHandler((error, request, reply) => {
@@ -205,17 +210,4 @@ function refuseWhen(
   app.addHook("onSend", async (_request, reply) => {
     if (stopping()) reply.header("connection", "close");
   });
-}
-
-function answerMalformedRequest(socket: Socket): void {
-  if (socket.destroyed) return;
-  const refusal = refuse("INVALID_REQUEST", { why: "the request is not well-formed HTTP" });
-  const body = JSON.stringify(refusal.body);
-  const head = [
-    "HTTP/1.1 400 Bad Request",
-    "content-type: application/json; charset=utf-8",
-    `content-length: ${Buffer.byteLength(body)}`,
-    "connection: close",
-  ];
-  socket.end(`${head.join("\r\n")}\r\n\r\n${body}`, () => socket.destroy());
 }

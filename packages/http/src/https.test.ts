@@ -1,5 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { text } from "node:stream/consumers";
+import { connect } from "node:tls";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createApiToken } from "./api-tokens.ts";
@@ -41,4 +43,19 @@ test("a server with a certificate speaks only HTTPS, and adopts a renewed one", 
   current = renewed;
   vi.advanceTimersByTime(HTTP_LIMITS.certificatePollMs);
   expect(await ask(trustOnly(String(renewed.certificateChain)))).toBe("secret");
+});
+
+test("at the timeout an unused TLS connection closes silently, and half a request gets 408", async () => {
+  const tls = selfSigned();
+  const metrics = { contentType: "text/plain", text: async () => "" };
+  const server = testServer({ tokens: () => [], metrics, tls });
+  Object.assign(server.app.server, { headersTimeout: 500, requestTimeout: 500 });
+  await server.start();
+  const open = () => connect({ host: "127.0.0.1", port: server.port(), ca: tls.certificateChain });
+  const [unused, half] = [open(), open()];
+  half.write("GET /hea");
+  expect(await Promise.all([text(unused), text(half)])).toEqual([
+    "",
+    expect.stringMatching(/^HTTP\/1\.1 408 /),
+  ]);
 });

@@ -1,3 +1,4 @@
+import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { createServer, isIP, type ListenOptions, type Server, type Socket } from "node:net";
 import type { FastifyInstance } from "fastify";
@@ -18,10 +19,11 @@ export async function listenWidely(
   app: FastifyInstance,
   address: { readonly host: string; readonly port: number },
 ): Promise<() => Promise<void>> {
-  const options = { ...address, backlog: HTTP_LIMITS.httpBacklog };
+  const [host = address.host, ...otherHosts] = await hostsOf(address.host);
+  const options = { ...address, host, backlog: HTTP_LIMITS.httpBacklog };
   const further: Server[] = [];
   const close = async (): Promise<void> => void (await Promise.all(further.map(closed)));
-  // Share the port only if the host is an IP address. For "localhost" Fastify binds several
+  // Share the port only if the host is an IP address. A name may have several
   // addresses, which the trial bind does not cover.
   const mayShare = process.platform === "linux" && address.port !== 0 && isIP(address.host) !== 0;
   // The lock is an abstract socket: it is scoped to the network namespace, like the port, and is
@@ -32,8 +34,14 @@ export async function listenWidely(
     const isShared = lock !== null && (await canListen(address)) && (await canListen(shared));
     await app.listen(isShared ? shared : options);
     const bound = app.server.address();
-    if (!isShared || bound === null || typeof bound === "string") return close;
+    if (bound === null || typeof bound === "string") return close;
     const pass = (socket: Socket): void => void app.server.emit("connection", socket);
+    for (const other of otherHosts) {
+      // This fails for ::1 on a machine without IPv6.
+      const server = await tryListen({ ...options, host: other, port: bound.port }, pass);
+      if (server !== null) further.push(server);
+    }
+    if (!isShared) return close;
     while (1 + further.length < HTTP_LIMITS.httpListeners) {
       const server = await tryListen({ ...shared, host: bound.address }, pass);
       if (server === null) break;
@@ -43,6 +51,16 @@ export async function listenWidely(
   } finally {
     if (lock !== null) await closed(lock);
   }
+}
+
+/**
+ * The hosts to listen on. Given "localhost", Fastify would serve each further address with a server
+ * of its own, which has neither our limits on connections nor our answers to unreadable requests.
+ */
+async function hostsOf(host: string): Promise<string[]> {
+  if (host !== "localhost") return [host];
+  const found = await lookup(host, { all: true });
+  return [...new Set(found.map(({ address }) => address))];
 }
 
 async function tryListen(

@@ -86,7 +86,7 @@ export const scenarios = [
       {
         rule: "a new connection displaces an old one",
         module: "http/src/connections.ts",
-        text: "forget(oldest.destroy())",
+        text: "forget(idle.destroy())",
         instead: "forget(socket.destroy())",
       },
       {

@@ -31,9 +31,9 @@ declare module "fastify" {
 }
 
 /**
- * Refuses a request that lacks the token for its route. This is the first hook, so it runs before
- * any body is read. The client's address and the Host and Origin headers need no check, because a
- * browser never attaches a token to another site's request.
+ * Refuses a request that lacks the token for its route. This hook runs before any body is read. The
+ * client's address and the Host and Origin headers need no check, because a browser never attaches
+ * a token to another site's request.
  */
 export function guardRoutes(app: FastifyInstance, tokens: TokenSource): void {
   app.decorateRequest("caller", "");

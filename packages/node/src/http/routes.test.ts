@@ -100,6 +100,31 @@ test("a pre-charter client finds its fields, and is told how a ban is lifted now
   expect([status, error.message]).toEqual([410, expect.stringContaining("quorate approve")]);
 });
 
+test("a vote with an unknown field is refused and not cast, alone or in a batch", async () => {
+  const { clock, node, ask } = await startNode();
+  const cast = vi.spyOn(node, "cast");
+  const odd = { txId: "a", value: "7", uri: "ipfs://terms" };
+  const message = expect.stringContaining('unknown field "uri"');
+  const error = { code: "BODY_INVALID", message };
+  expect(await ask("/v1/votes", odd)).toMatchObject([
+    400,
+    undefined,
+    { error: { ...error, receipt: { reason: "malformed" } } },
+  ]);
+  expect(await ask("/v1/votes/batch", { ...batchOf("b"), park: true })).toMatchObject([
+    400,
+    undefined,
+    { error: { code: "BODY_INVALID", message: "the body must have votes, and no other field" } },
+  ]);
+  expect(cast).not.toHaveBeenCalled();
+  const mixed = ask("/v1/votes/batch", { votes: [odd, ...batchOf("b").votes] });
+  await vi.waitUntil(() => cast.mock.calls.length > 0);
+  await clock.advance(1_000);
+  const results = [{ httpStatus: 400, error }, { outcome: "RECORDED" }];
+  expect(await mixed).toMatchObject([200, undefined, { results }]);
+  expect(cast.mock.calls.map(([txId]) => txId)).toEqual(["b"]);
+});
+
 test("an overloaded node refuses a vote, or a whole batch of new ids, with 503 and Retry-After", async () => {
   const { ask } = await fullNode();
   expect(await ask("/v1/votes", { txId: "a", value: "7" })).toMatchObject([503, "1", OVERLOADED]);
