@@ -43,20 +43,23 @@ const SUITES = {
   ],
 };
 
-test.for(Object.entries(SUITES))("the tests of %s pass on Node 26", async ([, files], { signal }) => {
-  const node = await ensureFromNpm(NEWEST_NODE);
-  const report = scratchFile("report.json");
-  const vitest = [join(ROOT, "node_modules/vitest/vitest.mjs"), "run", "--maxWorkers=1"];
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
-  const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env["PATH"]}` };
-  const failure = await new Promise((resolve) => {
-    const options = { cwd: ROOT, env, signal };
-    execFile(node, [...vitest, ...reporters, ...files], options, (error, stdout) =>
-      resolve(error && `${stdout}\n${error.message}`),
-    );
-  });
-  expect(failure).toBeNull();
-  // Vitest ignores a path that matches no file.
-  const { testResults } = JSON.parse(readFileSync(report, "utf8"));
-  expect(new Set(testResults.map(({ name }) => relative(ROOT, name)))).toEqual(new Set(files));
-});
+test.for(Object.entries(SUITES))(
+  "the tests of %s pass on Node 26",
+  async ([, files], { signal }) => {
+    const node = await ensureFromNpm(NEWEST_NODE);
+    const report = scratchFile("report.json");
+    const vitest = [join(ROOT, "node_modules/vitest/vitest.mjs"), "run", "--maxWorkers=1"];
+    const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
+    const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env["PATH"]}` };
+    const failure = await new Promise((resolve) => {
+      const options = { cwd: ROOT, env, signal };
+      execFile(node, [...vitest, ...reporters, ...files], options, (error, stdout) =>
+        resolve(error && `${stdout}\n${error.message}`),
+      );
+    });
+    expect(failure).toBeNull();
+    // Vitest ignores a path that matches no file.
+    const { testResults } = JSON.parse(readFileSync(report, "utf8"));
+    expect(new Set(testResults.map(({ name }) => relative(ROOT, name)))).toEqual(new Set(files));
+  },
+);

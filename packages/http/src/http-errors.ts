@@ -59,14 +59,12 @@ function awaitsAnswer(socket: Socket): boolean {
 }
 
 function refusalOfUnreadable(error: unknown): Refusal {
-  switch (systemErrorCode(error)) {
-    case "ERR_HTTP_REQUEST_TIMEOUT":
-      return refuse("REQUEST_TIMEOUT", { seconds: HTTP_LIMITS.httpRequestTimeoutMs / 1_000 });
-    case "HPE_HEADER_OVERFLOW":
-      return refuse("HEADERS_TOO_LARGE", { bytes: HTTP_LIMITS.httpHeadBytesMax });
-    default:
-      return refuse("INVALID_REQUEST", { why: "the request is not well-formed HTTP" });
-  }
+  const code = systemErrorCode(error);
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT")
+    return refuse("REQUEST_TIMEOUT", { seconds: HTTP_LIMITS.httpRequestTimeoutMs / 1_000 });
+  if (code === "HPE_HEADER_OVERFLOW")
+    return refuse("HEADERS_TOO_LARGE", { bytes: HTTP_LIMITS.httpHeadBytesMax });
+  return refuse("INVALID_REQUEST", { why: "the request is not well-formed HTTP" });
 }
 
 /** A refusal as the last response of its connection. */

@@ -95,22 +95,25 @@ test("the refusal of later bytes is never sent as the answer to a request in pro
   expect(await textOf(socket)).toBe("");
 });
 
-test.runIf(process.platform === "linux")("all of localhost's addresses are one server", async () => {
-  const addresses = ["127.0.0.1", "127.0.0.2"];
-  const lookup = vi.spyOn(dns, "lookup");
-  lookup.mockResolvedValue(addresses.map((address) => ({ address, family: 4 })));
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    lookup.mockRestore();
+test.runIf(process.platform === "linux")(
+  "all of localhost's addresses are one server",
+  async () => {
+    const addresses = ["127.0.0.1", "127.0.0.2"];
+    const lookup = vi.spyOn(dns, "lookup");
+    lookup.mockResolvedValue(addresses.map((address) => ({ address, family: 4 })));
     syncBuiltinESMExports();
-  });
-  const server = serve("localhost");
-  await server.start();
-  for (const address of addresses) {
-    const socket = connect(server.port(), address).end("nonsense\r\n\r\n");
-    expect(await textOf(socket)).toMatch(refusal(400, "INVALID_REQUEST"));
-  }
-});
+    onTestFinished(() => {
+      lookup.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const server = serve("localhost");
+    await server.start();
+    for (const address of addresses) {
+      const socket = connect(server.port(), address).end("nonsense\r\n\r\n");
+      expect(await textOf(socket)).toMatch(refusal(400, "INVALID_REQUEST"));
+    }
+  },
+);
 
 describe("a full server", () => {
   const max = HTTP_LIMITS.httpConnectionsPerCallerMax;

@@ -1,5 +1,5 @@
+import { once } from "node:events";
 import { text as textOf } from "node:stream/consumers";
-import { promisify } from "node:util";
 import { type ErrorBody, NODE_API, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import { createMetrics } from "@quorate/telemetry";
@@ -221,10 +221,12 @@ test("an aborted signal keeps a server from starting, and a later abort does not
 
 test("at stop a request in flight finishes, a new one is refused, and no connection delays it", async () => {
   const { server, release, answered } = await inFlight();
-  // Half a request makes the connection busy, so that the stop does not close it as idle.
+  // Half a request makes the connection busy, so that the stop does not close it as idle. On Node
+  // 26 that holds only once the server has read it.
+  const accepted = once(server.app.server, "connection");
   const socket = await server.open(head("GET /health").slice(0, -2));
-  const connections = promisify(server.app.server.getConnections.bind(server.app.server));
-  await expect.poll(() => connections()).toBe(2);
+  const [serverSide] = await accepted;
+  await expect.poll(() => serverSide.bytesRead).toBeGreaterThan(0);
   // A stop that waited for the kept-alive connection would now outlast the test.
   server.app.server.keepAliveTimeout = 3_600_000;
   const stopped = server.stop();

@@ -28,7 +28,7 @@ export function createMetrics(): MetricsFactory & MetricsText {
     },
     gauge: ({ collect, ...options }) => {
       assert(!collect || !options.labels, `collect can't tell apart the labels of ${options.name}`);
-      const gauge: Gauge = new Gauge({
+      const gauge: Gauge<string> = new Gauge({
         ...configured(options),
         ...(collect && { collect: () => gauge.set(collected(collect)) }),
       });
