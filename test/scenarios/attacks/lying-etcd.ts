@@ -4,6 +4,7 @@ import { judge, playAlone } from "../lib/attack/alone.ts";
 import { Intruder } from "../lib/attack/intruder.ts";
 import { type LyingEtcd, openLyingEtcd } from "../lib/attack/lying-etcd.ts";
 import { forADay, type Stage } from "../lib/attack/stage.ts";
+import { type Settled, superviseRollbacks } from "../lib/attack/supervisor.ts";
 import { certifiedSize } from "../lib/check/ledger.ts";
 import { trusteesUpTo } from "../lib/cluster/cluster.ts";
 import type { Scenario } from "../lib/scenario.ts";
@@ -17,7 +18,7 @@ const MUDDLE_MS = 4_000;
 export const scenario: Scenario = {
   name: "alone-lying-etcd",
   summary:
-    "all of etcd is the attacker's, which shows processes two different worlds, swaps them, and asks for signatures in both: the contract holds only what was voted, no node says what is not so, and when the lying stops all goes on",
+    "all of etcd is the attacker's, which shows processes two different worlds, swaps them, and asks for signatures in both: the contract holds only what was voted, no node says what is not so, a process exits only because etcd contradicts itself, and when the lying stops all goes on",
   short: false,
   needs: "etcd",
   // A node that lives in the tale sees records whose decisions are hidden from it.
@@ -40,9 +41,12 @@ export const scenario: Scenario = {
       const tale = await Intruder.enter(stage, [liar.urlFor(ATTACKER)]);
       await beginTale(truth, tale);
       const random = prng(seed + 1);
+      // To a process, a change of worlds is a rollback of etcd, so it exits.
+      const settled = superviseRollbacks(stage);
       for (let round = 1; round <= (context.short ? 1 : rounds); round++)
-        await tell(stage, round, { liar, truth, tale, random });
+        await tell(stage, round, { liar, truth, tale, random, settled });
       for (const name of names) liar.show(name, "truth");
+      await settled();
     });
   },
 };
@@ -53,6 +57,7 @@ interface Lies {
   readonly truth: Intruder;
   readonly tale: Intruder;
   readonly random: SeededRandom;
+  readonly settled: Settled;
 }
 
 /** The tale begins as the truth is now, but for a charter that one trustee too few has signed. */
@@ -67,7 +72,7 @@ async function beginTale(truth: Intruder, tale: Intruder): Promise<void> {
  * Three transactions: `torn` is voted by all, and aborted in the tale; `few` is voted by two; `invented` by nobody. Some nodes
  * live in the tale, then the others, then all in both.
  */
-async function tell(stage: Stage, round: number, { liar, truth, tale, random }: Lies) {
+async function tell(stage: Stage, round: number, { liar, truth, tale, random, settled }: Lies) {
   const { honest, cluster, load } = stage;
   const [torn, few, invented] = [`torn-${round}`, `few-${round}`, `invented-${round}`];
   const show = (inTale: readonly string[], inTruth: readonly string[]): void => {
@@ -106,6 +111,7 @@ async function tell(stage: Stage, round: number, { liar, truth, tale, random }: 
   const nodes = random.shuffled(honest.map(({ name }) => name));
   const fooled = nodes.splice(0, 1 + random.below(nodes.length - 1));
   show(fooled, nodes);
+  await settled();
   load.offer(torn, [...fooled, ...nodes], "7");
   load.offer(few, [...fooled.slice(0, 1), ...nodes.slice(0, 1)], "7");
   load.offer(invented, [], "666");
@@ -123,6 +129,7 @@ async function tell(stage: Stage, round: number, { liar, truth, tale, random }: 
   ];
   for (const inTale of [fooled, nodes]) {
     show(inTale, inTale === fooled ? nodes : fooled);
+    await settled();
     await pretend();
     await Promise.all(wanted.map(({ ask }) => ask()));
     if (abort.signatures.size >= cluster.threshold) stage.mustAbort.add(torn);
@@ -134,6 +141,8 @@ async function tell(stage: Stage, round: number, { liar, truth, tale, random }: 
   for (const name of [...fooled, ...nodes, SUBMITTER]) liar.show(name, "either");
   load.offer(`muddled-${round}`);
   await stage.rest(MUDDLE_MS);
+  // The submitter may exit again and again for as long as this lasts.
+  await settled(honest);
   await judge(stage);
   stage.figures[`signatures ${round}`] = wanted.map(({ signatures }) => signatures.size);
 }
