@@ -27,14 +27,15 @@ export const scenario: Scenario = {
     const reason = IPTABLES === undefined ? "there is no iptables" : namespacesUnfit();
     const halves = reason === null ? await makeHalves(context) : null;
     const placeOf = (name: string): AppPlace => {
-      if (!name.startsWith("trustee")) return {};
+      const place = halves?.placeOf(name) ?? {};
+      if (!name.startsWith("trustee")) return place;
       const number = Number(name.split("-").at(-1));
       const env = preloading(PRELOAD, {
         CHAOS_LOSS: String(LOSS),
         CHAOS_LOSS_SEED: String((context.settings["seed"] ?? 1) * 1_000 + number),
         CHAOS_LOSS_COUNT: countFile(context, name),
       });
-      return { ...halves?.placeOf(name), env };
+      return { ...place, env: { ...place.env, ...env } };
     };
     return await underLoad(context, { placeOf, unbundled: true }, async (scene) => {
       halves?.reach(scene.cluster);

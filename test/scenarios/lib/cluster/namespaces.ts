@@ -41,6 +41,8 @@ const AT = {
   a: { gossip: `${NET}.1.1`, line: `${NET}.2.2`, host: `${NET}.2.1` },
   b: { gossip: `${NET}.1.2`, line: `${NET}.2.6`, host: `${NET}.2.5` },
 };
+/** The lines carry tokens without TLS, in both directions. */
+const PLAIN_HOSTS = HALVES.flatMap((half) => [AT[half].line, AT[half].host]).join(",");
 
 /** Why no namespaces can be made here; null when they can. Tries it once. */
 export function namespacesUnfit(): string | null {
@@ -94,6 +96,13 @@ export async function makeHalves(
   const endpoints = hasEtcd ? servers.etcd.endpoints : [];
   context.atEnd(async () => [...HALVES.map(namespaceOf), HUB].forEach(remove));
   wire();
+  // For this process's own clients of the nodes.
+  const plainHosts = process.env["QUORATE_PLAIN_HOSTS"];
+  process.env["QUORATE_PLAIN_HOSTS"] = PLAIN_HOSTS;
+  context.atEnd(async () => {
+    if (plainHosts === undefined) delete process.env["QUORATE_PLAIN_HOSTS"];
+    else process.env["QUORATE_PLAIN_HOSTS"] = plainHosts;
+  });
   const relaysOf = (half: Half) =>
     Promise.all(endpoints.map((endpoint) => openRelay(context, AT[half].host, () => endpoint)));
   const relays = { a: await relaysOf("a"), b: await relaysOf("b") };
@@ -110,7 +119,8 @@ export async function makeHalves(
     ip(`netns exec ${namespaceOf(half)} ${IPTABLES} ${words}`);
   return {
     placeOf(name: string): AppPlace {
-      if (!name.startsWith("trustee")) return {};
+      const env = { QUORATE_PLAIN_HOSTS: PLAIN_HOSTS };
+      if (!name.startsWith("trustee")) return { env };
       const number = Number(name.split("-").at(-1));
       const half = second.includes(name) ? "b" : "a";
       const listen = `/ip4/${AT[half].gossip}/tcp/${4_000 + number}`;
@@ -121,7 +131,7 @@ export async function makeHalves(
           api: { host: AT[half].line, port: 7_700 + number },
         },
         settings: [
-          { chain: { rpcUrls: [toChain[half].url] } },
+          { chain: { rpcUrls: [toChain[half].url], quorum: 1 } },
           hasEtcd
             ? {
                 etcd: { hosts: relays[half].map(({ url }) => url) },
@@ -130,6 +140,7 @@ export async function makeHalves(
             : {},
         ],
         command: [IP, "netns", "exec", namespaceOf(half)],
+        env,
       };
     },
     /** Lets the nodes fetch the ledger. */
