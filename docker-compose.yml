@@ -82,7 +82,9 @@ x-etcd: &etcd
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
   stop_grace_period: 30s
-  mem_limit: 2g
+  # Four times the quota: see docs/operate/etcd.md#memory. If you raise ETCD_QUOTA_BYTES, also raise ETCD_MEMORY and
+  # ETCD_GO_MEMORY.
+  mem_limit: ${ETCD_MEMORY:-8g}
   # No auto-compaction: the submitter compacts, behind what is in history.
   command:
     - etcd
@@ -105,6 +107,8 @@ x-etcd: &etcd
     - --initial-cluster-token=${ETCD_TOKEN:-quorate}
     - --initial-cluster-state=new
     - --quota-backend-bytes=${ETCD_QUOTA_BYTES:-2147483648}
+    # Bounds the Raft entries in memory.
+    - --snapshot-count=1000
     - --heartbeat-interval=${ETCD_HEARTBEAT_MS:-100}
     - --election-timeout=${ETCD_ELECTION_MS:-1000}
   depends_on:
@@ -118,10 +122,15 @@ x-etcd: &etcd
     retries: 3
     start_period: 60s
 
+x-etcd-environment: &etcd-environment
+  # Near this size Go collects garbage more often, instead of letting the heap double.
+  GOMEMLIMIT: ${ETCD_GO_MEMORY:-7GiB}
+
 services:
   etcd-1:
     <<: *etcd
     environment:
+      <<: *etcd-environment
       ETCD_NAME: etcd-1
       ETCD_ADVERTISE_CLIENT_URLS: https://etcd-1:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd-1:2380
@@ -130,6 +139,7 @@ services:
   etcd-2:
     <<: *etcd
     environment:
+      <<: *etcd-environment
       ETCD_NAME: etcd-2
       ETCD_ADVERTISE_CLIENT_URLS: https://etcd-2:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd-2:2380
@@ -138,6 +148,7 @@ services:
   etcd-3:
     <<: *etcd
     environment:
+      <<: *etcd-environment
       ETCD_NAME: etcd-3
       ETCD_ADVERTISE_CLIENT_URLS: https://etcd-3:2379
       ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd-3:2380

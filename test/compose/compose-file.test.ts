@@ -32,6 +32,8 @@ const file: {
 const services = Object.entries(file.services);
 const servers = services.filter(([name]) => !ONE_SHOT.includes(name));
 const ours = services.filter(([, { image }]) => image.includes("QUORATE_IMAGE"));
+/** The value of a setting if its variable is not set. */
+const defaultOf = (text = ""): string => text.replace(/^\$\{\w+:-(.*)\}$/, "$1");
 
 describe("docker-compose.yml", () => {
   it("has every part of the system, five trustees and three members of etcd", () => {
@@ -54,7 +56,17 @@ describe("docker-compose.yml", () => {
   });
 
   it("bounds the memory of every container", () => {
-    for (const [name, service] of services) expect(service.mem_limit, name).toMatch(/^\d+[mg]$/);
+    for (const [name, service] of services)
+      expect(defaultOf(service.mem_limit), name).toMatch(/^\d+[mg]$/);
+  });
+
+  it.each(["etcd-1", "etcd-2", "etcd-3"])("gives %s the memory that its data can need", (name) => {
+    const { command = [], environment, mem_limit } = file.services[name]!;
+    const quota = command.find((word) => word.startsWith("--quota-backend-bytes="));
+    const quotaGiB = Number(defaultOf(quota?.split("=")[1])) / 2 ** 30;
+    expect(command).toContain("--snapshot-count=1000");
+    expect(defaultOf(mem_limit)).toBe(`${4 * quotaGiB}g`);
+    expect(defaultOf(environment?.["GOMEMLIMIT"])).toBe(`${3.5 * quotaGiB}GiB`);
   });
 
   it("asks every server whether it is well", () => {

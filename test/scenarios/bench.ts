@@ -5,6 +5,7 @@ import { age } from "./lib/age/age.ts";
 import { backlog } from "./lib/backlog/backlog.ts";
 import { catchUp } from "./lib/bench/catch-up.ts";
 import { commit } from "./lib/bench/commit.ts";
+import { etcdMemory } from "./lib/bench/etcd-memory.ts";
 import { feed } from "./lib/bench/feed.ts";
 import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
@@ -48,6 +49,7 @@ const PARTS: readonly Part[] = [
   age,
   feed,
   backlog,
+  etcdMemory,
   committee,
 ];
 /** More than a part takes with its defaults. */
@@ -77,6 +79,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     age: null,
     feed: null,
     backlog: null,
+    etcdMemory: null,
     committee: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
@@ -121,7 +124,7 @@ const program = new Command("bench")
   )
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
+    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4)",
     wholeNumberFrom(3),
   )
   .option(

@@ -26,6 +26,19 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}etcd is {{ $value | humanizePercentage }} full"
           description: "At 100 % etcd rejects all writes until it is compacted, defragmented and its alarm disarmed."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdQuotaNearlyFull"
+      # etcd reports neither its memory limit nor its snapshot-count. The first follows from its quota
+      # (docs/operate/etcd.md#memory), and the second shows in its writes per snapshot.
+      - alert: EtcdMemoryAtRisk
+        expr: |
+          label_replace(go_memstats_heap_inuse_bytes{job="etcd"} / clamp_min(etcd_server_quota_backend_bytes, 2147483648) > 3, "cause", "heap", "", "")
+          or label_replace(etcd_disk_wal_fsync_duration_seconds_count / (etcd_debugging_snap_save_total_duration_seconds_count + 1) > 5000, "cause", "Raft log", "", "")
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}etcd {{ $labels.instance }} may run out of memory: its {{ $labels.cause }} is too large"
+          description: "{{ if eq $labels.cause \"heap\" }}Its heap is over three times its quota, probably because a watch lags. Give it more memory.{{ else }}It takes too few snapshots. Set snapshot-count to 1000, and restart one member at a time.{{ end }} All members hold the same data, so they can fail together."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdMemoryAtRisk"
       - alert: PostgreSQLDown
         expr: min by (quorate_cluster) (postgres_up) == 0
         for: 1m

@@ -224,3 +224,29 @@ tests:
       - expr: count by (cause) (ALERTS{alertname="StoreTampered", alertstate="firing"})
         eval_time: 90s
         exp_samples: [{ labels: '{cause="vote"}', value: 1 }]
+  - name: 'a large heap and an unbounded Raft log put the memory of etcd at risk'
+    interval: 15s
+    input_series:
+      - { series: 'go_memstats_heap_inuse_bytes{job="etcd",instance="e1"}', values: '6500000000x8' }
+      - { series: 'etcd_server_quota_backend_bytes{job="etcd",instance="e1"}', values: '2147483648x8' }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_count{job="etcd",instance="e2"}', values: '6000x8' }
+      - { series: 'etcd_debugging_snap_save_total_duration_seconds_count{job="etcd",instance="e2"}', values: '0x8' }
+    promql_expr_test:
+      - expr: count by (cause, instance) (ALERTS{alertname="EtcdMemoryAtRisk", alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{cause="heap", instance="e1"}', value: 1 }
+          - { labels: '{cause="Raft log", instance="e2"}', value: 1 }
+  - name: 'a large quota allows a larger heap, a small one no smaller, and snapshots bound the log'
+    interval: 15s
+    input_series:
+      - { series: 'go_memstats_heap_inuse_bytes{job="etcd",instance="e1"}', values: '6500000000x8' }
+      - { series: 'etcd_server_quota_backend_bytes{job="etcd",instance="e1"}', values: '8589934592x8' }
+      - { series: 'go_memstats_heap_inuse_bytes{job="etcd",instance="e2"}', values: '900000000x8' }
+      - { series: 'etcd_server_quota_backend_bytes{job="etcd",instance="e2"}', values: '100000000x8' }
+      - { series: 'etcd_disk_wal_fsync_duration_seconds_count{job="etcd",instance="e2"}', values: '900000x8' }
+      - { series: 'etcd_debugging_snap_save_total_duration_seconds_count{job="etcd",instance="e2"}', values: '900x8' }
+    promql_expr_test:
+      - expr: count by (cause, instance) (ALERTS{alertname="EtcdMemoryAtRisk", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []

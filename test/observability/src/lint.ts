@@ -15,11 +15,14 @@ import { namesIn } from "./promql-names.ts";
 export const FOREIGN_METRICS: readonly string[] = [
   "ALERTS",
   "up",
+  "etcd_debugging_snap_save_total_duration_seconds_count",
   "etcd_disk_wal_fsync_duration_seconds_bucket",
+  "etcd_disk_wal_fsync_duration_seconds_count",
   "etcd_mvcc_db_total_size_in_bytes",
   "etcd_mvcc_db_total_size_in_use_in_bytes",
   "etcd_server_has_leader",
   "etcd_server_quota_backend_bytes",
+  "go_memstats_heap_inuse_bytes",
 ];
 
 /** The dashboard's variable. The uid of a data source means nothing in another Grafana. */

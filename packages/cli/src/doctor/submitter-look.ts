@@ -19,6 +19,7 @@ import { isDevelopmentChain } from "../shell/chains.ts";
 import { type DoctorCheck, notChecked, probe } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
+import { checkRaftLogs } from "./etcd/raft-log.ts";
 import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./keys/key-file.ts";
 import { askProcess, lookAtPorts } from "./network.ts";
@@ -59,8 +60,9 @@ export async function lookAtSubmitter(
     createEvmChain({ ...place, rpcUrls: [url] }, dependencies),
   );
   try {
-    const [look, server] = await Promise.all([
+    const [look, raftLogs, server] = await Promise.all([
       lookAtEtcd(settings, tally, clock, null),
+      checkRaftLogs(settings.etcd),
       probe((signal) => inspectServer(pool, schemaName, { signal })),
     ]);
     const { checks, leader, isPostgresUp } = await lookAtSender({
@@ -94,6 +96,7 @@ export async function lookAtSubmitter(
       checkTokens(api.tokensFile),
       ports,
       ...look.etcd,
+      ...raftLogs,
       look.cluster,
       await checkContract(settings, look.config, chain),
       ...checks,

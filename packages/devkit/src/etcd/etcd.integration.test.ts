@@ -102,6 +102,7 @@ test("etcd keeps its production limits: 128 operations in a transaction, durable
   if (process.platform === "linux") {
     const commandLine = await readFile(`/proc/${cluster.members[0]!.pid}/cmdline`, "utf8");
     expect(commandLine).toContain(`--quota-backend-bytes\0${64 * 1024 * 1024}`);
+    expect(commandLine).toContain(["--snapshot-count", "1000", ""].join("\0"));
     expect(commandLine).not.toContain("no-fsync");
   }
 });

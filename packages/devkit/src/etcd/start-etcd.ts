@@ -13,6 +13,8 @@ import { isEtcdAnswering, isEtcdHealthy } from "./etcd-status.ts";
 
 // etcd's own default, made explicit because storage limits are computed from it.
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
+// Bounds the Raft entries that etcd keeps in memory, as `cluster deploy` does.
+const SNAPSHOT_COUNT = 1_000;
 
 type StartEtcdParameters = {
   /**
@@ -133,6 +135,7 @@ async function startMember(
     ["--heartbeat-interval", "100"],
     ["--election-timeout", "1000"],
     ["--quota-backend-bytes", String(quotaBytes)],
+    ["--snapshot-count", String(SNAPSHOT_COUNT)],
     // Quorate compacts etcd itself, so etcd must not drop history on its own.
     ["--auto-compaction-retention", "0"],
     authToken === undefined ? [] : ["--auth-token", authToken],

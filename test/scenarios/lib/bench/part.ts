@@ -40,6 +40,7 @@ export type Figures = Record<
   | "age"
   | "feed"
   | "backlog"
+  | "etcdMemory"
   | "committee"
   | "whole"
   | "overload",

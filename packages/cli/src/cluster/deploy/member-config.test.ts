@@ -67,3 +67,12 @@ it("an update keeps the operator's changes, also in a file that an editor has re
   expect(isForOtherUrl(updated, first)).toBe(false);
   expect(isForOtherUrl(updated, planOf("https://one:2479").first)).toBe(true);
 });
+
+it("every file bounds the Raft log, and an update keeps the operator's own bound", () => {
+  const { text, settings } = planOf("https://one:2379");
+  const bound = "\nsnapshot-count: 1000\n";
+  expect(text).toContain(bound);
+  expect(updatedMemberConfig(text.replace(bound, "\n"), settings, undefined)).toContain(bound);
+  const own = text.replace(bound, "\nsnapshot-count: 2000\n");
+  expect(updatedMemberConfig(own, settings, undefined)).toBe(own);
+});

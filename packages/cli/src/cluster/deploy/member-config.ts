@@ -26,6 +26,12 @@ export interface MemberSettings {
   readonly state: "new" | "existing";
 }
 
+/**
+ * After this many Raft entries, a member drops all but the last 5,000 from memory. An entry of
+ * batched votes takes up to 65 kB, so etcd 3.5's default of 100,000 would need over 6 GB.
+ */
+export const SNAPSHOT_COUNT = 1_000;
+
 /** Offsets from a member's client port, which give etcd's usual 2379, 2380 and 2381. */
 const PORT_OFFSET = { client: 0, peer: 1, metrics: 2 } as const;
 type Service = keyof typeof PORT_OFFSET;
@@ -73,6 +79,7 @@ export function memberConfig(member: Member, settings: MemberSettings): string {
     line("name", member.name),
     line("data-dir", member.dataDirectory),
     line("quota-backend-bytes", quotaBytes),
+    line("snapshot-count", SNAPSHOT_COUNT),
     "",
     line("listen-client-urls", listenOn("client")),
     line("advertise-client-urls", urlOf(member, "client")),
@@ -102,7 +109,8 @@ export function isForOtherUrl(text: string, member: Member): boolean {
 }
 
 /**
- * Updates the lines that follow from the cluster, and keeps the operator's other changes.
+ * Updates the lines that follow from the cluster, adds a missing bound of the Raft log, and keeps
+ * the operator's other changes.
  * @param quotaBytes undefined keeps the file's quota
  */
 export function updatedMemberConfig(
@@ -114,6 +122,7 @@ export function updatedMemberConfig(
     "initial-cluster": initialClusterOf(members),
     "initial-cluster-state": state,
     ...(quotaBytes === undefined ? {} : { "quota-backend-bytes": quotaBytes }),
+    ...(/^snapshot-count *:/m.test(text) ? {} : { "snapshot-count": SNAPSHOT_COUNT }),
   };
   let updated = text;
   for (const [key, value] of Object.entries(values)) {

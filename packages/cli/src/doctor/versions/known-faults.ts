@@ -1,9 +1,9 @@
 import { json } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
 import { NODE_RUNTIME } from "@quorate/devkit";
-import { httpGet } from "@quorate/http/internal";
-import { type NodeSettings, securityOf } from "@quorate/settings";
+import type { NodeSettings } from "@quorate/settings";
 import { check, type DoctorCheck, probe } from "../check.ts";
+import { getFromMember } from "../etcd/http.ts";
 
 /**
  * For each etcd minor version, the first release without known holes in its permission checks. 3.4
@@ -69,12 +69,7 @@ export async function checkEtcdVersions(etcd: NodeSettings["etcd"]): Promise<Doc
 
 /** Reads an etcd member's version. */
 async function askVersion(url: string, etcd: NodeSettings["etcd"], signal: AbortSignal) {
-  const { rootCertificate, certificateChain, privateKey } = securityOf(etcd);
-  const [ca, cert, key] = [rootCertificate, certificateChain, privateKey].map(
-    (pem) => pem && Buffer.from(pem),
-  );
-  const target = new URL("/version", url);
-  const response = await httpGet(target, { ca, cert, key, signal, agent: false });
+  const response = await getFromMember(new URL("/version", url), etcd, signal);
   const [version] = /^\d+\.\d+\.\d+/.exec(String(Object(await json(response)).etcdserver)) ?? [];
   if (version === undefined) throw new Error("etcd did not report its version");
   return version;
