@@ -81,14 +81,6 @@ test("only the bridge's folders import its packages and its contract access", ()
   expect(new Set(folders)).toEqual(new Set(BRIDGE_FOLDERS));
 });
 
-test("only the entries of ordering import its adapters for earlier releases", () => {
-  const importers = FILES.filter(
-    (file) =>
-      /^packages\/ordering\/.*(?<!\.test)\.ts$/.test(file) && read(file).includes("/released/"),
-  );
-  expect(importers.map((file) => basename(file)).sort()).toEqual(["index.ts", "internal.ts"]);
-});
-
 test("names are in kebab-case, an index.ts is at a package's root, and no export is a star", () => {
   const name = /\/[a-z0-9]+(-[a-z0-9]+)*(\.contract|\.d)?(\.integration)?(\.test)?\.ts$/;
   expect(FILES.filter((file) => !name.test(file))).toEqual([]);

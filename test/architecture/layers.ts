@@ -47,7 +47,6 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "store-etcd": BASE,
   "store-postgres": LEDGER,
   http: [...BASE, "api", "files", "runtime"],
-  // It re-exports the HTTP server, which it held in release 0.1.0.
   telemetry: [...BASE, "http", "runtime"],
   "ledger-io": [...LEDGER, "api", "http", "sqlite"],
   settings: [...BASE, "files"],

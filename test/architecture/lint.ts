@@ -161,8 +161,6 @@ const config = () => ({
     ...Object.entries(FOLDERS).flatMap(([name, rules]) => foldersOf(name, rules)),
     restricted("cli", "*.ts", ["**"], { without: CLI_EXCLUDES["."] }),
     deterministic(),
-    // The adapters for earlier releases wrap the whole package.
-    restricted("ordering", "released/*"),
     ...Object.keys(LAYERS).map((name) => restricted(name, "**/testing/**")),
     restricted("dashboard", BUILD),
     {

@@ -1,4 +1,4 @@
-import { LIMITS, txIdsOf } from "@quorate/core";
+import { LIMITS } from "@quorate/core";
 import { SignerError } from "@quorate/ports";
 import { memoryChainSigner } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
@@ -167,18 +167,6 @@ test("a backlog's oldest results stay watched until they are confirmed, and then
   }
 });
 
-test("a program's own `send` gets the results that the trustees sign", async () => {
-  const sent = [];
-  const world = await new DeliveryWorld().start({}, async ({ batch }) =>
-    sent.push(...txIdsOf(batch)),
-  );
-  world.refused.add("tx-1");
-  world.decide(ids(3));
-  world.decide(["a"], "ABORT");
-  await world.pass(29);
-  expect([sent, world.abortSigners.size]).toEqual([["tx-0", "tx-2"], 3]);
-});
-
 test("a node's metrics tell what it has sent, and an empty account shows before its turn", async () => {
   const world = await new DeliveryWorld().start();
   const [first, , , last] = world.seats;
@@ -190,7 +178,7 @@ test("a node's metrics tell what it has sent, and an empty account shows before 
   for (const stage of ["broadcast", "included", "finalized"])
     expect(first.metrics.observations("delivery_latency_seconds", { stage })).toHaveLength(1);
   expect(world.seats.map(({ metrics }) => metrics.value("delivery_able"))).toEqual([1, 1, 1, 0]);
-  expect(last.deliverer.checks().filter(({ ok }) => !ok)).toMatchObject([{ name: "account" }]);
+  expect(last.courier.checks().filter(({ ok }) => !ok)).toMatchObject([{ name: "account" }]);
 });
 
 test("a result whose claim has expired leaves the sender's queue", async () => {

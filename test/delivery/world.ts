@@ -14,7 +14,6 @@ import { onTestFinished } from "vitest";
 import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
 import { Deliverer } from "../../packages/ordering/src/delivery/deliverer.ts";
 import { Exchange } from "../../packages/ordering/src/delivery/exchange.ts";
-import { withCourier } from "../../packages/ordering/src/released/released-deliverer.ts";
 
 export const GWEI = 10n ** 9n;
 
@@ -64,11 +63,10 @@ export class DeliveryWorld {
   #seen = new Set();
   #snapshots = new Map();
 
-  /** @param send runs the default courier with this callback, in place of the node's */
-  async start(options = {}, send = null) {
+  async start(options = {}) {
     const stop = new AbortController();
-    this.seats = this.cluster.nodes.map((node, i) => this.#seat(node, i, options, send));
-    const running = this.seats.map(({ deliverer }) => deliverer.run({ signal: stop.signal }));
+    this.seats = this.cluster.nodes.map((node, i) => this.#seat(node, i, options));
+    const running = this.seats.flatMap(({ deliverer, courier }) => [deliverer.run(stop), courier.run(stop)]);
     onTestFinished(async () => {
       stop.abort();
       await Promise.all(running);
@@ -127,13 +125,13 @@ export class DeliveryWorld {
   }
 
   problems() {
-    return this.seats[0].deliverer
+    return this.seats[0].courier
       .checks()
       .flatMap(({ ok, name, detail }) => (ok ? [] : `${name}: ${detail}`))
       .join("\n");
   }
 
-  #seat({ peerId: self, certifier }, index, options, send) {
+  #seat({ peerId: self, certifier }, index, options) {
     const { clock, chain, charters } = this;
     const { address } = certifier;
     const tally = {
@@ -177,11 +175,10 @@ export class DeliveryWorld {
     const delivery = {
       ...shared,
       exchange,
-      send,
       turnMs: 30_000,
       isDone: (id) => index === 0 && this.#seen.has(id),
     };
-    const deliverer = withCourier(new Deliverer(delivery), delivery);
+    const deliverer = new Deliverer(delivery);
     const parts = {
       ...shared,
       metrics: memoryMetrics(),
@@ -193,11 +190,10 @@ export class DeliveryWorld {
       watchResult: (txId) => index === 0 && this.watched.add(txId),
     };
     const all = { ...OPTIONS, clusterId: this.cluster.set.clusterId, ...options };
-    if (send === null)
-      deliverer.attach(
-        (outcomes, requests) => new NodeCourier(all, { ...parts, outcomes, requests }),
-      );
-    return { self, address, exchange, deliverer, metrics: parts.metrics };
+    const { outcomes } = deliverer;
+    const courier = new NodeCourier(all, { ...parts, outcomes, requests: exchange });
+    deliverer.onDecided(() => courier.wake());
+    return { self, address, exchange, deliverer, courier, metrics: parts.metrics };
   }
 
   #carry(from, to, note) {

@@ -12,7 +12,6 @@ void runMain(
   (settings) => {
     const { nodeId, clusterId } = settings;
     const steps = hooks.record({ program: "node", name: nodeId, clusterId });
-    // With `wrap` this node would take its batches from an imitation of etcd's watch, as no real one does.
     if (settings.order === "trustees") {
       if (steps === null && hooks.fault === null) return composeNode(settings, VERSION);
       throw new Error("a node records steps and has fault points only with etcd");

@@ -80,6 +80,7 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
   const report = await tally.collect(retention, {
     position: () => store.revision(),
     lineage: async () => ({ ...(await store.lineage()), restarts: 0 }),
+    continuity: async () => ({ bookmark: null, rollback: null }),
   });
   expect(report.disarmed).toBeGreaterThan(0);
   expect(report.after.alarms).toEqual([]);

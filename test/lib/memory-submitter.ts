@@ -73,7 +73,7 @@ export class MemorySubmitter {
         audit: createMemoryAuditLog(),
         charters: new TrustedCharters(
           { clusterId, first: set.fingerprint, finality },
-          { ...ports, addressOf: () => chain.contractAddress, file: this.#file },
+          { ...ports, repairs: store, addressOf: () => chain.contractAddress, file: this.#file },
         ),
         signer: this.#signer,
         verify: nodeVerify,

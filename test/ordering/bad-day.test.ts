@@ -230,20 +230,6 @@ describe("a change of charter", () => {
     expect((await agreed("a")).decision).toEqual({ kind: "ABORT", reason: "MINORITY_VOTE" });
   });
 
-  test("lets the released courier pay an earlier result without the newcomers", async () => {
-    const sent = [];
-    const send = async ({ batch }, { epoch }) => sent.push([batch.items[0].txId, epoch]);
-    const { cluster, successor, enact, cast, start, stop, working, until } = await begin({ send });
-    await cast("a", 7);
-    await enact(successor(cluster.set, [0, 1, 2, 4], 4));
-    await start(4);
-    await working(2, [0, 1, 2, 4]);
-    await stop(3);
-    sent.length = 0;
-    await until("a delivery", () => sent.length > 0);
-    expect(sent[0]).toEqual(["a", 1]);
-  });
-
   test("lets three newcomers of four join a pruned log after the day of grace", async () => {
     setLimits(SNAPSHOT_LIMITS, { intervalChars: 6_000, kept: 2 });
     const { cluster, successor, enact, prunePast, start, clock, chain, working, heightAt } =

@@ -126,27 +126,24 @@ describe("attestations", () => {
   });
 
   test("a node delivers until it has seen the result itself, also after a restart", async () => {
-    const sent = [];
     const recordsOf = async (txIds) => txIds.map(() => ({ value: 7n, blockNumber: 0n }));
-    const { cast, agreed, chain, clock, stop, start, until } = await openCharterWorld({
+    const { cast, agreed, chain, clock, seats, stop, start, until } = await openCharterWorld({
       version: 1,
       chainOf: (real, index) => (index < 2 ? overriding(real, { recordsOf }) : real),
-      send: async (certificate) => sent.push(certificate),
     });
     chain.mine(2);
     await cast("a", 7);
     await clock.advance(5_000);
     expect((await agreed("a")).status).toBe("CONFIRMED");
     for (const index of [2, 3]) await stop(index);
-    sent.length = 0;
     await start(2);
-    await until("a delivery", () => sent.length > 0);
+    const { outcomes } = seats[2].ordering.ports;
+    await until("its turn to deliver", () => outcomes.dueResults(1).length > 0);
     chain.plant(A, valueOf(7));
     chain.mine(2);
     await clock.advance(2_000);
-    sent.length = 0;
-    await clock.advance(5_000);
-    expect(sent).toEqual([]);
+    expect(outcomes.oldestUnconfirmed(1)).toEqual([]);
+    expect(outcomes.dueResults(1)).toEqual([]);
   });
 
   test.each([

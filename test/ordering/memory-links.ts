@@ -24,6 +24,14 @@ export class MemoryLinks {
     const admits = (one, other) => listening.has(one) && this.#admitted.get(one).includes(other);
     const isConnected = (peer) => admits(self, peer) && admits(peer, self);
     const handled = new Map();
+    const send = (to, data) => {
+      if (!isConnected(to)) return;
+      const message = JSON.parse(Buffer.from(data).toString());
+      this.onSend(self, message);
+      if (this.isLost(to, message)) return;
+      const arrived = Promise.all([this.#clock.sleep(LATENCY_MS), handled.get(to)]);
+      handled.set(to, arrived.then(() => listening.get(to)?.onMessage(self, data)));
+    };
     return {
       isConnected,
       setPeers: (peers) => {
@@ -39,17 +47,8 @@ export class MemoryLinks {
         this.#admitted.set(self, []);
         listening.set(self, { onMessage, onConnect });
       },
-      send: (to, data) => {
-        if (!isConnected(to)) return;
-        const message = JSON.parse(Buffer.from(data).toString());
-        this.onSend(self, message);
-        if (this.isLost(to, message)) return;
-        const arrived = Promise.all([this.#clock.sleep(LATENCY_MS), handled.get(to)]);
-        handled.set(
-          to,
-          arrived.then(() => listening.get(to)?.onMessage(self, data)),
-        );
-      },
+      send,
+      sendConsensus: send,
     };
   }
 }

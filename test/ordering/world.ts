@@ -1,4 +1,4 @@
-import { Problems, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { NodeCourier, TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryChain,
@@ -6,6 +6,7 @@ import {
   MemoryNetwork,
   MemoryTallyStore,
   memoryAccusationJournal,
+  memoryChainSigner,
   memoryCharterFile,
   memoryLogger,
   memoryMetrics,
@@ -23,7 +24,7 @@ import {
 import { expect, onTestFinished, vi } from "vitest";
 import { EtcdOrdering } from "../../packages/engine/src/etcd/etcd-ordering.ts";
 import { FINALIZED } from "../../packages/engine/src/testing/fixtures.ts";
-import { CallbackCourier } from "../../packages/ordering/src/released/callback-courier.ts";
+import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
 import { MemoryLinks } from "./memory-links.ts";
 import { memoryStorage } from "./memory-storage.ts";
 
@@ -31,6 +32,20 @@ export const RULES = { settleMs: 3_000, deadlineMs: 6_000 };
 export const CLUSTER = {
   ...testCluster({ trustees: 4, threshold: 3, rules: RULES, signerOf: simVoteSigner }),
   verify: simVerify,
+};
+/** The couriers only have aborts signed. The tests put results into the contract themselves. */
+const COURIER = {
+  delivers: false,
+  finality: FINALIZED,
+  batchMax: 200,
+  batchWindowMs: 100,
+  windowMax: 4,
+  resendMs: 3_000,
+  bumpAfterMs: 8_000,
+  cancelAfterMs: 60_000,
+  feeCapWei: 10n ** 11n,
+  requeuesMax: 50,
+  resetAdvice: "",
 };
 
 export function etcdOrder(clock: SimClock) {
@@ -43,7 +58,8 @@ export function etcdOrder(clock: SimClock) {
     portsOf: (index: number) => {
       away.delete(index);
       const fault = () => ({ failBefore: away.has(index) });
-      return { store: new MemoryTallyStore(shared, { clock }, { name: `${index}`, fault }) };
+      const store = new MemoryTallyStore(shared, { clock }, { name: `${index}`, fault });
+      return { store, repairs: store };
     },
   };
 }
@@ -59,7 +75,7 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
     disks,
     cutOff: (index: number) => links.disconnect(cluster.nodes[index].peerId),
     portsOf: (index: number, shared) => {
-      const { peerId: self } = cluster.nodes[index];
+      const { peerId: self, certifier } = cluster.nodes[index];
       const order = new LogOrdering({
         ...shared,
         self,
@@ -76,12 +92,14 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
         ...more,
         ...more.sourcesOf?.(index, { ...shared, ...cluster.nodes[index] }),
       });
-      const { store, exchange } = order;
-      // This courier has only aborts signed. The tests put results into the contract themselves.
-      const delivery = { ...shared, store, exchange, send: more.send ?? null };
-      const createCourier = ({ outcomes }) =>
-        new CallbackCourier(outcomes, new Problems(shared), delivery);
-      return { log: order.ports, store, createCourier };
+      const options = { ...COURIER, clusterId: cluster.set.clusterId };
+      const delivery = {
+        ...shared,
+        signer: memoryChainSigner(certifier.address),
+        openStore: () => openSenderStore(":memory:", clock),
+      };
+      const createCourier = (ports) => new NodeCourier(options, { ...delivery, ...ports });
+      return { log: order.ports, store: order.store, repairs: null, createCourier };
     },
   };
 }

@@ -1,11 +1,10 @@
 import { assert, type BanReason, type EvidenceGrade, type TxId } from "@quorate/core";
 import {
-  type OpenTransaction,
   StoreError,
   type TxCommit,
   type VersionedSnapshot,
 } from "@quorate/ports";
-import { type TallyClient, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
+import { allStored, type TallyClient, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
 import { expect } from "vitest";
 import { unordered } from "./canonical.ts";
 import { type CommitEntry, TALLY_TXS, type TallyCommand } from "./tally-commands.ts";
@@ -200,13 +199,8 @@ export class TallyDriver {
 
   /** In the order of opening; between those that one call opened, in Txns of their own, there is none. */
   async #listed(): Promise<unknown> {
-    const listed: OpenTransaction[] = [];
-    for (let after: TxId | null = null; ; ) {
-      const page = await this.store.listTransactions({ after, limit: PAGE });
-      listed.push(...page);
-      after = page.at(-1)?.txId ?? null;
-      if (after === null) break;
-    }
+    const stored = await allStored(this.store, PAGE);
+    const listed = stored.map(({ txId, status, record }) => ({ txId, status, record }));
     const steps = listed.map(({ txId }) =>
       this.moments.findIndex(({ txs }) => txs.get(txId)?.version !== 0n),
     );

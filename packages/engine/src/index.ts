@@ -22,7 +22,6 @@ export { TallyView } from "./shared/tally/tally-view.ts";
 export { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
 export type { NodeStore, OrderingPorts } from "./wire-ordering.ts";
-export type { Order, OrderedNode, Recorder, RecorderHooks } from "./released-order.ts";
 export { TrusteeNode } from "./trustee-node.ts";
 export { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
 export { signFormats, verifiedFormats } from "./shared/tally/announced-formats.ts";

@@ -4,7 +4,6 @@ export { finalityChecks } from "./trustee/records/finality-checks.ts";
 export { RecordFollower } from "./trustee/records/record-follower.ts";
 export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
 export type { OwnLogPorts } from "./wire-ordering.ts";
-export { withLists } from "./shared/tally/with-lists.ts";
 export { type ExportDependencies, exportEvidence } from "./shared/evidence/export-evidence.ts";
 export {
   recordedRollbackChecks,

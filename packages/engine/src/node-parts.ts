@@ -99,7 +99,6 @@ export function createNodeParts(
     follower,
     trusteeSigner: deps.certifier,
     nodeMetrics: metrics,
-    lent: { committed, metrics, standingOf: (snapshot) => state.voting.standingOf(snapshot) },
     frameIntervalMs: () => state.voting.frameIntervalMs(),
     onBan: (ban, atMs) => response.enforce(ban, atMs),
     onRollback: () => {
@@ -107,8 +106,8 @@ export function createNodeParts(
       review?.noteRollback();
     },
   });
-  const { store, retired, rollbacks } = wired;
-  const common = { chain, clock, config, logger, metrics, problems, store, verify, view };
+  const { store, repairs, retired, rollbacks } = wired;
+  const common = { chain, clock, config, logger, metrics, problems, repairs, store, verify, view };
 
   // The other trustees: their presence, bans and missed votes.
   const absences = new Absences({ clock, sets, store, verify, view });
@@ -122,7 +121,7 @@ export function createNodeParts(
 
   // The ids in the tally, including those from before this start.
   const aborts = new RecentAborts({ clock, view });
-  const claimed = wired.ordering.undeliveredResults ? undefined : new ClaimedIds(view);
+  const claimed = wired.delivery ? undefined : new ClaimedIds(view);
   const request = deps.requestAborts;
   const missedAborts = request && new MissedAborts({ ...common, journal: outcomes, request });
   const earlier = new EarlierIds(nodeId, {

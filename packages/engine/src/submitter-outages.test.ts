@@ -11,7 +11,6 @@ import {
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SubmitterService } from "./submitter-service.ts";
 import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS, queuedRow } from "./testing/fixtures.ts";
-import { asInFirstRelease } from "./testing/first-ports.ts";
 import { ETHER, GWEI } from "./testing/sender-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TestTrustees } from "./testing/test-trustees.ts";
@@ -58,7 +57,7 @@ const METHODS = {
 } as const satisfies Partial<Record<keyof Chain | "sign", "confirmed" | "recorded" | "queued">>;
 
 /** A running submitter with its cluster, on a chain of which one method can fail. */
-async function start(tally = new Tally(), wrap = (port) => port, audit = createMemoryAuditLog()) {
+async function start(tally = new Tally(), audit = createMemoryAuditLog()) {
   const { clock } = tally;
   const real = new MemoryChain({ cluster: CLUSTER }, tally);
   real.fund(ADDRESS, ETHER);
@@ -67,8 +66,8 @@ async function start(tally = new Tally(), wrap = (port) => port, audit = createM
   const broken: Record<string, () => Promise<unknown>> = {};
   const watchHeads: Chain["watchHeads"] = (onHead, options) =>
     real.watchHeads((head) => ("watchHeads" in broken ? undefined : onHead(head)), options);
-  const chain = wrap(overriding<Chain>(overriding<Chain>(real, broken), { watchHeads }));
-  const store = wrap(tally.client());
+  const chain = overriding<Chain>(overriding<Chain>(real, broken), { watchHeads });
+  const store = tally.client();
   const fatal: unknown[] = [];
   const submissions = createMemorySubmissionStore({ nowMs: () => clock.nowMs() });
   const service = new SubmitterService(OPTIONS, {
@@ -221,23 +220,13 @@ test("a start waits for one page of a backlog, and each result is paid once afte
   expect(transactions.map(({ status }) => status)).toEqual(Array(12).fill("CONFIRMED"));
 });
 
-test("a submitter delivers on ports that a program of release 0.1.0 implements", async () => {
-  const tally = new Tally();
-  await tally.vote("before", "77777");
-  const { pass, fatal } = await start(tally, asInFirstRelease);
-  await tally.vote("after", "77777");
-  await pass(3 * MINUTE_MS);
-  const statuses = [await tally.status("before"), await tally.status("after")];
-  expect([statuses, fatal]).toEqual([["CONFIRMED", "CONFIRMED"], []]);
-});
-
 test("leases that end while history catches up are taken again, and history goes on", async () => {
   const tally = new Tally();
   for (let i = 0; i < 2_000; i++) await tally.vote(`old-${i}`, "7....");
   const real = createMemoryAuditLog();
   const database = Promise.withResolvers();
   const append = (...all) => database.promise.then(() => real.append(...all));
-  const { service, fatal, pass } = await start(tally, undefined, overriding(real, { append }));
+  const { service, fatal, pass } = await start(tally, overriding(real, { append }));
   const endLeases = () => {
     for (const [leader] of tally.shared.queues.values()) tally.shared.endLease(leader.leaseId);
   };
@@ -289,7 +278,7 @@ test("a submitter that copied without a lease stands by, and is ready, once anot
   await tally.vote("open", "7....");
   fill(tally);
   const append = vi.fn(() => Promise.reject(new Error("PostgreSQL is away")));
-  const { service, fatal, pass } = await start(tally, undefined, overriding(real, { append }));
+  const { service, fatal, pass } = await start(tally, overriding(real, { append }));
   await pass(2 * BLOCK_MS);
   expect(service.problems.all).toMatchObject([{ name: "projecting history" }]);
   await tally.store.disarm();

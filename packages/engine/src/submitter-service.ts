@@ -14,7 +14,6 @@ import type { SubmitterUses } from "./delivery/uses.ts";
 import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import { submitterMetrics } from "./shared/monitoring/metrics.ts";
 import type { TallyView } from "./shared/tally/tally-view.ts";
-import { withLists } from "./shared/tally/with-lists.ts";
 import { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
 import type { AbortReplayDependencies } from "./submitter/abort-replay.ts";
 import type { History } from "./submitter/history/history.ts";
@@ -100,8 +99,7 @@ export class SubmitterService {
     const metrics = submitterMetrics(dependencies.metrics);
     const history =
       dependencies.history ?? new HistoryService(options, { ...shared, submitterMetrics: metrics });
-    const store = withLists(dependencies.store);
-    const delivery = new SubmitterDelivery(options, { ...shared, store, metrics, history });
+    const delivery = new SubmitterDelivery(options, { ...shared, metrics, history });
     this.#history = history;
     this.#delivery = delivery;
     this.#health = new SubmitterHealth({ ...shared, delivery, history });

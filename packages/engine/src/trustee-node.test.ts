@@ -28,14 +28,13 @@ import {
   SEVEN,
   tx,
 } from "./testing/fixtures.ts";
-import { asInFirstRelease } from "./testing/first-ports.ts";
 import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
 function stage(
   tracer?: Tracer,
-  { cluster = CLUSTER, openOldIds, wrap = (port) => port, morePorts } = {},
+  { cluster = CLUSTER, openOldIds, morePorts } = {},
 ) {
   const tally = new Tally(cluster);
   const { clock } = tally;
@@ -70,11 +69,11 @@ function stage(
       version: "0",
     },
     {
-      store: wrap(store),
-      chain: wrap(chain),
+      store,
+      chain,
       charters: chartersOf(cluster, { clock, store, chain }),
       recover: CLUSTER.recover,
-      outcomes: wrap(memoryOutcomeJournal()),
+      outcomes: memoryOutcomeJournal(),
       gossip,
       signer,
       certifier,
@@ -485,18 +484,6 @@ describe("ids from before the start", () => {
     await tally.pass(6_000);
     expect(slow.mock.calls[0][1]).toContain("open");
     expect([journal.get(tx("open"))?.value, journal.hasGaps]).toEqual([SEVEN, hasGaps]);
-  });
-
-  test("a node works on ports that a program of release 0.1.0 implements", async () => {
-    const { tally, node, journal } = stage(undefined, { wrap: asInFirstRelease });
-    await tally.vote("open", ".7");
-    await tally.vote("old", "....7");
-    await tally.confirm("old");
-    await Promise.all([node.start(), tally.pass(6_000)]);
-    expect(journal.get(tx("old"))?.value).toBe(7n);
-    const cast = peek(node.cast(tx("open"), SEVEN));
-    await tally.pass(100);
-    expect(cast.value()).toMatchObject({ kind: "RECORDED" });
   });
 
   test("a vote needs a read of its id until the sweep has ended, and none afterwards", async () => {

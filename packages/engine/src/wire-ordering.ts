@@ -4,12 +4,12 @@ import type {
   Lifecycle,
   MetricsFactory,
   NodeFeed,
-  NodeTally,
   Ordering,
   SignatureAnswers,
+  TallyRepairs,
   TallyStore,
 } from "@quorate/ports";
-import type { BatchInbox, LogPorts, OrderedTally } from "@quorate/ports/internal";
+import type { LogPorts, OrderedTally } from "@quorate/ports/internal";
 import type { CourierPorts } from "./delivery/node-courier.ts";
 import {
   withVerifiedReads,
@@ -19,11 +19,9 @@ import type { NodeChainOptions } from "./trustee/chain-options.ts";
 import { EtcdOrdering, type EtcdOrderingDependencies } from "./etcd/etcd-ordering.ts";
 import { RollbackDetector } from "./etcd/rollback-detector.ts";
 import { Witness, type WitnessDependencies, type WitnessPorts } from "./etcd/witness.ts";
-import { type Lent, type Order, withReleasedCalls } from "./released-order.ts";
 import { RetiredIds, type RetiredIdsDependencies } from "./etcd/retirement/retired-ids.ts";
 import type { SpentPorts } from "./etcd/retirement/spent-keys.ts";
 import type { NodeMetrics } from "./shared/monitoring/metrics.ts";
-import { withLists } from "./shared/tally/with-lists.ts";
 import { overriding } from "./shared/util/port-overrides.ts";
 import type { PipelineOptions } from "./etcd/pipeline/vote-pipeline-options.ts";
 
@@ -35,7 +33,6 @@ export type NodeStore = TallyStore &
   };
 
 interface EtcdPorts {
-  readonly order?: undefined;
   readonly store: NodeStore;
   /** If omitted, this trustee does not cosign the submitter's ledger. */
   readonly ledger?: WitnessPorts | undefined;
@@ -53,16 +50,7 @@ export interface OwnLogPorts {
   readonly createCourier: (ports: CourierPorts) => Courier;
 }
 
-/**
- * An ordering supplied by another program. It computes its tally in this process, and delivers its
- * own results.
- */
-interface ReleasedPorts {
-  readonly order: Order;
-  readonly store: NodeStore | (NodeTally & Partial<Lifecycle>);
-}
-
-export type OrderingPorts = EtcdPorts | ReleasedPorts;
+export type OrderingPorts = EtcdPorts;
 
 export interface OrderingOptions {
   readonly clusterId: ClusterId;
@@ -78,7 +66,6 @@ type Shared = Omit<
 > & {
   readonly metrics: MetricsFactory;
   readonly nodeMetrics: NodeMetrics;
-  readonly lent: Lent;
   readonly onRollback: () => void;
 };
 
@@ -90,7 +77,9 @@ export interface WiredOrdering {
    * from etcd as archived.
    */
   readonly store: OrderedTally & Partial<Lifecycle>;
-  readonly inbox: BatchInbox;
+  readonly inbox: SignatureAnswers;
+  /** Null if only this node can write the tally. */
+  readonly repairs: TallyRepairs | null;
   /**
    * What this node needs to send results to the chain itself. Absent if another component sends
    * them, such as the submitter.
@@ -111,26 +100,19 @@ export function wireOrdering(
   ports: OrderingPorts | OwnLogPorts,
   shared: Shared,
 ): WiredOrdering {
-  if ("createCourier" in ports) return wireLog(ports, shared);
-  return ports.order === undefined ? wireEtcd(options, ports, shared) : wireReleased(ports, shared);
+  return "createCourier" in ports ? wireLog(ports, shared) : wireEtcd(options, ports, shared);
 }
 
 function wireLog(ports: OwnLogPorts, { config, verify }: Shared): WiredOrdering {
   const { ordering, inbox } = ports.log;
   const store = withVerifiedReads(ports.store, config, verify);
-  return { ordering, feed: store, store, inbox, delivery: ports, isOwnTally: true };
-}
-
-function wireReleased(ports: ReleasedPorts, { config, verify, lent }: Shared): WiredOrdering {
-  const store = withVerifiedReads(withLists(ports.store), config, verify);
-  const ordering = withReleasedCalls(ports.order, store, lent);
-  return { ordering, feed: store, store, inbox: store, isOwnTally: true };
+  return { ordering, feed: store, store, inbox, repairs: null, delivery: ports, isOwnTally: true };
 }
 
 function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): WiredOrdering {
   const { clusterId, nodeId, chain, pipeline } = options;
   const { spent, ledger } = ports;
-  const verified = withVerifiedViolations(withLists(ports.store), shared.config, shared.verify);
+  const verified = withVerifiedViolations(ports.store, shared.config, shared.verify);
   const retired =
     spent && new RetiredIds({ ...chain, clusterId }, { ...shared, ...spent, store: verified });
   const store = retired
@@ -146,5 +128,5 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
     { ...shared, store, metrics: shared.nodeMetrics },
   );
   const parts = { hasSubmitter, retired, witness, rollbacks };
-  return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, ...parts };
+  return { ordering, feed: ordering, store, inbox: store, repairs: store, isOwnTally: false, ...parts };
 }

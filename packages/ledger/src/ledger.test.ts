@@ -433,6 +433,7 @@ describe("the audit", () => {
     const problem = async (events: readonly ContractEvent[], timeMs = Infinity, isCopy = false) => {
       const chain = {
         look: async () => ({ chainId: 1, block: 9n, timeMs }),
+        originOf: async () => ({ timeMs, signers: [] }),
         async *read() {
           yield { ...at, kind: "advanced", epoch: 1, fingerprint } as const;
           if (!omitted.shift()) yield* events;
@@ -515,6 +516,7 @@ describe("the audit", () => {
         ({ block, txHash: "0x", key: recordKeyOf(set.clusterId, txIdOf(id)) }) as const;
       const chain = {
         look: async () => ({ chainId: set.chainId, block: 9n, timeMs: Infinity }),
+        originOf: async () => ({ timeMs: Infinity, signers: [] }),
         async *read(): AsyncGenerator<ContractEvent> {
           yield { ...at(1n, txId), kind: "advanced", epoch: 1, fingerprint: set.fingerprint };
           yield { ...at(2n, txId), kind: "recorded", value: valueOf(value) };

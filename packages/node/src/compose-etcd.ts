@@ -35,8 +35,10 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
     cluster: settings.charter,
   });
   const own = { store, accusations: parts.accusations };
+  const wrapped = parts.wrap?.(own) ?? own;
   return {
-    ports: { ...(parts.wrap?.(own) ?? own), ledger, spent: { index, mark: store } },
+    ports: { ...wrapped, ledger, spent: { index, mark: store } },
+    charterRepairs: wrapped.store,
     review: { listDecided: (page, options) => store.listDecided(page, options), etcd: store },
     ledgerIds: ledger && ledgerIds(ledger.files, sources),
     requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),

@@ -2,8 +2,8 @@ import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { logMetrics, recoverOnce } from "@quorate/engine";
-import { ledgerIds, withLists } from "@quorate/engine/internal";
-import { LogOrdering, withReleasedMethods } from "@quorate/ordering/internal";
+import { ledgerIds } from "@quorate/engine/internal";
+import { LogOrdering } from "@quorate/ordering/internal";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 import { composeAnchoring } from "./compose-anchors.ts";
 import { composeCourier } from "./compose-courier.ts";
@@ -36,7 +36,8 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   });
   return {
     logStatus: () => log.status(),
-    ports: { ...portsOf(log, parts), createCourier },
+    ports: { log: log.ports, store, accusations: parts.accusations, createCourier },
+    charterRepairs: null,
     review: { listDecided: store.listDecided, isBehind: () => log.isBehind },
     listAborted: store.listAborted,
     ledgerIds: ledgerIds(store.state.ledger, []),
@@ -51,17 +52,6 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
     folders: { blocks: directory },
     close: () => store.close(),
   };
-}
-
-/**
- * If the caller passes `wrap`, it gets a store with the same interface as etcd's, and all batches
- * and signatures are routed through that store.
- */
-function portsOf(log: LogOrdering, { accusations, wrap }: OrderParts) {
-  if (wrap === undefined) return { log: log.ports, store: log.store, accusations };
-  const wrapped = wrap({ store: withReleasedMethods(log.store, log.exchange), accusations });
-  const store = withLists(wrapped.store);
-  return { log: { ...log.ports, inbox: store }, store, accusations: wrapped.accusations };
 }
 
 function peersOf({ consensus }: NodeSettings): ReadonlyMap<PeerId, readonly string[]> {

@@ -62,7 +62,7 @@ import {
 } from "@quorate/telemetry";
 import { composeEtcd } from "./compose-etcd.ts";
 import { composeLog } from "./compose-log.ts";
-import type { NodePorts, OwnStore } from "./composed-order.ts";
+import type { NodePorts } from "./composed-order.ts";
 import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
@@ -92,13 +92,13 @@ export type { NodePorts };
 
 /**
  * Builds a node from its settings. Nothing is opened before `start`.
- * @param wrap decorates the ports. `main.ts` does not pass it
+ * @param wrap decorates the ports of etcd mode. `main.ts` does not pass it
  * @throws SettingFileError, KeyError
  */
 export function composeNode(
   settings: NodeSettings,
   version: string,
-  wrap?: (ports: NodePorts<OwnStore>) => NodePorts,
+  wrap?: (ports: NodePorts) => NodePorts,
 ): App {
   const { clusterId, nodeId, api } = settings;
   const submitter = linkOf(settings);
@@ -156,6 +156,7 @@ export function composeNode(
       ...shared,
       ...contract,
       store: ports.store,
+      repairs: order.charterRepairs,
       addressOf: (first) => recorderAddressOf(first, factoryAddress),
       file: createCharterFile(settings.chartersFile),
     },

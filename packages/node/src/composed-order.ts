@@ -7,6 +7,7 @@ import type {
   Chain,
   ChainSigner,
   CharterProposals,
+  CharterRepairs,
   CharterStore,
   Clock,
   FindRecords,
@@ -14,7 +15,6 @@ import type {
   Logger,
   LogStatus,
   MetricsFactory,
-  NodeTally,
   PeerLink,
   TrusteeSigner,
   VoteSigner,
@@ -30,9 +30,6 @@ export interface NodePorts<Store = NodeStore & CharterProposals> {
   readonly accusations: AccusationJournal;
 }
 
-/** The store of either ordering mode, before the caller's `wrap` decorates it. */
-export type OwnStore = NodeStore & NodeTally & CharterProposals;
-
 /** What `composeEtcd` and `composeLog` are given. */
 export interface OrderParts {
   readonly clock: Clock;
@@ -46,13 +43,15 @@ export interface OrderParts {
   readonly gossip: Gossip & { readonly link: PeerLink };
   readonly accusations: AccusationJournal;
   readonly submitter: SubmitterLink;
-  /** The decorators passed to `composeNode`. The node's own `main.ts` passes none. */
-  readonly wrap: ((ports: NodePorts<OwnStore>) => NodePorts) | undefined;
+  /** Decorates etcd mode's ports. The node's own `main.ts` passes none. */
+  readonly wrap: ((ports: NodePorts) => NodePorts) | undefined;
 }
 
 /** The parts of a node that depend on the setting `order`. */
 export interface ComposedOrder {
   readonly ports: (OrderingPorts | OwnLogPorts) & NodePorts<CharterStore>;
+  /** Null in BFT mode. */
+  readonly charterRepairs: CharterRepairs | null;
   /**
    * The ports for the job that checks the contract's records against the cluster's decisions. They
    * list old decisions, and show whether the tally may lack some.

@@ -1,6 +1,4 @@
 export { quorumSizeOf } from "@quorate/consensus";
-export { LogReader } from "./released/log-reader.ts";
-export { type LogDependencies, TrusteesLog } from "./released/trustees-log.ts";
 export type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 export { StateStore } from "./storage/state-store.ts";
 export { readHalt, writeHalt } from "./handover/halt.ts";

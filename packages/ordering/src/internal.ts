@@ -1,4 +1,3 @@
 export { LogFiles } from "./log-files.ts";
 export { LogOrdering } from "./log-ordering.ts";
-export { withReleasedMethods } from "./released/released-store.ts";
 export { roomInRestartBlock } from "./replicated/charter-change.ts";

@@ -95,13 +95,6 @@ export class LogFiles implements CharterStore, CharterProposals {
     };
   };
 
-  listTransactions: Port["listTransactions"] = async ({ after, limit }) =>
-    this.state
-      .page(after, limit)
-      .flatMap(({ snapshot: { txId, status, record } }) =>
-        status && record ? { txId, status, record } : [],
-      );
-
   listOpen: Port["listOpen"] = async (page) => this.#list("open", page);
 
   listStored: Port["listStored"] = async (page) => this.#list("stored", page);

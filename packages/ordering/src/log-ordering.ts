@@ -121,6 +121,8 @@ export class LogOrdering implements Ordering {
       ordering: this,
       outcomes: deliverer.outcomes,
       onDecided: (listener) => deliverer.onDecided(listener),
+      undeliveredResults: () => deliverer.undelivered,
+      expiredVoteOn: (txId) => store.tally.tx(txId).expiredVotes?.get(this.#deps.self),
       requests: exchange,
       inbox: exchange,
       isOnline: (peer) => store.isOnline(peer),
@@ -159,14 +161,6 @@ export class LogOrdering implements Ordering {
     const { driver, gate } = this.#loaded;
     if (this.#parts.wired?.handover.segments.isHalted) return false;
     return driver.replica.standing === "signing" && gate.isOpen;
-  }
-
-  undeliveredResults(): number {
-    return this.deliverer.undelivered;
-  }
-
-  expiredVoteOn(txId: TxId): Value | undefined {
-    return this.store.tally.tx(txId).expiredVotes?.get(this.#deps.self);
   }
 
   async load(): Promise<void> {

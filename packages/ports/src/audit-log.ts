@@ -114,8 +114,7 @@ export interface ReputationRow {
    * The number of periods in which the peer missed deadlines. Each period lowers the score once,
    * however many deadlines were missed.
    */
-  // oxlint-disable-next-line typescript/no-explicit-any -- 0.1.0's rows lack it, and 0.2.0 reads a number
-  readonly absences?: any;
+  readonly absences: number;
   /**
    * When the peer's newest vote was issued. If it never voted, the earliest time in any row about
    * it.
@@ -150,7 +149,7 @@ export interface HistoryLineage {
  * per id and trustee, when the id is first seen SUBMITTED or CONFIRMED, from the votes recorded by
  * then.
  */
-export interface AuditLog extends Partial<HistoryContinuity> {
+export interface AuditLog extends HistoryContinuity {
   /**
    * The last etcd revision that was copied to the history. Null before the first complete batch of
    * the current lineage.

@@ -266,7 +266,7 @@ export interface Chain extends Lifecycle {
    * The `Recorded` events in an inclusive range of blocks. Rejects for a future block, and for a
    * range that the endpoints refuse as too wide.
    */
-  recordedIn?(fromBlock: bigint, toBlock: bigint, options?: ReadOptions): Promise<RecordedKeys>;
+  recordedIn(fromBlock: bigint, toBlock: bigint, options?: ReadOptions): Promise<RecordedKeys>;
   /**
    * Each endpoint's view, for troubleshooting. A failing endpoint is reported and never causes a
    * rejection.
@@ -306,12 +306,12 @@ export interface Chain extends Lifecycle {
    * The chain's estimate of the gas that each additional new result adds to a batch. Null if the
    * endpoints refuse to estimate.
    */
-  resultGas?(address: EvmAddress, options?: AbortOptions): Promise<bigint | null>;
+  resultGas(address: EvmAddress, options?: AbortOptions): Promise<bigint | null>;
   /**
    * The data fee, in wei, that a rollup charges on top of gas for a transaction with `dataBytes` of
    * data. It is 0 on other chains.
    */
-  dataFeeWei?(dataBytes: number, options?: AbortOptions): Promise<bigint>;
+  dataFeeWei(dataBytes: number, options?: AbortOptions): Promise<bigint>;
   /**
    * Broadcasts a raw transaction to every endpoint. An endpoint's error becomes an outcome, never a
    * rejection. Idempotent.

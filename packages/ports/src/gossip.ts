@@ -150,9 +150,9 @@ export interface PeerLink {
   send(peer: PeerId, data: Uint8Array, everywhere?: boolean): void;
   /**
    * Like `send`, but on a separate ordered channel for consensus packets, so that they never queue
-   * behind other messages. If this method is absent, consensus packets go through `send`.
+   * behind other messages.
    */
-  sendConsensus?(peer: PeerId, data: Uint8Array): void;
+  sendConsensus(peer: PeerId, data: Uint8Array): void;
   isConnected(peer: PeerId): boolean;
 }
 

@@ -42,7 +42,7 @@ export interface ViolationHistory {
    * Reads one verified violation, with its evidence exactly as stored.
    * @throws StoreError
    */
-  read?(
+  read(
     id: Pick<Violation, "txId" | "peerId" | "type">,
     options?: AbortOptions,
   ): Promise<(PastViolation & { readonly evidence: unknown }) | null>;

@@ -158,6 +158,7 @@ export type {
 export type { NodeReports, SignatureAnswers, TallyReader } from "./tally-store.ts";
 export type {
   CastOutcome,
+  CharterRepairs,
   CharterStore,
   Check,
   NodeCharters,

@@ -1,9 +1,3 @@
-export type {
-  FullAuditLog,
-  FullChain,
-  FullOutcomeJournal,
-  FullRetentionStore,
-} from "./full-ports.ts";
 export type { ChainCursor, CursorFile, KnownBlock } from "./journals/cursor-file.ts";
 export type {
   FeedComparison,

@@ -166,7 +166,7 @@ export interface ContractEvents {
   /** All events of a contract up to a block, in the chain's order. */
   read(contract: string, toBlock: bigint, options?: AbortOptions): AsyncIterable<ContractEvent>;
   /** When a record was made, and whose signatures its transaction carries. */
-  originOf?(
+  originOf(
     contract: string,
     record: { readonly block: bigint; readonly txHash: Hex; readonly key: Hex },
     options?: AbortOptions,

@@ -58,12 +58,12 @@ export interface RetentionStore {
    * Selects the ids whose result is final, is protected from resubmission by a tombstone, and was
    * purged from the tally at level "all". The order is unspecified.
    */
-  purgedResults?(txIds: readonly TxId[], options?: AbortOptions): Promise<readonly PurgedResult[]>;
+  purgedResults(txIds: readonly TxId[], options?: AbortOptions): Promise<readonly PurgedResult[]>;
   /**
    * The block number of the most recently confirmed submission that is not archived, or 0 if there
    * is none.
    */
-  newestResultBlock?(options?: AbortOptions): Promise<bigint>;
+  newestResultBlock(options?: AbortOptions): Promise<bigint>;
   /**
    * Lists overdue ids in sorted order, except those passed to `noteDropped` since they last opened.
    */
@@ -100,7 +100,7 @@ export interface RetentionStore {
   /**
    * The number of settled ids that are not yet purged from the tally. A large count is an estimate.
    */
-  unpurgedCount?(
+  unpurgedCount(
     options?: AbortOptions,
   ): Promise<{ readonly count: number; readonly isExact: boolean }>;
   submissionCounts(

@@ -330,7 +330,7 @@ export interface WatchOptions extends AbortOptions {
  * Reads the tally, in both ordering modes. Every answer is untrusted, because the store verifies no
  * signatures.
  */
-interface TallyReads {
+export interface TallyReader extends TransactionLists {
   /**
    * Reads the charters from the store, unverified. Without `known`, it rejects with StoreError:
    * REFUSED if the cluster was never initialised, SCHEMA if another release wrote the data, and
@@ -365,15 +365,6 @@ interface TallyReads {
     page: { readonly after: string | null; readonly limit: number },
     options?: AbortOptions,
   ): Promise<ViolationsPage>;
-  /**
-   * Lists the ids that have a status, in the order in which they opened. Continue with `after`
-   * until a page is empty. Use this only for small stores, because etcd sorts all statuses for each
-   * page. `listOpen` and `listStored` suit any size.
-   */
-  listTransactions(
-    page: { readonly after: TxId | null; readonly limit: number },
-    options?: AbortOptions,
-  ): Promise<readonly OpenTransaction[]>;
   readPresence(options?: AbortOptions): Promise<readonly Presence[]>;
   /** Recorded violations of one id. */
   readViolations(
@@ -384,13 +375,8 @@ interface TallyReads {
   revision(options?: AbortOptions): Promise<bigint>;
 }
 
-export interface TallyReader extends TallyReads, TransactionLists {}
-
-/**
- * Reads the tally in etcd, and streams its changes from any revision to any number of readers. If a
- * store lacks `listOpen` and `listStored`, callers use `listTransactions`.
- */
-export interface TallyFeed extends TallyReads, Partial<TransactionLists>, Partial<TallyContinuity> {
+/** Reads the tally in etcd, and streams its changes from any revision to any number of readers. */
+export interface TallyFeed extends TallyReader, TallyContinuity {
   /**
    * The store's identity and its current revision. The id changes when a snapshot is restored with
    * a new cluster token, and earlier revisions are then meaningless.
@@ -483,7 +469,7 @@ export interface TallyRecorder extends NodeReports {
  * The full interface that a store adapter implements. Code that only reads should take a
  * `TallyFeed`.
  */
-export interface TallyStore extends TallyFeed, TallyRecorder, Partial<OpenIndex>, Lifecycle {}
+export interface TallyStore extends TallyFeed, TallyRecorder, OpenIndex, Lifecycle {}
 
 /**
  * How much of an id's data to purge: "votes" removes its votes and counters, and "all" also its
@@ -540,7 +526,7 @@ export interface TallyStorage {
  * `storage`, `compact`, `defragment` and `disarm` apply to the whole store, including other users'
  * data.
  */
-export interface TallyMaintenance extends Partial<OpenIndex> {
+export interface TallyMaintenance extends OpenIndex {
   /**
    * Purges settled ids, each in one guarded step. If a concurrent commit comes first, the id is
    * kept. If it comes later, the commit's guard fails. Writes the decision if it is missing.

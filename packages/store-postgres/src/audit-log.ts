@@ -1,5 +1,4 @@
-import type { AuditBatch, AuditRow, HistoryLineage } from "@quorate/ports";
-import type { FullAuditLog } from "@quorate/ports/internal";
+import type { AuditBatch, AuditLog, AuditRow, HistoryLineage } from "@quorate/ports";
 import type { Pool } from "pg";
 import { foldAbsences } from "./audit/absences.ts";
 import { putBookmark, putRollback, readContinuity, readNewestIds } from "./audit/continuity.ts";
@@ -68,7 +67,7 @@ async function readPosition(queries: Queries, lock: "" | "FOR UPDATE" = ""): Pro
  * in the same transaction, from new rows only, so repeated rows change nothing. A batch that ends
  * before `expected`, or has rows beyond its own revision, rejects with StoreError REFUSED.
  */
-export function createAuditLog(pool: Pool): FullAuditLog {
+export function createAuditLog(pool: Pool): AuditLog {
   const db = new Database(pool);
   return {
     position: async (options = {}) => (await withSession(pool, options, readPosition)).revision,

@@ -1,5 +1,4 @@
-import type { PurgeLevel } from "@quorate/ports";
-import type { FullRetentionStore } from "@quorate/ports/internal";
+import type { PurgeLevel, RetentionStore } from "@quorate/ports";
 import type { Pool } from "pg";
 import { bigintOrNull, numberOf, textOf, txIdOf, valueOf } from "./row.ts";
 import { Database } from "./session.ts";
@@ -127,7 +126,7 @@ const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission
  * deletes PostgreSQL's own old rows. Each call is one atomic statement. Archiving and deleting skip
  * locked rows, which a later call picks up.
  */
-export function createRetentionStore(pool: Pool): FullRetentionStore {
+export function createRetentionStore(pool: Pool): RetentionStore {
   const db = new Database(pool);
   return {
     purgeable: async ({ level, settledForMs, after, limit }, options) => {

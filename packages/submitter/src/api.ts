@@ -121,7 +121,7 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
   add(routes.evidenceOf, async ({ params: { tx, peer, type } }) => {
     const peerId = parsePeerId(peer);
     const key = peerId.ok ? { txId: unwrap(parseTxId(tx)), peerId: peerId.value, type } : null;
-    const found = key && (await context.violations.read?.(key, within()));
+    const found = key && (await context.violations.read(key, within()));
     const id = `${tx}/${peer}/${type}`;
     if (!found) return refuse("EVIDENCE_UNKNOWN", { id });
     const { evidence, ...summary } = found;

@@ -36,13 +36,10 @@ import type {
   Chain,
   ChainSigner,
   CharterProposals,
-  OpenIndex,
   SignatureExchange,
   SubmissionStore,
   TallyStore,
-  TransactionLists,
 } from "@quorate/ports";
-import type { FullAuditLog, FullChain } from "@quorate/ports/internal";
 import { Problems } from "@quorate/runtime";
 import { Tasks } from "@quorate/runtime/internal";
 import {
@@ -112,16 +109,6 @@ export interface SubmitterPorts {
 }
 
 /**
- * The ports as Quorate's own adapters implement them, before a caller decorates them. These
- * adapters also implement each port's optional methods.
- */
-interface OwnSubmitterPorts extends SubmitterPorts {
-  readonly store: SubmitterPorts["store"] & TransactionLists & OpenIndex;
-  readonly audit: FullAuditLog;
-  readonly chain: FullChain;
-}
-
-/**
  * Batching of the etcd writes that lock in (claim) results: decided results are collected for
  * `windowMs`, and `batchMax` of them fill the four etcd Txns that are sent concurrently.
  */
@@ -141,7 +128,7 @@ const THREADED_CONNECTIONS_MIN = 5;
 export function composeSubmitter(
   settings: SubmitterSettings,
   version: string,
-  wrap = (ports: OwnSubmitterPorts): SubmitterPorts => ports,
+  wrap = (ports: SubmitterPorts): SubmitterPorts => ports,
 ): Promise<App> {
   return compose(settings, version, wrap, null);
 }
@@ -164,7 +151,7 @@ export function composeThreadedSubmitter(
 async function compose(
   settings: SubmitterSettings,
   version: string,
-  wrap: (ports: OwnSubmitterPorts) => SubmitterPorts,
+  wrap: (ports: SubmitterPorts) => SubmitterPorts,
   program: string | null,
 ): Promise<App> {
   const { clusterId, api, leaseTtlSeconds } = settings;
@@ -231,6 +218,7 @@ async function compose(
     {
       ...shared,
       ...ports,
+      repairs: ports.store,
       addressOf: (first) => recorderAddressOf(first, factoryAddress),
       file: createCharterFile(settings.chartersFile),
       recover: recoverSigner,

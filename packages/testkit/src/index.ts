@@ -110,6 +110,7 @@ export {
   type TallyFault,
   type TallyOperation,
 } from "./tally/memory-tally-store.ts";
+export { allStored } from "./tally/stored-ids.ts";
 export { TallyFold } from "./tally/tally-fold.ts";
 export type { TallyClient } from "./tally/tally-streams.ts";
 export { JSON_SAVINGS, TEXT_SAVINGS } from "./savings.ts";

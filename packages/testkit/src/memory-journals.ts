@@ -1,14 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type {
-  Accusation,
-  AccusationJournal,
-  CharterFile,
-  JournalEntry,
-  KeptCharters,
-  Outcome,
-  VoteJournal,
-} from "@quorate/ports";
-import type { FullOutcomeJournal } from "@quorate/ports/internal";
+import type { Accusation, AccusationJournal, CharterFile, JournalEntry, KeptCharters, Outcome, OutcomeJournal, VoteJournal } from "@quorate/ports";
 
 // Each of these outlives `close` and a crash, as a disk does, as long as the test holds on to it.
 
@@ -58,7 +49,7 @@ export function memoryVoteJournal(): VoteJournal {
   };
 }
 
-export interface MemoryOutcomeJournal extends FullOutcomeJournal {
+export interface MemoryOutcomeJournal extends OutcomeJournal {
   /** What is durable. */
   readonly kept: ReadonlyMap<TxId, Outcome>;
   /** While set, the disk takes nothing. */
@@ -89,6 +80,16 @@ export function memoryOutcomeJournal(
       [...known]
         .filter(([, outcome]) => outcome.kind === "abort" && outcome.certifiedUnder !== undefined)
         .map(([txId]) => txId),
+    results: () => [
+      [...kept].flatMap(([txId, outcome]) =>
+        outcome.kind === "result" ? { txId, value: outcome.value } : [],
+      ),
+    ],
+    finalAborts: () => [
+      [...kept].flatMap(([txId, outcome]) => (outcome.kind === "abort" && outcome.final ? txId : [])),
+    ],
+    // No other release can open a journal in memory.
+    lockOutOlderReleases: async () => {},
     async put(entries) {
       for (const { txId, outcome } of entries) known.set(txId, outcome);
       broken ||= this.isFull;

@@ -85,7 +85,6 @@ for (const name of ["memory", "simulated"]) {
         else (client as MemoryTallyStore).crash();
       },
       pass,
-      hasBookmarks: true,
       loseNextReply: async () => loseNextReply(),
       copyData: async () => {
         const rollBack = shared.copyData();

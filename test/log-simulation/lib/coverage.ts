@@ -12,7 +12,6 @@ const SOURCE = join(import.meta.dirname, "..", "..", "..", "packages", "ordering
 export const EXCLUDED = {
   "**/*.test.ts": "tests",
   "testing/**": "what only tests and benchmarks use",
-  "released/**": "adapters for the exports of earlier releases",
 };
 
 /** Comments, and lists of imports and exports. Types are blank already. */

@@ -168,12 +168,6 @@ export class Seat {
     writeFileSync(this.disk.path("outcomes"), `${this.#world.first.fingerprint}\n`);
   }
 
-  /** Builds the log, and the node's ports for it. */
-  composeLog(createCourier, dependencies) {
-    const log = new LogOrdering(dependencies);
-    return { log, ports: { log: log.ports, store: log.store, createCourier } };
-  }
-
   #build(process) {
     const world = this.#world;
     const { disk, identity } = this;
@@ -209,7 +203,7 @@ export class Seat {
     };
     const options = { ...COURIER, batchMax: world.batchMax, clusterId, delivers: this.isHonest };
     const createCourier = (ports) => new NodeCourier(options, { ...delivery, ...ports });
-    const { log, ports } = this.composeLog(createCourier, {
+    const log = new LogOrdering({
       ...shared,
       self: this.peerId,
       directory: disk.path(BLOCKS),
@@ -226,7 +220,7 @@ export class Seat {
     const { store } = log;
     const charters = new TrustedCharters(
       { clusterId, first, finality: FINALITY },
-      { ...shared, store, addressOf: () => chain.contractAddress, file: this.#charterFile },
+      { ...shared, store, repairs: null, addressOf: () => chain.contractAddress, file: this.#charterFile },
     );
     const owner = { cluster: first };
     const journal = createVoteJournal(disk.path("votes"), owner, this.#hasRun);
@@ -235,7 +229,9 @@ export class Seat {
       { ...NODE, clusterId, nodeId, chain: { finality: FINALITY, endpoints: world.endpoints } },
       {
         ...shared,
-        ...ports,
+        log: log.ports,
+        store,
+        createCourier,
         charters,
         certifier,
         gossip,

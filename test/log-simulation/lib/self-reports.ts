@@ -59,13 +59,8 @@ export async function untrueLists(world, seat) {
   );
   const isOpen = ({ clocks, snapshot }) =>
     snapshot.status === "COLLECTING" || clocks.deadline !== null;
-  const oldestFirst = async ({ after, limit }) => {
-    const transactions = await store.listTransactions({ after, limit });
-    return { transactions, next: transactions.at(-1)?.txId ?? null };
-  };
   const lists = [
     ["stored ids", store.listStored, live],
-    ["ids in their order", oldestFirst, live],
     ["open ids", store.listOpen, live.filter(isOpen)],
   ];
   for (const [what, list, expected] of lists) {

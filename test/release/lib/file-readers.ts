@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { deserialize } from "node:v8";
 import { unwrap } from "@quorate/core";
-import { memoryLogger, memoryMetrics, realClock } from "@quorate/testkit";
+import { allStored, memoryLogger, memoryMetrics, realClock } from "@quorate/testkit";
 import { ALL_IDS } from "../../scenarios/lib/release/history.ts";
 import type { Reader } from "./fixtures.ts";
 import { commandLine, type Release } from "./releases.ts";
@@ -19,6 +19,18 @@ export async function cryptoOf({ load }: Release) {
   const { verifyEd25519, createVoteSigner } = await load("crypto-sodium/src/index.ts");
   const { recoverSigner } = await load("chain-evm/src/index.ts");
   return { verify: verifyEd25519, recover: recoverSigner, signerOf: createVoteSigner };
+}
+
+/** The class that reads a node's blocks and state. Releases up to 0.6.0 export it as `LogReader`. */
+async function logFilesOf(load: Release["load"]) {
+  const { LogReader } = await load("ordering/src/index.ts");
+  return LogReader ?? (await load("ordering/src/log-files.ts")).LogFiles;
+}
+
+/** The stored ids, oldest first. Release 0.1.0 has only `listTransactions`. */
+async function storedIn(store) {
+  if (store.listStored === undefined) return store.listTransactions({ after: null, limit: 100 });
+  return (await allStored(store)).map(({ txId, status, record }) => ({ txId, status, record }));
 }
 
 /** The formats that need no server. */
@@ -135,9 +147,9 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "log.db and state.db": async ({ load }, path) => {
-    const { LogReader } = await load("ordering/src/index.ts");
+    const LogFiles = await logFilesOf(load);
     const { readPacket } = await load("consensus/src/index.ts");
-    const log = new LogReader(path(`${LOG_NODE}/blocks`), true);
+    const log = new LogFiles(path(`${LOG_NODE}/blocks`), true);
     const finals = log.blocks.from(1).map((json: string) => JSON.parse(json));
     const reading = {
       blocks: unwrap(readPacket({ kind: "finals", finals }, "blocks")),
@@ -149,8 +161,8 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "blocks/new": async ({ load }, path) => {
-    const { LogReader } = await load("ordering/src/index.ts");
-    const log = new LogReader(path("trustees/trustee-5/blocks"), true);
+    const LogFiles = await logFilesOf(load);
+    const log = new LogFiles(path("trustees/trustee-5/blocks"), true);
     const journal = log.blocks.loadJournal();
     log.close();
     return journal;
@@ -179,7 +191,7 @@ export const FIRST_READERS: Readonly<Record<string, Reader>> = {
 /** A node's blocks, and an empty state machine for them. */
 export async function openReplay(release: Release, node: string, into: string) {
   const { parseCharterFile } = await release.load("core/src/index.ts");
-  const { LogReader } = await release.load("ordering/src/index.ts");
+  const LogFiles = await logFilesOf(release.load);
   const { StateStore } = await release.load("ordering/src/storage/state-store.ts");
   const { ReplicatedTally } = await release.load("ordering/src/replicated/tally.ts");
   const { LogLedger } = await release.load("ordering/src/reports/log-ledger.ts");
@@ -192,7 +204,7 @@ export async function openReplay(release: Release, node: string, into: string) {
     logger: memoryLogger(),
     metrics: memoryMetrics(),
   };
-  const log = new LogReader(`${node}/blocks`, true);
+  const log = new LogFiles(`${node}/blocks`, true);
   const state = new StateStore(into);
   const tally = new ReplicatedTally(charter, state, dependencies);
   const ledger = await LogLedger.load({ ...dependencies, store: { state, tally } });
@@ -211,7 +223,7 @@ export async function readTally(store, txIds = ALL_IDS) {
     proposals: await store.readProposals(),
     bans: (await store.readBans()).bans,
     violations: (await store.listViolations({ after: null, limit: 100 })).violations,
-    transactions: await store.listTransactions({ after: null, limit: 100 }),
+    transactions: await storedIn(store),
     presence: await store.readPresence(),
   };
 }

@@ -185,7 +185,7 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
       ...common,
       charters: new TrustedCharters(
         { clusterId: cluster.set.clusterId, first: cluster.set.fingerprint, finality: FINALITY },
-        { ...common, store, chain, addressOf, file: this.#charterFile },
+        { ...common, store, repairs: store, chain, addressOf, file: this.#charterFile },
       ),
       metrics: quietMetrics,
       onFatal: (error: unknown) => {

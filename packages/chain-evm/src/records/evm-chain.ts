@@ -6,8 +6,8 @@ import {
   LogPace,
   recordKeyOf,
 } from "@quorate/core";
-import { type BlockRef, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
-import { distinctEndpoints, type FullChain } from "@quorate/ports/internal";
+import { type BlockRef, type Chain, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { bytesToHex } from "viem";
 import { idleIntervalMs } from "../heads/block-time.ts";
 import { HeadPoller } from "../heads/head-poller.ts";
@@ -89,7 +89,7 @@ const DEPLOYMENT_LAG_MS = 10_000;
 export function createEvmChain(
   options: EvmChainOptions,
   dependencies: PoolDependencies,
-): FullChain {
+): Chain {
   assert(options.rpcUrls.length > 0, "a chain needs at least one RPC URL");
   assert(
     Number.isSafeInteger(options.chainId) && options.chainId > 0,
@@ -151,7 +151,7 @@ export function createEvmChain(
     return read(what, reads.keptBy(work, contract, at), how);
   };
 
-  const recordsAt: FullChain["recordsAt"] = async (keys, at, how) => {
+  const recordsAt: Chain["recordsAt"] = async (keys, at, how) => {
     assert(keys.length <= LIMITS.chainBatchMax, "at most LIMITS.chainBatchMax are read at once");
     how?.signal?.throwIfAborted();
     if (keys.length === 0) return [];

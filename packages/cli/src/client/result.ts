@@ -12,8 +12,8 @@ import {
   recordKeyOf,
   type TxId,
 } from "@quorate/core";
-import { ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
-import { type FullChain, lacksSecondProvider } from "@quorate/ports/internal";
+import { type Chain, ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
+import { lacksSecondProvider } from "@quorate/ports/internal";
 import { toolDependencies } from "@quorate/provision";
 import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.ts";
@@ -153,7 +153,7 @@ function describeFinality(final: boolean | null): string {
  * @returns a function that explains why a recorded result is not final yet. It tracks the head
  * across calls, to detect a stalled chain.
  */
-function explainerOf(chain: FullChain): () => Promise<string> {
+function explainerOf(chain: Chain): () => Promise<string> {
   let head = { number: -1n, sinceMs: 0 };
   return async () => {
     const { number } = await chain.head();
@@ -181,7 +181,7 @@ function untilFinal(
   return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
 }
 
-async function readResult(chain: FullChain, place: Place, txId: TxId): Promise<Reading> {
+async function readResult(chain: Chain, place: Place, txId: TxId): Promise<Reading> {
   await chain.start();
   const [record = null] = await chain.recordsOf([txId], "latest", AGREED);
   const block = record === null ? null : await chain.finalizedHead(place.finality, AGREED);

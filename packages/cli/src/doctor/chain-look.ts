@@ -1,6 +1,5 @@
 import { assert, type EvmAddress, type ValueBits } from "@quorate/core";
 import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
-import type { FullChain } from "@quorate/ports/internal";
 import { IDLE_POLL_MS } from "@quorate/settings/internal";
 import {
   type DoctorCheck,
@@ -25,7 +24,7 @@ export interface ChainWorld {
   readonly quiet?: boolean | undefined;
   /** A client that uses whichever endpoint answers. */
   readonly chain: Pick<
-    FullChain,
+    Chain,
     | "chainId"
     | "contractAddress"
     | "suggestFees"
@@ -97,9 +96,7 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
   const [fees, resultGas, dataFee, ...asked] = await Promise.all([
     ask((signal) => world.chain.suggestFees({ signal })),
     ask((signal) => world.chain.resultGas(account, { signal })),
-    ask(
-      async (signal) => await world.chain.dataFeeWei?.(RESULT_BYTES * world.batchMax, { signal }),
-    ),
+    ask((signal) => world.chain.dataFeeWei(RESULT_BYTES * world.batchMax, { signal })),
     checkAgreement(look),
     checkFinality(look),
     checkPolling(look),
@@ -108,7 +105,7 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
   // A 256-bit value fills two storage slots, but the gas estimate is for one.
   const slots = BigInt(world.batchMax) * (world.valueBits === 256 ? 2n : 1n);
   const batchGas = resultGas.ok && resultGas.value !== null ? resultGas.value * slots : null;
-  const dataWei = (dataFee.ok && dataFee.value) || 0n;
+  const dataWei = dataFee.ok ? dataFee.value : 0n;
   /** What a full batch may cost at present fees, or null if that is unknown. */
   const batchWei =
     fees.ok && batchGas !== null ? batchGas * fees.value.maxFeePerGasWei + dataWei : null;

@@ -5,9 +5,10 @@ import { DueResults } from "./due-results.ts";
 
 test("the contract is read while the nonce is refreshed, but nothing is queued before that", async () => {
   const clock = new SimClock();
-  const due = [queuedRow("a")];
+  const due = [{ ...queuedRow("a"), position: 0, openBefore: 0 }];
   const outcomes = {
     dueResults: () => [...due],
+    isSteppingIn: () => false,
     postpone: () => {},
     markHandled: () => due.pop(),
   };

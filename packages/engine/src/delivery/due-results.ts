@@ -83,7 +83,7 @@ export class DueResults {
     const { outcomes, clock, onQueued } = this.#deps;
     let recordedByOthers = 0;
     for (;;) {
-      const isSteppingIn = outcomes.isSteppingIn?.() === true;
+      const isSteppingIn = outcomes.isSteppingIn();
       if (isSteppingIn && this.#share.length >= this.#shareMax) {
         await this.#reviewShare(options);
         return outcomes.restartTurns();
@@ -106,7 +106,7 @@ export class DueResults {
       await before;
       await this.#enqueue(missing, options);
       onQueued(idsOf(missing), readAtMs);
-      this.#reached = Math.max(this.#reached, (last.position ?? 0) + 1);
+      this.#reached = Math.max(this.#reached, last.position + 1);
       this.#queuedAtMs = clock.monotonicMs();
       (isSteppingIn ? this.#share : this.#ahead).push(...idsOf(missing));
     }
@@ -118,7 +118,7 @@ export class DueResults {
    * @returns how many results were skipped, capped at the number of unfinished results ahead of
    * this one
    */
-  #advanceTo({ position = 0, openBefore = 0 }: OpenResult): number {
+  #advanceTo({ position, openBefore }: OpenResult): number {
     const passed = Math.max(0, position - this.#reached);
     this.#reached += passed;
     return Math.min(passed, openBefore);

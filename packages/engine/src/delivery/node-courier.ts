@@ -163,9 +163,7 @@ export class NodeCourier implements Courier {
       // The node checks only a limited number of results for confirmation, and in a backlog it
       // evicts the oldest. Register those again, because they are delivered first.
       this.#job("watching open results", async () => {
-        const limit = LIMITS.watchedResultsMax;
-        const oldest = outcomes.oldestUnconfirmed?.(limit) ?? outcomes.nextUnconfirmed(limit);
-        for (const txId of oldest) watchResult(txId);
+        for (const txId of outcomes.oldestUnconfirmed(LIMITS.watchedResultsMax)) watchResult(txId);
       }),
     ];
     await runTogether(parts, options);

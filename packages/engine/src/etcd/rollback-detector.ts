@@ -54,14 +54,14 @@ export class RollbackDetector implements Running {
   async open(options: AbortOptions): Promise<void> {
     const { store, index } = this.#deps;
     const { id } = await store.lineage(options);
-    const stored = index.seenEtcd?.() ?? null;
+    const stored = index.seenEtcd();
     // A changed cluster id is handled as a restore by the parts that depend on it.
     if (stored?.lineage === id) {
       this.#seen = stored;
       this.#mayHaveMissed = true;
       await this.#compare(stored.bookmark, options);
     } else {
-      const rollbackAtMs = (await store.readBeacon?.(options)) ?? 0;
+      const rollbackAtMs = await store.readBeacon(options);
       this.#save({ lineage: id, bookmark: null, rollbackAtMs, suspectedAtMs: null });
     }
   }
@@ -78,7 +78,7 @@ export class RollbackDetector implements Running {
 
   /** Looks for a rollback now. Call before concluding anything from what etcd lacks. */
   async refresh(options: AbortOptions): Promise<void> {
-    await this.#compare((await this.#deps.store.bookmark?.()) ?? null, options);
+    await this.#compare(await this.#deps.store.bookmark(), options);
   }
 
   /** When `suspect` took effect. Null once a submitter has reported a rollback, or ruled one out. */
@@ -127,8 +127,8 @@ export class RollbackDetector implements Running {
 
   async #compare(bookmark: string | null, options: AbortOptions): Promise<void> {
     const { store, clock, logger, onRollback } = this.#deps;
-    const evidence = bookmark && (await store.findRollback?.(bookmark, options));
-    const rollbackAtMs = (await store.readBeacon?.(options)) ?? 0;
+    const evidence = bookmark && (await store.findRollback(bookmark, options));
+    const rollbackAtMs = await store.readBeacon(options);
     const seen = this.#seen;
     if (seen === null || (!evidence && rollbackAtMs === seen.rollbackAtMs)) return;
     onRollback();
@@ -140,7 +140,7 @@ export class RollbackDetector implements Running {
   }
 
   async #saveBookmark(): Promise<void> {
-    const bookmark = (await this.#deps.store.bookmark?.()) ?? null;
+    const bookmark = await this.#deps.store.bookmark();
     const seen = this.#seen;
     if (seen !== null && bookmark !== null && bookmark !== seen.bookmark)
       this.#save({ ...seen, bookmark });
@@ -149,6 +149,6 @@ export class RollbackDetector implements Running {
   #save(seen: SeenEtcd): void {
     // Keep it in memory first, so that a full disk does not repeat the report.
     this.#seen = seen;
-    this.#deps.index.setSeenEtcd?.(seen);
+    this.#deps.index.setSeenEtcd(seen);
   }
 }

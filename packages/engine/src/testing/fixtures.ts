@@ -158,7 +158,7 @@ export function chartersOf(
   const addressOf = () => parts.chain.contractAddress;
   return new TrustedCharters(
     { clusterId: set.clusterId, first: set.fingerprint, finality: FINALIZED, ...options },
-    { addressOf, file: memoryCharterFile(), recover, logger: memoryLogger(), ...parts },
+    { addressOf, repairs: parts.store, file: memoryCharterFile(), recover, logger: memoryLogger(), ...parts },
   );
 }
 

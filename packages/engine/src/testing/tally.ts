@@ -9,7 +9,7 @@ import {
 } from "@quorate/core";
 import type { ChangeSet, ClusterConfig, PurgeLevel } from "@quorate/ports";
 import {
-  castVotes,
+  allStored, castVotes,
   MemoryTallyStore,
   SharedTally,
   SimClock,
@@ -57,7 +57,7 @@ export class Tally {
   }
 
   list() {
-    return this.store.listTransactions({ after: null, limit: 100 });
+    return allStored(this.store);
   }
 
   async snapshot(id: string): Promise<TxSnapshot> {

@@ -42,7 +42,7 @@ interface Judgement {
   readonly unacceptedGaps: readonly string[];
 }
 
-type Origin = Awaited<ReturnType<NonNullable<ContractEvents["originOf"]>>> | undefined;
+type Origin = Awaited<ReturnType<ContractEvents["originOf"]>>;
 type OriginOf = (record: RecordedEvent) => Promise<Origin>;
 
 /**
@@ -71,9 +71,9 @@ export async function judgeUnexplained(
   const { fold, finalBlock, through, acceptedGaps } = circumstances;
   const origins = new Map<RecordedEvent, Origin>();
   const originOf: OriginOf = async (record) => {
-    if (!origins.has(record))
-      origins.set(record, await chain.originOf?.(fold.state.shard.contract, record, options));
-    return origins.get(record);
+    const origin = origins.get(record) ?? (await chain.originOf(fold.state.shard.contract, record, options));
+    origins.set(record, origin);
+    return origin;
   };
   const isDue = ({ block }: RecordedEvent): boolean => block <= through || block < finalBlock;
   const due = records.filter(isDue);
@@ -109,27 +109,22 @@ async function madeWithin(
   records: readonly RecordedEvent[],
   originOf: OriginOf,
 ): Promise<ReadonlyMap<RecordedEvent, string>> {
-  /**
-   * Counts the records made up to `timeMs`.
-   * @param unknown whether to treat a record as later or earlier if the chain reader gives no time
-   * for it
-   */
-  const countUpTo = async (timeMs: number, unknown: "later" | "earlier"): Promise<number> => {
+  /** Counts the records made up to `timeMs`. */
+  const countUpTo = async (timeMs: number): Promise<number> => {
     let low = 0;
     let high = records.length;
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       const record = records[middle];
-      const origin = record && (await originOf(record));
-      if (origin === undefined ? unknown === "later" : origin.timeMs > timeMs) high = middle;
+      if (record === undefined || (await originOf(record)).timeMs > timeMs) high = middle;
       else low = middle + 1;
     }
     return low;
   };
   const within = new Map<RecordedEvent, string>();
   for (const { gap, fromMs, untilMs } of periods) {
-    const first = await countUpTo(fromMs, "later");
-    for (const record of records.slice(first, await countUpTo(untilMs, "earlier")))
+    const first = await countUpTo(fromMs);
+    for (const record of records.slice(first, await countUpTo(untilMs)))
       if (!within.has(record)) within.set(record, gap);
   }
   return within;
@@ -148,7 +143,7 @@ function judgeOldest(
   const isOvertaken = record.block < finalBlock;
   // For a saved copy of the ledger, measure the record's age at the copy's checkpoint. For a live
   // server use the current time, because an idle ledger is up to date despite its old checkpoint.
-  const ageMs = origin ? (isCopy ? certifiedMs : nowMs) - origin.timeMs : 0;
+  const ageMs = (isCopy ? certifiedMs : nowMs) - origin.timeMs;
   const isOverdue = isOvertaken || ageMs > DECISION_MINUTES_MAX * 60_000;
   if (isCopy && !isOverdue) return passesAsLater(record);
   const named = `${nameOf(record)}, ${signedBy(origin, fold)}`;
@@ -159,7 +154,7 @@ function judgeOldest(
       message: `the ledger has no decision yet for ${named}: try again later; ${when}`,
     };
   }
-  const mayBeBehind = !isOvertaken && origin !== undefined && certifiedMs < origin.timeMs;
+  const mayBeBehind = !isOvertaken && certifiedMs < origin.timeMs;
   const doubt = mayBeBehind
     ? ". The checkpoint is older: ask another server, if this one is behind"
     : "";
@@ -168,8 +163,7 @@ function judgeOldest(
 
 const nameOf = ({ key, txHash }: RecordedEvent): string => `the record ${key} of ${txHash}`;
 
-function signedBy(origin: Origin, fold: Fold): string {
-  const signers = origin?.signers ?? [];
+function signedBy({ signers }: Origin, fold: Fold): string {
   if (signers.length === 0) return "whose signatures only a trace of that transaction shows";
   const trustees = [...fold.state.charters.values()].flatMap((charter) => charter.trustees);
   const names = signers.map((address) => {

@@ -2,8 +2,7 @@ import { explainFullDisk, type TxId } from "@quorate/core";
 import { RecentCache } from "@quorate/core/internal";
 import type { JournalOwner } from "@quorate/files/internal";
 import type { OutcomeLine } from "@quorate/files/journals";
-import type { Outcome } from "@quorate/ports";
-import type { FullOutcomeJournal } from "@quorate/ports/internal";
+import type { Outcome, OutcomeJournal } from "@quorate/ports";
 import { OutcomeFiles } from "./outcome-files.ts";
 
 export { beginJournal } from "@quorate/settings/internal";
@@ -15,7 +14,7 @@ type Change = Extract<OutcomeLine, { readonly txId: TxId }>;
  * An outcome journal in a text file, with an index beside it. Only unwritten changes and recent
  * lookups are kept in memory.
  */
-export function createOutcomeJournal(path: string, owner: JournalOwner): FullOutcomeJournal {
+export function createOutcomeJournal(path: string, owner: JournalOwner): OutcomeJournal {
   let files: OutcomeFiles | null = null;
   /**
    * Changes that are not on disk yet. After a failed write they stay here, and are included in the

@@ -36,7 +36,6 @@ export class Turns implements OpenOutcomes {
   /** The results that the chain has lost. They stay open although this node has seen them final. */
   #lost: ReadonlySet<TxId> = new Set();
   #restartedAtMs = Number.NEGATIVE_INFINITY;
-  #unconfirmed = this.#open.results.keys();
 
   constructor(dependencies: TurnsDependencies) {
     this.#deps = dependencies;
@@ -120,12 +119,6 @@ export class Turns implements OpenOutcomes {
 
   noteAbility(canDeliver: boolean): void {
     this.#deps.store.roster.noteAbility(canDeliver);
-  }
-
-  nextUnconfirmed(limit: number): readonly TxId[] {
-    const page = this.#unconfirmed.take(limit).toArray();
-    if (page.length < limit) this.#unconfirmed = this.#open.results.keys();
-    return page;
   }
 
   oldestUnconfirmed(limit: number): readonly TxId[] {

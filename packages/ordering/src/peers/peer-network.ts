@@ -60,9 +60,7 @@ export class PeerNetwork {
   sendPacket(to: PeerId | null, json: string): void {
     const { link } = this.#deps.gossip;
     const data = utf8(json);
-    for (const peer of to ? [to] : this.#linked)
-      if (link.sendConsensus) link.sendConsensus(peer, data);
-      else link.send(peer, data, false);
+    for (const peer of to ? [to] : this.#linked) link.sendConsensus(peer, data);
   }
 
   /**

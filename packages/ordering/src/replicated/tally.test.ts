@@ -241,7 +241,7 @@ test("after a day a lone id leaves and may open again, and one that has ended ta
     at(0).tally.standingOf(one),
   );
   expect([tx().status, ...standings]).toEqual([null, "NEW", "ARCHIVED"]);
-  expect([at(0).state.page(null, 9), at(0).tally.head.lone.get(nodeAt(cluster, 0).peerId)]).toEqual(
+  expect([at(0).state.pageAfter("stored", 0, "", 9), at(0).tally.head.lone.get(nodeAt(cluster, 0).peerId)]).toEqual(
     [[], 0],
   );
 });

@@ -33,7 +33,7 @@ test.for([1, 2, 3, 4, 5])("held rows change the answer to no query: seed %i", (s
     const limit = 1 + random.below(5);
     const range = [CLOCKS[random.below(3)], random.below(3), random.below(7), limit];
     const rarely = [
-      (state) => state.page(null, limit),
+      (state) => state.pageAfter("stored", 0, "", limit),
       (state) => state.pageAfter("open", 1, other, limit),
       (state) => state.idsAfter(other, limit),
       (state) => state.withStatus("SUBMITTED").sort(),
@@ -73,7 +73,7 @@ test("a transaction that SQLite has rolled back under a reader is never committe
     BEGIN SELECT RAISE(ROLLBACK, 'the disk is full'); END`);
   state.db.begin();
   for (const txId of ["a", "b"]) put(state, txId, "COLLECTING");
-  expect(() => state.page(null, 9)).toThrow("the disk is full");
+  expect(() => state.pageAfter("stored", 0, "", 9)).toThrow("the disk is full");
   const next = [() => state.db.begin(), () => state.putHead({}), () => state.db.commit()];
   for (const step of next) expect(step).toThrow(/has failed: free space/);
 });

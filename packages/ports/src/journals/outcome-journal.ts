@@ -38,20 +38,17 @@ export interface OutcomeJournal {
   open(options?: AbortOptions): Promise<void>;
   /** The outcome most recently stored for this id. */
   get(txId: TxId): Outcome | undefined;
-  /**
-   * Returns all stored outcomes. This reads the whole journal into memory, so a node calls it only
-   * if `certifiedAborts` is absent.
-   */
+  /** Reads the whole journal into memory, so a running node never calls it. */
   all(): ReadonlyMap<TxId, Outcome>;
   /**
    * The ids whose abort enough trustees have signed (`certifiedUnder` is set), but is not final
    * yet.
    */
-  certifiedAborts?(): readonly TxId[];
+  certifiedAborts(): readonly TxId[];
   /** Yields the signed results that have not been removed, in pages. A page may be empty. */
-  results?(): Iterable<readonly ResultItem[]>;
+  results(): Iterable<readonly ResultItem[]>;
   /** Yields the ids whose abort is final, in pages. A page may be empty. */
-  finalAborts?(): Iterable<readonly TxId[]>;
+  finalAborts(): Iterable<readonly TxId[]>;
   /**
    * The highest block number passed to `remove`. The contract holds every removed result at this
    * block.
@@ -69,8 +66,8 @@ export interface OutcomeJournal {
   remove(txIds: readonly TxId[], block: bigint): void;
   /**
    * Marks the journal so that release 0.1.0 refuses to start on it. Atomic, idempotent and
-   * permanent. Absent if that release can't open the journal anyway.
+   * permanent.
    */
-  lockOutOlderReleases?(): Promise<void>;
+  lockOutOlderReleases(): Promise<void>;
   close(): Promise<void>;
 }

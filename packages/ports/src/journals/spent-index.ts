@@ -53,7 +53,7 @@ export interface SpentIndex {
   lineage(): string | null;
   setLineage(lineage: string): void;
   /** What this node last saw of etcd, to detect a rollback. Null if nothing is stored. */
-  seenEtcd?(): SeenEtcd | null;
-  setSeenEtcd?(seen: SeenEtcd): void;
+  seenEtcd(): SeenEtcd | null;
+  setSeenEtcd(seen: SeenEtcd): void;
   close(): void;
 }

@@ -6,9 +6,9 @@ export interface OpenResult extends ResultItem {
   /**
    * The result's sequence number at this node: how many results the node had learned of before it.
    */
-  readonly position?: number;
+  readonly position: number;
   /** How many earlier results were not yet final when this node learned of this result. */
-  readonly openBefore?: number;
+  readonly openBefore: number;
 }
 
 /**
@@ -46,22 +46,17 @@ export interface OpenOutcomes {
    */
   restartTurns(): void;
   /** Whether this trustee is delivering in place of another trustee, whose turn came first. */
-  isSteppingIn?(): boolean;
+  isSteppingIn(): boolean;
   /**
    * Records whether this trustee can pay for deliveries. A trustee that can't pay takes the last
    * turn.
    */
   noteAbility(canDeliver: boolean): void;
   /**
-   * The next page of open results, regardless of which trustee delivers them. It wraps around after
-   * the last page.
-   */
-  nextUnconfirmed(limit: number): readonly TxId[];
-  /**
    * The oldest open results that this node has not seen at a final block, regardless of which
    * trustee delivers them.
    */
-  oldestUnconfirmed?(limit: number): readonly TxId[];
+  oldestUnconfirmed(limit: number): readonly TxId[];
 }
 
 /** Exactly as many verified signatures as a batch needs. */
@@ -98,7 +93,7 @@ export interface Courier {
   wake(): void;
   checks(): readonly CourierCheck[];
   /** The account that pays for deliveries. Null if this node does not deliver. */
-  payer?(): Payer | null;
+  payer(): Payer | null;
 }
 
 export interface Payer {

@@ -1,10 +1,10 @@
-import type { Batch, Bytes32, EvmAddress, PeerId, Signature } from "@quorate/core";
+import type { Batch, Bytes32, EvmAddress, PeerId, Signature, TxId, Value } from "@quorate/core";
 import type { OpenOutcomes, SignatureRequests } from "./courier.ts";
-import type { NodeFeed, Ordering, TallyRepairs } from "./ordering.ts";
+import type { NodeFeed, Ordering } from "./ordering.ts";
 import type { NodeReports, SignatureAnswers, TallyReader } from "../tally-store.ts";
 
 /** The tally as a node reads it and reports to it, in both ordering modes. */
-export interface OrderedTally extends TallyReader, NodeFeed, NodeReports, Partial<TallyRepairs> {}
+export interface OrderedTally extends TallyReader, NodeFeed, NodeReports {}
 
 /**
  * Receives the batches that a trustee is asked to sign. They are unverified. No method may throw.
@@ -16,12 +16,13 @@ export interface BatchListener {
   onSignature(id: Bytes32, signer: EvmAddress, signature: Signature): void;
 }
 
-/** Delivers the batches that a trustee is asked to sign, and carries its signatures back. */
+/**
+ * Delivers the batches that a trustee is asked to sign, and carries its signatures back. In etcd
+ * mode the batches arrive with the tally's changes instead.
+ */
 export interface BatchInbox extends SignatureAnswers {
-  /**
-   * Replaces the listener. Absent if these events arrive with the tally's changes, as in etcd mode.
-   */
-  listen?(listener: BatchListener): void;
+  /** Replaces the listener. */
+  listen(listener: BatchListener): void;
 }
 
 /**
@@ -34,6 +35,10 @@ export interface LogPorts {
   readonly outcomes: OpenOutcomes;
   /** Replaces the listener that is called when `outcomes` has a new outcome. */
   onDecided(listener: () => void): void;
+  /** How many decided results are not yet confirmed. */
+  undeliveredResults(): number;
+  /** This trustee's vote on an id that expired from the tally with too few votes. */
+  expiredVoteOn(txId: TxId): Value | undefined;
   readonly requests: SignatureRequests;
   readonly inbox: BatchInbox;
   isOnline(peer: PeerId): boolean;

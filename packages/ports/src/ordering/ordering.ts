@@ -45,16 +45,6 @@ export interface Ordering {
    * trustee that the tally does not show yet, since a new vote could contradict it.
    */
   readonly mayVote: boolean;
-  /**
-   * This trustee's vote on an id that expired from the tally with too few votes. Absent if the
-   * ordering keeps no such votes.
-   */
-  expiredVoteOn?(txId: TxId): Value | undefined;
-  /**
-   * How many decided results are not yet confirmed. If this method is absent, the node counts them
-   * in the tally.
-   */
-  undeliveredResults?(): number;
   /** The ordering's readiness checks. Available once `load` has succeeded. */
   checks(): readonly Check[];
 }
@@ -178,25 +168,27 @@ export interface NodeTally
   extends TallyReader,
     NodeFeed,
     NodeReports,
-    SignatureAnswers,
-    Partial<TallyRepairs> {}
+    SignatureAnswers {}
 
-/** Where a process reads the charters, and reports one that the contract has put in force. */
+/** Where a process reads the charters. */
 export interface CharterStore {
   readConfig(options?: ReadConfigOptions): Promise<ClusterConfig>;
   readProposals(options?: AbortOptions): Promise<readonly CharterProposal[]>;
+}
+
+/**
+ * Keeps etcd's copy of the charters complete. The consensus log needs no such help: it loses no
+ * charter, and adopts the next one in a block.
+ */
+export interface CharterRepairs {
+  /** Writes back any of the known charters that the store has lost. Idempotent. */
+  restoreCharters(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
   /**
-   * Writes back any of the known charters that the store has lost. Idempotent. Absent if the store
-   * can't lose charters.
-   */
-  restoreCharters?(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
-  /**
-   * Records that the next charter is in force. Idempotent. Absent if the store learns of charters
-   * in another way.
+   * Records that the next charter is in force. Idempotent.
    * @returns "conflict" if another process recorded it first. The change then arrives through the
    * tally's feed
    */
-  advanceCharter?(
+  advanceCharter(
     next: SignedCharter,
     epochVersion: bigint,
     options?: AbortOptions,

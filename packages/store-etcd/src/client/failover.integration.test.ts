@@ -1,6 +1,6 @@
 import { freePort } from "@quorate/devkit";
 import { leaderIndex } from "@quorate/devkit/testing";
-import { memoryLogger, realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
+import { allStored, memoryLogger, realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { createEtcdTallyStore } from "../etcd-tally-store.ts";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
@@ -147,7 +147,7 @@ describe("what was forged in etcd", () => {
     expect((await store.readBans()).bans.size).toBe(0);
     expect(await store.readPresence()).toEqual([]);
     expect(await store.readViolations(txId)).toEqual([]);
-    const listed = await store.listTransactions({ after: null, limit: 10 });
+    const listed = await allStored(store);
     expect(listed).toMatchObject([{ txId: other }]);
     expect(lines.filter(({ level }) => level === "warn").length).toBeGreaterThanOrEqual(10);
   });

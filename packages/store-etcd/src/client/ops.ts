@@ -49,8 +49,8 @@ export const getRange = (prefix: string, how: IRangeRequest = {}): IRequestOp =>
 });
 
 /** A read of the `limit` oldest keys under a prefix, in order of creation. */
-export const getOldest = (prefix: string, limit: number, how: IRangeRequest = {}): IRequestOp =>
-  getRange(prefix, { sort_target: "Create", sort_order: "Ascend", limit, ...how });
+export const getOldest = (prefix: string, limit: number): IRequestOp =>
+  getRange(prefix, { sort_target: "Create", sort_order: "Ascend", limit });
 
 export const nested = (request: ITxnRequest): IRequestOp => ({ request_txn: request });
 

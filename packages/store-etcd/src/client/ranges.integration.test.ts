@@ -38,7 +38,7 @@ const RANGES: readonly (readonly [string, string, () => Promise<unknown>])[] = [
   ["presences", KEYS.presences, () => store.readPresence()],
   ["bans", KEYS.bans, async () => (await store.readBans()).bans],
   ["votes of one id", KEYS.votesOf(TX), async () => (await store.read(TX)).snapshot],
-  ["statuses", KEYS.statuses, () => store.listTransactions({ after: null, limit: 100 })],
+  ["statuses", KEYS.statuses, () => contract.allStored(store)],
   ["receipts", KEYS.allReceipts, () => store.readReceipts(100)],
 ];
 

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { batchIdOf, type Charter, charterToJson, LIMITS, type PeerId } from "@quorate/core";
 import { locateEtcd } from "@quorate/devkit";
-import { type LogRecord, type TallyFixture, txIdOf } from "@quorate/testkit";
+import { allStored, type LogRecord, type TallyFixture, txIdOf } from "@quorate/testkit";
 import type { Etcd3 } from "etcd3";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
@@ -142,7 +142,7 @@ describe("what nobody can read", () => {
     const junk = Array.from({ length: 300 }, (_, i) => `${keys.statuses}x/${i}`);
     await Promise.all(junk.map((key) => raw.put(key).value("").exec()));
     await castFirstVote(store, fixture, "tx");
-    expect(await store.listTransactions({ after: null, limit: 1 })).toMatchObject([{ txId: "tx" }]);
+    expect(await allStored(store)).toMatchObject([{ txId: "tx" }]);
   });
 
   test("violations are passed over, also at the end of a page", async () => {

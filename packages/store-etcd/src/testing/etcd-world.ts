@@ -76,7 +76,6 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
     crash: async (client) => Object.assign(proxyOf(client), { dark: true }).breakAll(),
     // Real leases run out by themselves.
     pass: async () => {},
-    hasBookmarks: true,
     loseNextReply: async (client) => void Object.assign(proxyOf(client), { losing: true }),
     restart: async () => {
       await member?.kill();

@@ -23,7 +23,6 @@ import {
   type ReadOptions,
   type SendOutcome,
 } from "@quorate/ports";
-import type { FullChain } from "@quorate/ports/internal";
 import { addressOf } from "../builders.ts";
 import { Changes } from "../stand-in.ts";
 import {
@@ -297,7 +296,7 @@ export class MemoryChain implements Chain {
     );
   }
 
-  recordedIn: FullChain["recordedIn"] = async (fromBlock, toBlock, options) => {
+  recordedIn: Chain["recordedIn"] = async (fromBlock, toBlock, options) => {
     if (toBlock > this.tip.number)
       throw new ChainError("RPC_ERROR", `there is no block ${toBlock} yet`, { retryable: true });
     const events = await this.recordedEvents(fromBlock, toBlock, options);
@@ -352,8 +351,11 @@ export class MemoryChain implements Chain {
       throw new ChainError("BATCH_TOO_LARGE", message, { retryable: false });
     });
 
-  resultGas: FullChain["resultGas"] = (_address, options) =>
+  resultGas: Chain["resultGas"] = (_address, options) =>
     this.#call("simulate", options, () => this.terms.resultGas);
+
+  dataFeeWei: Chain["dataFeeWei"] = (_dataBytes, options) =>
+    this.#call("simulate", options, () => 0n);
 
   emptyTransferGas: Chain["emptyTransferGas"] = (_address, options) =>
     this.#call("simulate", options, () => this.terms.transferGas);

@@ -45,8 +45,8 @@ test("expired logs are refused or left out, and newer ones are served", async ()
   const { endpoint } = setUp();
   const newer = { keys: [{ block: 2n }], hasDeployment: false };
   endpoint.expiry = { beforeBlock: 2n, answer: "refusal" };
-  await expect(endpoint.client.recordedIn?.(0n, 2n)).rejects.toMatchObject({ code: "RPC_ERROR" });
-  expect(await endpoint.client.recordedIn?.(2n, 2n)).toMatchObject(newer);
+  await expect(endpoint.client.recordedIn(0n, 2n)).rejects.toMatchObject({ code: "RPC_ERROR" });
+  expect(await endpoint.client.recordedIn(2n, 2n)).toMatchObject(newer);
   endpoint.expiry = { beforeBlock: 2n, answer: "empty" };
-  expect(await endpoint.client.recordedIn?.(0n, 2n)).toMatchObject(newer);
+  expect(await endpoint.client.recordedIn(0n, 2n)).toMatchObject(newer);
 });

@@ -123,23 +123,22 @@ function lineageLaws(): void {
     expect(await log.position()).toBe(6n);
   });
 
-  test("drops the bookmark, and keeps a rollback until it is replaced", async ({ skip }) => {
-    if (log.continuity === undefined) skip();
-    expect(await log.continuity?.()).toEqual({ bookmark: null, rollback: null });
+  test("drops the bookmark, and keeps a rollback until it is replaced", async () => {
+    expect(await log.continuity()).toEqual({ bookmark: null, rollback: null });
     await log.append(6n, { revision: 6n, rows: [], bookmark: "first" });
     await log.append(5n, { revision: 6n, rows: [], bookmark: "stale" });
     await log.append(6n, { revision: 6n, rows: [] });
-    expect(await world.other.continuity?.()).toEqual({ bookmark: "first", rollback: null });
-    expect(await log.newestIds?.(5)).toEqual(["tx-a", "tx-open"]);
-    expect(await log.newestIds?.(1)).toEqual(["tx-a"]);
+    expect(await world.other.continuity()).toEqual({ bookmark: "first", rollback: null });
+    expect(await log.newestIds(5)).toEqual(["tx-a", "tx-open"]);
+    expect(await log.newestIds(1)).toEqual(["tx-a"]);
 
     const rollback = { atMs: 1_000, loss: "two ids", isInLedger: false };
     expect(await log.beginLineage(last, { ...replaced, rollback })).toBe("begun");
-    expect(await world.other.continuity?.()).toEqual({ bookmark: null, rollback });
-    expect(await log.newestIds?.(5)).toEqual([]);
+    expect(await world.other.continuity()).toEqual({ bookmark: null, rollback });
+    expect(await log.newestIds(5)).toEqual([]);
     const entered = { ...rollback, isInLedger: true };
     await log.append(null, { revision: 2n, rows: [], bookmark: "second", rollback: entered });
-    expect(await log.continuity?.()).toEqual({ bookmark: "second", rollback: entered });
+    expect(await log.continuity()).toEqual({ bookmark: "second", rollback: entered });
   });
 
   test("makes the position null, and its revisions are taken as they are", async () => {

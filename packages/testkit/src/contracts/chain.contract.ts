@@ -199,10 +199,7 @@ function recordLaws(): void {
     expect(await chain.recordsAt(["c", "none"].map(keyOf), "latest")).toEqual([c, null]);
   });
 
-  test("a span of blocks tells the keys first recorded in it, and whether the contract began there", async ({
-    skip,
-  }) => {
-    if (chain.recordedIn === undefined) return skip();
+  test("a span of blocks tells the keys first recorded in it, and whether the contract began there", async () => {
     const first = (await mined([item("a", 7n)])).blockNumber;
     const second = (await mined([item("a", 8n), item("b", 0n)])).blockNumber;
     expect(await chain.recordedIn(0n, first, AGREED)).toMatchObject({
@@ -407,14 +404,15 @@ function sendingLaws(): void {
     },
   );
 
-  test("the gas of a result is within a tenth of what one more in a batch uses", async ({
-    skip,
-  }) => {
-    if (chain.resultGas === undefined) return skip();
+  test("the gas of a result is within a tenth of what one more in a batch uses", async () => {
     const one = await mined("alone");
     const used = Number((await mined(items(11))).gasUsed - one.gasUsed) / 10;
     const estimate = Number(await chain.resultGas(signer.address));
     expect(Math.abs(estimate - used)).toBeLessThan(used / 10);
+  });
+
+  test("a chain that is not a rollup charges no data fee", async () => {
+    expect(await chain.dataFeeWei(1_000)).toBe(0n);
   });
 
   test("a transaction that runs out of gas is reverted: its nonce is used, and nothing is recorded", async () => {

@@ -67,16 +67,13 @@ function laws(makeWorld: () => Promise<RetentionWorld>): void {
   test("a settled id counts as unpurged until its record is purged", async () => {
     await confirm(A, B);
     await world.transaction(C, "COLLECTING");
-    expect(await store.unpurgedCount?.()).toEqual({ count: 2, isExact: true });
+    expect(await store.unpurgedCount()).toEqual({ count: 2, isExact: true });
     await store.notePurged([A], "all");
     await store.notePurged([B], "votes");
-    expect(await store.unpurgedCount?.()).toEqual({ count: 1, isExact: true });
+    expect(await store.unpurgedCount()).toEqual({ count: 1, isExact: true });
   });
 
-  test("a result counts as purged once its record is, also from the archive, and an abort never", async ({
-    skip,
-  }) => {
-    if (store.purgedResults === undefined || store.newestResultBlock === undefined) return skip();
+  test("a result counts as purged once its record is, also from the archive, and an abort never", async () => {
     expect(await store.newestResultBlock()).toBe(0n);
     await confirm(A, B);
     expect(await store.newestResultBlock()).toBe(5n);

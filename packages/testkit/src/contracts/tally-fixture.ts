@@ -52,8 +52,6 @@ export interface TallyWorld {
   loseNextReply(client: TallyClient): Promise<void>;
   /** Stops the servers and starts them again on the same data. */
   restart(): Promise<void>;
-  /** Whether the clients bookmark the revisions that their watches deliver. */
-  readonly hasBookmarks?: boolean;
   /**
    * Copies the servers' data. If omitted, the laws on rollbacks are skipped.
    * @returns takes the servers back to that copy, under the same cluster id

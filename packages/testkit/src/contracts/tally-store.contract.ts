@@ -26,6 +26,7 @@ import type {
 } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { testCertifier, txIdOf, valueOf } from "../builders.ts";
+import { allStored } from "../tally/stored-ids.ts";
 import type { TallyClient } from "../tally/tally-streams.ts";
 import { expectAborted, expectLost, expectRefused, fail, pagesOf, REASON, range } from "./laws.ts";
 import { castVotes, NOW_MS, TallyFixture, type TallyWorld, Watched } from "./tally-fixture.ts";
@@ -412,17 +413,15 @@ function commitLaws(): void {
     }
   });
 
-  test("transactions are listed oldest first, page by page, each once", async () => {
+  test("transactions are listed page by page, each once and with when it opened", async () => {
     const ids = range(25).map((i) => txIdOf(`tx-${(i * 7) % 25}`));
     await open(...ids.slice(0, 5));
     await commit(...(await prepareAll(ids.slice(5), 0)));
-    const pages = await pagesOf(async (after) => {
-      const rows = await store.listTransactions({ after: after as TxId | null, limit: 4 });
-      expect(rows.length).toBeLessThanOrEqual(4);
-      for (const row of rows) expect([row.status, row.record.epoch]).toEqual(["COLLECTING", 1]);
-      return { rows, next: rows.at(-1)?.txId ?? null };
-    });
-    const listed = pages.flatMap(({ rows }) => rows.map(({ txId }) => txId));
+    const { transactions } = await store.listStored({ after: null, limit: 4 });
+    expect(transactions.length).toBeLessThanOrEqual(4);
+    const rows = await allStored(store, 4);
+    for (const row of rows) expect([row.status, row.record.epoch]).toEqual(["COLLECTING", 1]);
+    const listed = rows.map(({ txId }) => txId);
     expect(listed.slice(0, 5)).toEqual(ids.slice(0, 5));
     expect(listed.sort()).toEqual(ids.sort());
   });
@@ -731,7 +730,7 @@ function purgeLaws(): void {
     expect(isArchived(snapshot)).toBe(true);
     expect(await store.readViolations(A)).toHaveLength(1);
     expect((await store.readBans()).bans.size).toBe(1);
-    expect(await store.listTransactions({ after: null, limit: 10 })).toEqual([]);
+    expect(await allStored(store)).toEqual([]);
   });
 
   test("a retired id leaves with its silences, and other violations and ids stay", async () => {
@@ -898,40 +897,38 @@ function rollbackLaws(): void {
   async function bookmarkNow(client: TallyClient): Promise<string> {
     const revision = await client.revision();
     await new Watched(client, revision - 1n).take(1);
-    return (await client.bookmark?.()) ?? fail();
+    return (await client.bookmark()) ?? fail();
   }
-  const evidenceOf = async (bookmark: string) => (await world.client()).findRollback?.(bookmark);
+  const evidenceOf = async (bookmark: string) => (await world.client()).findRollback(bookmark);
 
-  test("a bookmark holds over later writes and a compaction", async ({ skip }) => {
-    if (world.hasBookmarks !== true) skip();
-    expect(await store.bookmark?.()).toBeNull();
-    await store.writeBeacon?.(0);
+  test("a bookmark holds over later writes and a compaction", async () => {
+    expect(await store.bookmark()).toBeNull();
+    await store.writeBeacon(0);
     await open(A);
     const bookmark = await bookmarkNow(store);
     await cast(A, 1);
-    await store.writeBeacon?.(0);
+    await store.writeBeacon(0);
     await open(B, C);
     expect(await evidenceOf(bookmark)).toBeNull();
     await store.compact(await store.revision());
     expect([await evidenceOf(bookmark), await evidenceOf("not a bookmark")]).toEqual([null, null]);
   });
 
-  test("the beacon keeps the latest rollback", async ({ skip }) => {
-    if (store.readBeacon === undefined) skip();
-    expect(await store.readBeacon?.()).toBe(0);
-    for (const atMs of [NOW_MS, 0, NOW_MS - 1]) await store.writeBeacon?.(atMs);
-    expect(await store.readBeacon?.()).toBe(NOW_MS);
+  test("the beacon keeps the latest rollback", async () => {
+    expect(await store.readBeacon()).toBe(0);
+    for (const atMs of [NOW_MS, 0, NOW_MS - 1]) await store.writeBeacon(atMs);
+    expect(await store.readBeacon()).toBe(NOW_MS);
   });
 
   test("a rollback is found before and after the old revision is passed, and after a compaction", async ({
     skip,
   }) => {
     if (world.copyData === undefined) skip();
-    await store.writeBeacon?.(0);
+    await store.writeBeacon(0);
     await open(A);
     const kept = await bookmarkNow(await world.client());
     const rollBack = await world.copyData?.();
-    await store.writeBeacon?.(0);
+    await store.writeBeacon(0);
     await open(B);
     const survivor = await world.client();
     const lost = await bookmarkNow(survivor);

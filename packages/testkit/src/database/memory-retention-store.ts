@@ -1,10 +1,9 @@
 import type { TxId } from "@quorate/core";
 import type { Clock, Overdue, PurgeLevel, RetentionStore } from "@quorate/ports";
-import type { FullRetentionStore } from "@quorate/ports/internal";
 import { valueOf } from "../builders.ts";
 
 type Query<Name extends keyof RetentionStore> = Parameters<Required<RetentionStore>[Name]>[0];
-type PurgedResult = Awaited<ReturnType<FullRetentionStore["purgedResults"]>>[number];
+type PurgedResult = Awaited<ReturnType<RetentionStore["purgedResults"]>>[number];
 
 interface Settled {
   readonly status: "CONFIRMED" | "ABORTED_BYZANTINE";

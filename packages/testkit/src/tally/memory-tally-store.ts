@@ -1,6 +1,5 @@
 import { assert, batchIdOf, isNextOf, LIMITS } from "@quorate/core";
 import { type AbortOptions, type Clock, type ReadConfigOptions, StoreError } from "@quorate/ports";
-import type { TallyContinuity } from "@quorate/ports/internal";
 import { refused } from "../stand-in.ts";
 import { findRollback, MemoryBookmarks } from "./memory-bookmarks.ts";
 import { pageOfIds, repairIndex } from "./memory-open-index.ts";
@@ -211,19 +210,6 @@ export class MemoryTallyStore implements Port {
   listViolations: Port["listViolations"] = (page, options) =>
     this.#call("violation", options, (shared) => pageOfViolations(shared, page));
 
-  listTransactions: Port["listTransactions"] = ({ after, limit }, options) =>
-    this.#call("list", options, ({ transactions }) => {
-      const all = [...transactions].sort(
-        ([a, x], [b, y]) => Number(x.created - y.created) || (a < b ? -1 : 1),
-      );
-      const from = after === null ? 0 : all.findIndex(([txId]) => txId === after) + 1;
-      // Cut after what is not listed is left out: a page of nothing else would look like the end.
-      return all
-        .slice(from)
-        .flatMap(([txId, { status, record }]) => (record ? [{ txId, status, record }] : []))
-        .slice(0, limit);
-    });
-
   listOpen: Port["listOpen"] = (page, options) =>
     this.#call("list", options, (shared) => pageOfIds(shared, shared.openIndex, page));
 
@@ -292,15 +278,15 @@ export class MemoryTallyStore implements Port {
   lineage: Port["lineage"] = (options) =>
     this.#call("revision", options, ({ lineage, revision }) => ({ id: lineage, revision }));
 
-  bookmark: TallyContinuity["bookmark"] = async () => this.#bookmarks.text;
+  bookmark: Port["bookmark"] = async () => this.#bookmarks.text;
 
-  findRollback: TallyContinuity["findRollback"] = (bookmark, options) =>
+  findRollback: Port["findRollback"] = (bookmark, options) =>
     this.#call("revision", options, (shared) => findRollback(shared, bookmark));
 
-  writeBeacon: TallyContinuity["writeBeacon"] = (rollbackAtMs, options) =>
+  writeBeacon: Port["writeBeacon"] = (rollbackAtMs, options) =>
     this.#write("election", options, (shared) => shared.writeBeacon(rollbackAtMs));
 
-  readBeacon: TallyContinuity["readBeacon"] = (options) =>
+  readBeacon: Port["readBeacon"] = (options) =>
     this.#call("revision", options, ({ beacon }) => beacon.rollbackAtMs);
 
   leader: Port["leader"] = (name, options) =>

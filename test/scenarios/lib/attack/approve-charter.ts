@@ -4,7 +4,7 @@ import { createCertificateSigner, createEvmChain, loadKeyFile, sendCall } from "
 import { type Charter, orderSignatures, signingDigest } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import { type LocalCluster, toolDependencies, withClusterStore } from "@quorate/localcluster";
-import { LogReader } from "@quorate/ordering";
+import { LogFiles } from "@quorate/ordering/internal";
 import type { CharterProposals } from "@quorate/ports";
 import { epochIn } from "../check/log-files.ts";
 
@@ -24,7 +24,7 @@ export async function approveCharter(cluster: LocalCluster, charter: Charter): P
   };
   if (place.etcd) await withClusterStore({ clusterId, etcdHosts: place.etcd.hosts }, propose);
   else {
-    const log = new LogReader(
+    const log = new LogFiles(
       join(directory, nodes.find(({ running }) => running)!.name, "blocks"),
     );
     await propose(log).finally(() => log.close());

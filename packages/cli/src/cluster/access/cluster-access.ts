@@ -106,6 +106,7 @@ export async function withCluster<T>(
         {
           ...tools,
           store,
+          repairs: store instanceof LogFiles ? null : store,
           chain,
           recover: recoverSigner,
           addressOf: (charter) => recorderAddressOf(charter, factoryAddress),

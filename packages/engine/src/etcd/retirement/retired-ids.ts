@@ -246,7 +246,7 @@ export class RetiredIds {
    */
   async #lockOutOlderReleases(): Promise<void> {
     const { index, outcomes } = this.#deps;
-    if (this.#mayBeUpgraded && index.hasSeenRetirement()) await outcomes.lockOutOlderReleases?.();
+    if (this.#mayBeUpgraded && index.hasSeenRetirement()) await outcomes.lockOutOlderReleases();
   }
 
   /**

@@ -1,7 +1,6 @@
 import { nodeAt, vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { nextOf, peek } from "../../testing/fixtures.ts";
-import { asInFirstRelease } from "../../testing/first-ports.ts";
 import { World } from "../../testing/node-world.ts";
 import { drainTrustee } from "./drain-trustee.ts";
 
@@ -20,8 +19,8 @@ const remove = () =>
   world.advance(nextOf(world.cluster, { trustees: world.cluster.set.trustees.slice(0, 3) }));
 
 /** Drains the last trustee for so long. @returns the open ids that it reported, and whether it is done */
-async function drain(ms: number, awaitsDelivery = false, store = world.store) {
-  const { clock, sets } = world;
+async function drain(ms: number, awaitsDelivery = false) {
+  const { clock, sets, store } = world;
   const open: number[] = [];
   const parts = {
     store,
@@ -65,14 +64,4 @@ test("where the trustees deliver, it is needed until its results are confirmed",
   await remove();
   expect((await drain(1_000))()).toEqual([[0], true]);
   expect((await drain(1_000, true))()).toEqual([[1], null]);
-});
-
-test("a store of release 0.1.0, which has only listTransactions, is drained alike", async () => {
-  await cast("open", [0, 1]);
-  await cast("done", [0, 1, 2, 3]);
-  await remove();
-  const state = await drain(5_000, false, asInFirstRelease(world.store));
-  expect(state()).toEqual([[1], null]);
-  await cast("open", [2, 3], 1_000);
-  expect(state()).toEqual([[1, 0], true]);
 });

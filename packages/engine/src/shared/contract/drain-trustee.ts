@@ -1,10 +1,9 @@
 import type { Charters, Trustee, TxId, TxRecord, TxSnapshot, TxStatus } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
+import type { AbortOptions, Clock, TallyReader } from "@quorate/ports";
 import { pagesOf } from "../tally/open-index.ts";
-import { type ListingStore, withLists } from "../tally/with-lists.ts";
 
 interface DrainDependencies {
-  readonly store: ListingStore;
+  readonly store: Pick<TallyReader, "read" | "listOpen" | "listStored">;
   /** Whether the index of open ids is complete. If not (the default), every stored id is read. */
   readonly isIndexFilled?: boolean;
   /**
@@ -46,7 +45,7 @@ export async function drainTrustee(
   // First find the candidates. The list does not include votes, so each candidate is read below.
   let open: TxId[] = [];
   const list = isIndexFilled ? "listOpen" : "listStored";
-  for await (const page of pagesOf(withLists(store), list, options))
+  for await (const page of pagesOf(store, list, options))
     for (const { txId, status, record } of page)
       if (
         sets.get(record.epoch)?.byPeerId.has(peerId) &&

@@ -23,6 +23,7 @@ import {
   type CharterFile,
   type CharterInForce,
   type CharterProposal,
+  type CharterRepairs,
   type CharterStore,
   type Clock,
   type ClusterConfig,
@@ -45,6 +46,8 @@ export interface TrustDependencies {
   /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
   readonly store: CharterStore;
+  /** Null in BFT mode. */
+  readonly repairs: CharterRepairs | null;
   readonly chain: Pick<
     Chain,
     "domain" | "finalizedHead" | "charterInForce" | "charterAt" | "contractAddress"
@@ -485,20 +488,21 @@ export class TrustedCharters {
    * charters that a restore or a forger has removed.
    */
   async #tellStore(claimed: ClusterConfig, options: AbortOptions): Promise<ClusterConfig> {
-    const { store, logger } = this.#deps;
+    const { repairs, logger } = this.#deps;
+    if (repairs === null) return claimed;
     let config = claimed;
     try {
       const { count, isWhole } = this.#toldIn(claimed);
       if (claimed.epochVersion === 0n || !isWhole) {
         const lost = count === 0 ? this.#known : this.#known.slice(0, count);
-        await store.restoreCharters?.(lost, options);
+        await repairs.restoreCharters(lost, options);
         config = await this.#readStore(options);
       }
       if (config.problem !== undefined) return config;
       for (const next of this.#known.slice(this.#toldIn(config).count)) {
         // If another process is writing the same change, stop. Its write arrives through the change
         // stream.
-        if ((await store.advanceCharter?.(next, config.epochVersion, options)) !== "changed") break;
+        if ((await repairs.advanceCharter(next, config.epochVersion, options)) !== "changed") break;
         config = await this.#readStore(options);
       }
     } catch (error) {

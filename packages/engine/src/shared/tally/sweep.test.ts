@@ -7,7 +7,7 @@ import { fillOpenIndex, PAGE } from "./open-index.ts";
 import { Sweep } from "./sweep.ts";
 
 function sweep(tally, plan, store = tally.store) {
-  const parts = { store, clock: tally.clock, logger: memoryLogger() };
+  const parts = { store, repairs: store, clock: tally.clock, logger: memoryLogger() };
   const defaults = { onPage: async () => {}, pruneEveryMs: 60_000, isIndexFilled: () => true };
   void new Sweep({ ...defaults, ...plan }, { ...parts, problems: new Problems(parts) }).run(tally);
 }

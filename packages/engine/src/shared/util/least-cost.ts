@@ -1,8 +1,7 @@
 import type { AbortOptions, Chain, ChainSigner, Clock, Logger } from "@quorate/ports";
 
 export interface LeastCostDependencies {
-  readonly chain: Pick<Chain, "suggestFees"> &
-    Partial<Pick<Chain, "emptyTransferGas" | "resultGas" | "dataFeeWei">>;
+  readonly chain: Pick<Chain, "suggestFees" | "emptyTransferGas" | "resultGas" | "dataFeeWei">;
   readonly signer: Pick<ChainSigner, "address">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -31,7 +30,7 @@ export class LeastCost {
     const { chain } = this.#deps;
     const fees = await chain.suggestFees(options).catch(() => null);
     if (fees === null) return null;
-    const dataWei = (await chain.dataFeeWei?.(0, options).catch(() => null)) ?? 0n;
+    const dataWei = await chain.dataFeeWei(0, options).catch(() => 0n);
     return (await this.#estimateGas(options)) * fees.maxFeePerGasWei + dataWei;
   }
 
@@ -40,8 +39,8 @@ export class LeastCost {
     const { chain, signer, clock, logger } = this.#deps;
     if (clock.monotonicMs() < this.#leastGas.untilMs) return this.#leastGas.gas;
     try {
-      const transfer = (await chain.emptyTransferGas?.(signer.address, options)) ?? 1n;
-      const result = (await chain.resultGas?.(signer.address, options)) ?? 0n;
+      const transfer = await chain.emptyTransferGas(signer.address, options);
+      const result = (await chain.resultGas(signer.address, options)) ?? 0n;
       this.#leastGas = { gas: transfer + result, untilMs: clock.monotonicMs() + LEAST_GAS_MS };
     } catch (error) {
       logger.debug("the gas of a delivery can't be estimated", { error });

@@ -1,5 +1,5 @@
 import type { TxId, TxStatus } from "@quorate/core";
-import type { ListedTransaction, TransactionLists } from "@quorate/ports";
+import type { ListedTransaction, OpenIndex, TransactionLists } from "@quorate/ports";
 import type { SubmitterUses } from "../../delivery/uses.ts";
 import type { Options } from "../../shared/uses.ts";
 import { isIndexFilled } from "../../shared/tally/open-index.ts";
@@ -7,7 +7,7 @@ import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
 
 type Dependencies = SubmitterUses<
   "clock" | "logger" | "problems" | "store" | "submissions" | "config"
-> & { readonly store: TransactionLists };
+> & { readonly store: TransactionLists & OpenIndex };
 
 /**
  * How often aborted ids that PostgreSQL has stored are removed from etcd's index of open ids, in
@@ -47,5 +47,5 @@ export function unfinishedSweep(
     storedAfterMs: STORED_AFTER_MS,
     isIndexFilled: () => isIndexFilled(config()),
   };
-  return new Sweep(plan, dependencies);
+  return new Sweep(plan, { ...dependencies, repairs: dependencies.store });
 }

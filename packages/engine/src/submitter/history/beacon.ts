@@ -25,7 +25,7 @@ export function beaconWriter(dependencies: BeaconDependencies): Running {
   const work = async (options: Options): Promise<void> => {
     const due = { rows: projector.rowsCopied, rollbackAtMs: projector.rollback?.atMs ?? 0 };
     if (due.rows === written.rows && due.rollbackAtMs === written.rollbackAtMs) return;
-    await store.writeBeacon?.(due.rollbackAtMs, options);
+    await store.writeBeacon(due.rollbackAtMs, options);
     written = due;
   };
   const plan = { name: "writing etcd's beacon", everyMs: () => EVERY_MS, work, advisory: true };

@@ -43,7 +43,7 @@ export async function judgeContinuity(
   // Read PostgreSQL first. A running projector could otherwise seem to be ahead of etcd.
   const position = await audit.position(options);
   const known = await audit.lineage(options);
-  const { bookmark = null, rollback = null } = (await audit.continuity?.(options)) ?? {};
+  const { bookmark, rollback } = await audit.continuity(options);
   const present = await store.lineage(options);
   const facts = { position, known, present, rollback };
   if (known.id !== null && known.id !== present.id) {
@@ -53,7 +53,7 @@ export async function judgeContinuity(
   const evidence =
     position !== null && position > present.revision
       ? `it ends at revision ${present.revision}, and history is at ${position}`
-      : bookmark && (await store.findRollback?.(bookmark, options));
+      : bookmark && (await store.findRollback(bookmark, options));
   return { ...facts, discontinuity: evidence ? { kind: "rolled back", evidence } : null };
 }
 
@@ -64,7 +64,7 @@ export async function describeLoss(
 ): Promise<string> {
   const lost: string[] = [];
   try {
-    const txIds = (await ports.audit.newestIds?.(IDS_MAX, options)) ?? [];
+    const txIds = await ports.audit.newestIds(IDS_MAX, options);
     for (let at = 0; at < txIds.length; at += READS_IN_FLIGHT) {
       const some = txIds.slice(at, at + READS_IN_FLIGHT);
       const reads = await Promise.all(some.map((txId) => ports.store.read(txId, options)));

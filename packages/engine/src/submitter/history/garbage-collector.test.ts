@@ -91,6 +91,7 @@ class GarbageWorld extends Tally {
         audit: {
           position: async () => (this.position === "now" ? this.shared.revision : this.position),
           lineage: async () => ({ id: this.lineageId, restarts: 0 }),
+          continuity: async () => ({ bookmark: null, rollback: null }),
         },
         clock: overriding(clock, { nowMs: () => clock.nowMs() + this.skewMs }),
         logger,

@@ -276,9 +276,9 @@ export class GarbageCollector {
   async #count(options: AbortOptions): Promise<void> {
     const { store, retention } = this.#deps;
     // etcd blocks writes while it counts, so with many ids use PostgreSQL's estimate instead.
-    const unpurged = await retention.unpurgedCount?.(options);
+    const unpurged = await retention.unpurgedCount(options);
     const ids =
-      unpurged?.isExact === false ? unpurged.count : await store.countTransactions(options);
+      unpurged.isExact ? await store.countTransactions(options) : unpurged.count;
     this.#metrics.activeTransactions.set({}, ids);
     const { active, archived } = await retention.submissionCounts(options);
     this.#metrics.activeSubmissions.set({}, active);

@@ -1,6 +1,5 @@
 import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
 import { pagesOf } from "../../shared/tally/open-index.ts";
-import { withLists } from "../../shared/tally/with-lists.ts";
 
 /** Ids per yielded page. All their votes are held in memory at once. */
 const PAGE_MAX = 100;
@@ -21,7 +20,7 @@ export async function* presentState(
   options: AbortOptions,
 ): AsyncGenerator<readonly Change[], void, void> {
   const { sets } = await store.readConfig(options);
-  for await (const page of pagesOf(withLists(store), "listStored", options, PAGE_MAX)) {
+  for await (const page of pagesOf(store, "listStored", options, PAGE_MAX)) {
     const changes: Change[] = [];
     for (const { txId, status, record } of page) {
       const { snapshot } = await store.read(txId, options);

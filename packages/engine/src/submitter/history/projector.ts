@@ -225,8 +225,8 @@ export class Projector {
   async #hasGoneBack(options: AbortOptions): Promise<boolean> {
     const { store } = this.#deps;
     if ((await judgeContinuity(this.#deps, options)).discontinuity !== null) return true;
-    const bookmark = await store.bookmark?.();
-    return Boolean(bookmark && (await store.findRollback?.(bookmark, options)));
+    const bookmark = await store.bookmark();
+    return Boolean(bookmark && (await store.findRollback(bookmark, options)));
   }
 
   /**
@@ -441,7 +441,7 @@ export class Projector {
     const late = { revision, changes: isNew ? this.#dueBans() : [] };
     const rows = await this.#rowsOf([...sets, late], options);
     // Without new revisions, this process's bookmark may be older than the stored one.
-    const bookmark = (isNew ? await this.#deps.store.bookmark?.() : null) ?? undefined;
+    const bookmark = (isNew ? await this.#deps.store.bookmark() : null) ?? undefined;
     return { batch: { revision, rows, bookmark }, taken: sets.length };
   }
 

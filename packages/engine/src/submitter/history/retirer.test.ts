@@ -92,12 +92,6 @@ test("an idle open id is dropped if the contract holds it, though PostgreSQL has
   expect([...shared.transactions.keys()]).toEqual(["lone"]);
 });
 
-test("a retention store that can't name purged results is refused at once", () => {
-  expect(() => new Retirer({}, { store: { listOpen() {} }, retention: {} })).toThrow(
-    "`purgedResults`",
-  );
-});
-
 test("a scan pauses at a page with nothing to remove, and begins again only when asked", async () => {
   const { shared, chain, retirer, purged } = await setUp();
   for (let i = 0; i < 500; i++) shared.tombstones.set(`abort-${i}`, { kind: "ABORT" });

@@ -8,14 +8,12 @@ import type {
   TallyFeed,
   TallyMaintenance,
   TallyRetirement,
-  TransactionLists,
 } from "@quorate/ports";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Uses } from "../../shared/uses.ts";
 import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
 
-/** The ports leave `listOpen` and both methods of `retention` optional. A Retirer needs them. */
 export interface RetirerDependencies extends Uses<"logger"> {
   readonly store: TallyRetirement &
     Pick<TallyFeed, "revision" | "listOpen"> &
@@ -23,11 +21,6 @@ export interface RetirerDependencies extends Uses<"logger"> {
   readonly charters: Pick<TrustedCharters, "readConfig">;
   readonly retention: Pick<RetentionStore, "purgedResults" | "newestResultBlock">;
   readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
-}
-
-interface FullDependencies extends RetirerDependencies {
-  readonly store: RetirerDependencies["store"] & Pick<TransactionLists, "listOpen">;
-  readonly retention: Required<RetirerDependencies["retention"]>;
 }
 
 const PAGE = 500;
@@ -44,7 +37,7 @@ const PAGES_MAX = 20;
  */
 export class Retirer {
   readonly #finality: FinalityMode;
-  readonly #deps: FullDependencies;
+  readonly #deps: RetirerDependencies;
   /** The cursor of the current scan over etcd's decisions, or null if the scan has ended. */
   #pass: { readonly after: string | null } | null = { after: null };
   #afterOpen: string | null = null;
@@ -54,8 +47,6 @@ export class Retirer {
     { finality }: { readonly finality: FinalityMode },
     dependencies: RetirerDependencies,
   ) {
-    if (!isFull(dependencies))
-      throw new TypeError("a Retirer needs `listOpen`, `purgedResults` and `newestResultBlock`");
     this.#finality = finality;
     this.#deps = dependencies;
   }
@@ -216,11 +207,4 @@ export class Retirer {
         dropped++;
     return dropped;
   }
-}
-
-function isFull(dependencies: RetirerDependencies): dependencies is FullDependencies {
-  const { store, retention } = dependencies;
-  const hasHistory =
-    retention.purgedResults !== undefined && retention.newestResultBlock !== undefined;
-  return hasHistory && store.listOpen !== undefined;
 }

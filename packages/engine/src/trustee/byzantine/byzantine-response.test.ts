@@ -69,7 +69,7 @@ async function started(bans = memoryAccusationJournal()) {
     ban: (peer: PeerId) => void disconnected.add(peer),
     unban: (peer: PeerId) => void disconnected.delete(peer),
   };
-  const parts = { store, bans, gossip, view, clock, verify, ...quietly() };
+  const parts = { store, repairs: store, bans, gossip, view, clock, verify, ...quietly() };
   const more = { committed: new CommittedFeed(), metrics: nodeMetrics(metrics) };
   const response = new ByzantineResponse({ ...parts, ...more, config: () => config });
   await response.load(new Map());

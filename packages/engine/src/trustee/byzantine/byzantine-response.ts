@@ -8,6 +8,7 @@ import type {
   Gossip,
   NodeTally,
   StandaloneViolation,
+  TallyRepairs,
 } from "@quorate/ports";
 import { Job } from "@quorate/runtime";
 import { LRUCache } from "lru-cache";
@@ -24,7 +25,9 @@ import type { CommittedFeed } from "../tally/committed-feed.ts";
 export interface ResponseDependencies
   extends NodeUses<"clock" | "logger" | "problems" | "verify" | "config" | "view" | "metrics"> {
   /** Must be wrapped by `withVerifiedViolations`. */
-  readonly store: Pick<NodeTally, "readBans" | "readViolations" | "restoreBan">;
+  readonly store: Pick<NodeTally, "readBans" | "readViolations">;
+  /** Null in BFT mode, where no other party can remove a ban. */
+  readonly repairs: Pick<TallyRepairs, "restoreBan"> | null;
   /** The journal of every ban that this node has verified. Never cleared. */
   readonly bans: AccusationJournal;
   readonly gossip: Pick<Gossip, "ban" | "unban" | "localPeerId">;
@@ -209,7 +212,7 @@ export class ByzantineResponse {
    * a guard on the key's version lets only one write.
    */
   async #compare(options: AbortOptions): Promise<void> {
-    const { store, view, config, verify, clock, logger, metrics } = this.#deps;
+    const { store, repairs, view, config, verify, clock, logger, metrics } = this.#deps;
     const { bans, versions } = await store.readBans(options);
     const stored = bansInForce(bans, config(), verify);
     for (const ban of stored.values()) this.#take(ban);
@@ -224,7 +227,7 @@ export class ByzantineResponse {
         const violations = await store.readViolations(entry.violation.txId, options);
         if (violations.some((v) => v.peerId === peer && v.type === ban.reason)) continue;
       }
-      if (!(await store.restoreBan?.(entry, versions.get(peer) ?? 0n, options))) continue;
+      if (!(await repairs?.restoreBan(entry, versions.get(peer) ?? 0n, options))) continue;
       metrics.banTampering.inc({});
       logger.error("a ban or its violation was missing in etcd, and is written back", { peer });
     }

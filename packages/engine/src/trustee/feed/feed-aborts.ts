@@ -18,7 +18,7 @@ export interface AbortsDependencies extends Uses<"clock" | "problems" | "view"> 
   readonly listAborted: TallyRetirement["listDecided"];
   readonly writer: FeedWriter;
   readonly records: Pick<FeedRecords, "isFilling">;
-  readonly outcomes: Pick<OutcomeJournal, "get" | "put" | "all" | "finalAborts">;
+  readonly outcomes: Pick<OutcomeJournal, "get" | "put" | "finalAborts">;
   readonly store: Pick<TallyFeed, "read">;
   readonly isBehind: () => boolean;
   /** Asks for an abort's certificate, unless the outcome journal has it. */
@@ -219,7 +219,7 @@ export class FeedAborts implements Running {
   async #beginScan(options: Options): Promise<number> {
     const { outcomes, records, isBehind, clock } = this.#deps;
     const { wanted } = this.#scans;
-    for await (const txIds of paced(finalAbortsIn(outcomes), REST_FACTOR, clock, options))
+    for await (const txIds of paced(outcomes.finalAborts(), REST_FACTOR, clock, options))
       await this.#list(txIds, options);
     // The scan reads each id that the feed knows nothing of, so it waits for the earlier records.
     while (records.isFilling || isBehind()) await clock.sleep(POSTPONED_MS, options);
@@ -271,12 +271,4 @@ export class FeedAborts implements Running {
 function abortReasonOf({ status, record, decision }: TxSnapshot): AbortReason | null {
   if (decision?.kind === "ABORT") return decision.reason;
   return status === "ABORTED_BYZANTINE" ? (record?.reason ?? null) : null;
-}
-
-function finalAbortsIn(journal: AbortsDependencies["outcomes"]): Iterable<readonly TxId[]> {
-  if (journal.finalAborts !== undefined) return journal.finalAborts();
-  const entries = [...journal.all()];
-  return [
-    entries.flatMap(([txId, outcome]) => (outcome.kind === "abort" && outcome.final ? txId : [])),
-  ];
 }

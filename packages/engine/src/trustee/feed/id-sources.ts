@@ -26,7 +26,7 @@ export function journalIds(journal: Pick<OutcomeJournal, "results">): IdSource {
   return {
     name: "the outcome journal",
     async *pages() {
-      for (const page of journal.results?.() ?? []) yield page.map(({ txId }) => txId);
+      for (const page of journal.results()) yield page.map(({ txId }) => txId);
     },
   };
 }

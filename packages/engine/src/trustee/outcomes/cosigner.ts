@@ -236,7 +236,7 @@ export class Cosigner implements BatchListener {
 
   /** Signs until aborted. */
   run(options: { readonly signal: AbortSignal }): Promise<void> {
-    for (const txId of certifiedAbortsIn(this.#deps.journal)) this.#certified.add(txId);
+    for (const txId of this.#deps.journal.certifiedAborts()) this.#certified.add(txId);
     return this.#job.run(options);
   }
 
@@ -517,11 +517,4 @@ function isAborted(snapshot: TxSnapshot): boolean {
   const { status, claim, decision } = withClaim(snapshot);
   if (claim !== null) return false;
   return status === "ABORTED_BYZANTINE" || (status === null && decision?.kind === "ABORT");
-}
-
-function certifiedAbortsIn(journal: OutcomeJournal): readonly TxId[] {
-  if (journal.certifiedAborts !== undefined) return journal.certifiedAborts();
-  return [...journal.all()].flatMap(([txId, outcome]) =>
-    outcome.kind === "abort" && outcome.certifiedUnder !== undefined ? [txId] : [],
-  );
 }

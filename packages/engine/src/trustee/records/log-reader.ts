@@ -106,10 +106,8 @@ export class LogReader {
     repeatsEmpty: boolean,
     options: Options,
   ): Promise<RangeLogs | Error> {
-    const recordedIn = this.#chain.recordedIn?.bind(this.#chain);
-    if (recordedIn === undefined) throw new Error("a node needs a chain with `recordedIn`");
     const ask = (): Promise<RecordedKeys> =>
-      recordedIn(range.fromBlock, range.throughBlock, { ...options, agreed: true });
+      this.#chain.recordedIn(range.fromBlock, range.throughBlock, { ...options, agreed: true });
     try {
       let read = await ask();
       if (repeatsEmpty && read.keys.length === 0 && !read.hasDeployment) read = await ask();

@@ -20,7 +20,7 @@ export async function* storedResults(
   isWanted: (txId: TxId) => boolean,
   options: Options,
 ): AsyncGenerator<readonly ResultItem[]> {
-  yield* outcomes.results?.() ?? [];
+  yield* outcomes.results();
   for (const list of ["listOpen", "listStored"] as const)
     for await (const page of pagesOf(store, list, options))
       yield page.flatMap(({ txId, status, record: { value } }) =>

@@ -1,5 +1,5 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
-import { type AbortOptions, type ListedTransaction, untilAborted } from "@quorate/ports";
+import { type AbortOptions, type ListedTransaction, type OpenIndex, untilAborted } from "@quorate/ports";
 import type { OrderedTally } from "@quorate/ports/internal";
 import { eachAlone } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
@@ -19,6 +19,7 @@ interface Dependencies
   extends OwnVoteDependencies,
     NodeUses<"clock" | "problems" | "view" | "config"> {
   readonly store: OrderedTally;
+  readonly repairs: OpenIndex | null;
   /** True if only this node writes the tally (BFT mode). Its index then has every open id. */
   readonly isOwnTally: boolean;
   readonly absences: Absences;
