@@ -1083,9 +1083,15 @@ importers:
       '@quorate/api':
         specifier: workspace:*
         version: link:../api
+      '@quorate/consensus':
+        specifier: workspace:*
+        version: link:../consensus
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/ordering':
+        specifier: workspace:*
+        version: link:../ordering
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports

@@ -56,7 +56,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   pki: [],
   provision: SERVICE,
   // For tests and local clusters.
-  testkit: [...BASE, "api"],
+  testkit: [...BASE, "api", "consensus", "ordering"],
   devkit: [...BASE, "pki"],
   localcluster: [...ADAPTERS, "devkit", "provision"],
   // A task over both stores, for an operator's command.

@@ -1,12 +1,12 @@
 import { LIMITS, makeEvidenceFile, restartLog, unwrap, utf8 } from "@quorate/core";
 import { planRestart, writeHalt } from "@quorate/ordering";
 import { txIdOf } from "@quorate/testkit";
+import { memoryStorage } from "@quorate/testkit/log";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { overriding } from "../../packages/engine/src/shared/util/port-overrides.ts";
 import { encodeRow } from "../../packages/ordering/src/replicated/state-codec.ts";
 import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
-import { memoryStorage } from "./memory-storage.ts";
 
 // No trustee lies here. Outages, backlogs and the operator's own steps are enough.
 

@@ -1,10 +1,10 @@
 import { restartLog, unwrap } from "@quorate/core";
 import { audit } from "@quorate/ledger";
 import { planRestart, writeHalt } from "@quorate/ordering";
+import { memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, test } from "vitest";
 import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
-import { memoryStorage } from "./memory-storage.ts";
 
 const ALL = [0, 1, 2, 3, 4];
 const LOST = [0, 1, 2];

@@ -3,11 +3,11 @@ import { changeRules, LIMITS, restartLog, unwrap, utf8 } from "@quorate/core";
 import { audit } from "@quorate/ledger";
 import { planRestart, StateStore, writeHalt } from "@quorate/ordering";
 import { scratchFile, txIdOf } from "@quorate/testkit";
+import { crashStorage, memoryStorage } from "@quorate/testkit/log";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { createFeedFile } from "../../packages/files/src/journals/feed-file.ts";
 import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
-import { crashStorage, memoryStorage } from "./memory-storage.ts";
 
 beforeEach(() => {
   const limits = { ...SNAPSHOT_LIMITS };

@@ -3,6 +3,7 @@ import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryChain,
   MemoryGossip,
+  MemoryLinks,
   MemoryNetwork,
   MemoryTallyStore,
   memoryAccusationJournal,
@@ -21,12 +22,11 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
+import { memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, vi } from "vitest";
 import { EtcdOrdering } from "../../packages/engine/src/etcd/etcd-ordering.ts";
 import { FINALIZED } from "../../packages/engine/src/testing/fixtures.ts";
 import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
-import { MemoryLinks } from "./memory-links.ts";
-import { memoryStorage } from "./memory-storage.ts";
 
 export const RULES = { settleMs: 3_000, deadlineMs: 6_000 };
 export const CLUSTER = {

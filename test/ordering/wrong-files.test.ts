@@ -1,7 +1,7 @@
 import { emptyJournal } from "@quorate/consensus";
+import { memoryStorage } from "@quorate/testkit/log";
 import { expect, test } from "vitest";
 import { openCharterWorld } from "./charter-world.ts";
-import { memoryStorage } from "./memory-storage.ts";
 
 async function begin(version: number) {
   const world = await openCharterWorld({ version });

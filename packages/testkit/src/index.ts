@@ -30,6 +30,7 @@ export {
 export { type ChainFault, type ChainOperation, MemoryChain } from "./chain/memory-chain.ts";
 export { MemoryEndpoint } from "./chain/memory-endpoint.ts";
 export { type MemoryTransaction, memoryChainSigner } from "./chain/memory-chain-raw.ts";
+export { MemoryReports, NO_ANCHORS } from "./chain/memory-reports.ts";
 export { realClock, SimClock } from "./clocks.ts";
 export { auditLogContract } from "./contracts/audit-log.contract.ts";
 export { CHAIN_CLUSTER, type ChainWorld, chainContract } from "./contracts/chain.contract.ts";
@@ -83,6 +84,7 @@ export {
   memoryOutcomeJournal,
   memoryVoteJournal,
 } from "./memory-journals.ts";
+export { MemoryLinks } from "./memory-links.ts";
 export { type LogRecord, type MemoryLogger, memoryLogger } from "./memory-logger.ts";
 export { type MemoryMetrics, memoryMetrics, quietMetrics } from "./memory-metrics.ts";
 export { nodeVerify, nodeVoteSigner } from "./node-ed25519.ts";
@@ -101,8 +103,10 @@ export {
 } from "./simulation/sim-clients.ts";
 export { SimDisk, simAccusationJournal, simVoteJournal } from "./simulation/sim-disk.ts";
 export { type CallFate, SimLink, SimServer } from "./simulation/sim-link.ts";
+export { kindOf, SimNetwork } from "./simulation/sim-network.ts";
 export { SimProcess, type SimProcessOptions } from "./simulation/sim-process.ts";
 export { simVerify, simVoteSigner } from "./simulation/sim-signatures.ts";
+export { MemoryCheckpointExchange, memoryPastVotes } from "./tally/memory-ledger-ports.ts";
 export type { TallyGuard } from "./tally/memory-tally-commits.ts";
 export { SharedTally } from "./tally/memory-tally-shared.ts";
 export {

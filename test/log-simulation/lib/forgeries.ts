@@ -1,10 +1,9 @@
 import { toBase64, utf8 } from "@quorate/core";
-import { prng } from "@quorate/testkit";
+import { kindOf, prng } from "@quorate/testkit";
 import { hashOf, quorumSizeOf, signedText } from "../../../packages/consensus/src/messages.ts";
 import { decodeHead, encodeHead } from "../../../packages/ordering/src/replicated/state-codec.ts";
 import { withOwnSignature } from "../../../packages/ordering/src/snapshots/signatures.ts";
 import { compress } from "../../../packages/ordering/src/storage/snapshot-format.ts";
-import { kindOf } from "./network.ts";
 
 /** A valid block with another hash. */
 function rivalOf(block) {

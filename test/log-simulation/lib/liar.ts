@@ -7,9 +7,8 @@ import {
   utf8,
 } from "@quorate/core";
 import { fieldsOfPart } from "@quorate/ledger";
-import { simVerify } from "@quorate/testkit";
+import { kindOf, simVerify } from "@quorate/testkit";
 import { after } from "./laws.ts";
-import { kindOf } from "./network.ts";
 
 export const partsOf = (votes) => framePartsOf(votes, simVerify).map(fieldsOfPart);
 

@@ -2,22 +2,24 @@ import { createHash } from "node:crypto";
 import { LIMITS, makeCharter, unwrap } from "@quorate/core";
 import {
   MemoryChain,
+  MemoryReports,
   prng,
   SimClock,
+  SimNetwork,
   signedCharter,
   simVerify,
   simVoteSigner,
   testCluster,
   vote,
 } from "@quorate/testkit";
+import { COST_MS, SHARES } from "../../../packages/network-libp2p/src/options.ts";
+import { WorkBudget } from "../../../packages/network-libp2p/src/work-budget.ts";
 import { PAYLOAD_MAX } from "../../../packages/ordering/src/replicated/payload.ts";
 import { TALLY_MAX } from "../../../packages/ordering/src/replicated/tally-state.ts";
 import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/storage/snapshot-format.ts";
 import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
-import { ChainReports } from "./anchors.ts";
 import { checkFeeds } from "./feed.ts";
 import { Laws } from "./laws.ts";
-import { Network } from "./network.ts";
 import { Seat } from "./seat.ts";
 
 export const KEYS = {
@@ -129,8 +131,19 @@ export class World {
     this.charter = this.first;
     const fault = () => (this.isChainAway ? { fail: true } : null);
     this.chain = new MemoryChain({ cluster: { ...this.keys, set: this.first }, fault }, this);
-    this.reports = new ChainReports(this);
-    this.network = new Network(this);
+    this.reports = new MemoryReports({
+      chain: this.chain,
+      recover: this.keys.recover,
+      charterInForce: () => this.charter,
+      onTooFewSignatures: (count) => this.laws.accuse("contract", `an anchor is sent with ${count} signatures`),
+    });
+    this.network = new SimNetwork({
+      clock: this.clock,
+      random: this.random,
+      seatOf: (peer) => this.seatOf(peer),
+      budgetOn: (clock) => new WorkBudget(SHARES.gossip, clock),
+      receivingMs: (data) => COST_MS.rpc + COST_MS.chunk + data.length * COST_MS.byte,
+    });
     this.laws = new Laws(this);
     for (const identity of founders) this.addSeat(identity);
     this.#mine();

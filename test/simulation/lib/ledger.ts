@@ -1,9 +1,7 @@
 import { createMemoryLedgerStore, headIn, readText, Shard } from "@quorate/ledger";
 import { overriding } from "@quorate/engine";
-import { type MemoryAuditLog, type SimLink, simVoteSigner } from "@quorate/testkit";
+import { type MemoryAuditLog, MemoryCheckpointExchange, memoryPastVotes, NO_ANCHORS, type SimLink, simVoteSigner } from "@quorate/testkit";
 import type { World } from "./world.ts";
-
-const NO_ANCHORS = { anchored: async () => ({ size: 0, root: `0x${"00".repeat(32)}` }) };
 
 /** A process's client of a server: each call goes over the link. */
 function over(link: SimLink, server) {
@@ -33,10 +31,11 @@ export class LedgerServers {
   readonly #files = createMemoryLedgerStore();
   /** Results that the ledger has decided, and does not call final. */
   readonly #due = new Map();
-  #request: string | null = null;
+  readonly #exchange: MemoryCheckpointExchange;
 
   constructor(world: World) {
     this.#world = world;
+    this.#exchange = new MemoryCheckpointExchange(world.tally);
   }
 
   /** The writer's entries are committed with history, or not at all. */
@@ -61,6 +60,7 @@ export class LedgerServers {
   }
 
   ofWriter(rollCall: string, links: Record<"etcd" | "pg", SimLink>) {
+    const { tally, etcdServer } = this.#world;
     const due = (limit: number) => this.#due.values().take(limit).toArray();
     return {
       rollCall,
@@ -68,7 +68,7 @@ export class LedgerServers {
       files: over(links.pg, { ...this.#files, due }),
       sources: [],
       exchange: over(links.etcd, this.#exchange),
-      past: over(links.etcd, this.#past),
+      past: over(links.etcd, memoryPastVotes(tally, etcdServer)),
       logSigner: simVoteSigner(new Uint8Array(32)),
       anchors: NO_ANCHORS,
       sendAnchor: null,
@@ -77,32 +77,10 @@ export class LedgerServers {
 
   /** Call when etcd has gone back, and so has lost the writer's last request. */
   rolledBack(): void {
-    this.#request = null;
+    this.#exchange.forgetRequest();
   }
 
   head() {
     return this.#files.head();
-  }
-
-  get #exchange() {
-    const { tally } = this.#world;
-    const publish = (nodeId, text) => {
-      tally.quota.admitWrite();
-      if (nodeId === null) this.#request = text;
-      tally.publish([{ kind: "ledger", nodeId, text }]);
-    };
-    return {
-      request: (text: string) => publish(null, text),
-      readRequest: () => this.#request,
-      reply: publish,
-    };
-  }
-
-  get #past() {
-    const { tally, etcdServer } = this.#world;
-    return {
-      isCompacted: (revision: number) => BigInt(revision) < tally.compacted,
-      votesAt: async (txId) => [...(await etcdServer.read(txId)).snapshot.votes.values()],
-    };
   }
 }

@@ -1,7 +1,7 @@
 import { StatementSync } from "node:sqlite";
 import { LIMITS, type Recover, RULES_VERSION, type Verify } from "@quorate/core";
 import {
-  MemoryNetwork,
+  kindOf, MemoryNetwork,
   type SimClock,
   simVerify,
   simVoteSigner,
@@ -10,7 +10,6 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { after } from "../../../log-simulation/lib/laws.ts";
-import { kindOf } from "../../../log-simulation/lib/network.ts";
 import { inWorld as inLogWorld } from "../../../log-simulation/lib/world.ts";
 import { calmPlan } from "../../../simulation/lib/plan.ts";
 import { inWorld as inEtcdWorld } from "../../../simulation/lib/run-seed.ts";
