@@ -66,7 +66,10 @@ export class DeliveryWorld {
   async start(options = {}) {
     const stop = new AbortController();
     this.seats = this.cluster.nodes.map((node, i) => this.#seat(node, i, options));
-    const running = this.seats.flatMap(({ deliverer, courier }) => [deliverer.run(stop), courier.run(stop)]);
+    const running = this.seats.flatMap(({ deliverer, courier }) => [
+      deliverer.run(stop),
+      courier.run(stop),
+    ]);
     onTestFinished(async () => {
       stop.abort();
       await Promise.all(running);

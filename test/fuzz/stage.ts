@@ -217,7 +217,12 @@ export class Stage {
     const common = { store, chain, recover: RECOVER, clock: this.clock, logger: this.#logger };
     const charters = new TrustedCharters(
       { clusterId: CLUSTER, first: charterOf(1), finality: FINALITY },
-      { ...common, repairs: store, addressOf: () => chain.contractAddress, file: memoryCharterFile() },
+      {
+        ...common,
+        repairs: store,
+        addressOf: () => chain.contractAddress,
+        file: memoryCharterFile(),
+      },
     );
     const node = new TrusteeNode(
       {

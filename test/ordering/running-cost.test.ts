@@ -16,7 +16,7 @@ function withoutAcks(links, peer) {
     const link = linkOf(self);
     const strip = (data) => ({ ...JSON.parse(Buffer.from(data).toString()), acks: undefined });
     const send = (to, data) => link.send(to, utf8(JSON.stringify(strip(data))));
-    return self === peer ? { ...link, send } : link;
+    return self === peer ? { ...link, send, sendConsensus: send } : link;
   };
 }
 
@@ -128,12 +128,12 @@ describe("heartbeats", () => {
   test("a change is repeated until the peer has it", async () => {
     const { clock, order, seats, peerOf } = await begin();
     order.links.isLost = (_, { kind }) => kind === "hello";
-    seats[0].store.roster.noteAbility(false);
+    seats[0].store.roster.noteAbility(true);
     await clock.advance(30_000);
-    expect(seats[1].store.roster.canDeliver(peerOf(0))).toBe(true);
+    expect(seats[1].store.roster.canDeliver(peerOf(0))).toBe(false);
     order.links.isLost = () => false;
     await clock.advance(4_100);
-    expect(seats[1].store.roster.canDeliver(peerOf(0))).toBe(false);
+    expect(seats[1].store.roster.canDeliver(peerOf(0))).toBe(true);
   });
 
   test("a restarted peer's unchanged status is repeated if its first copy was lost", async () => {

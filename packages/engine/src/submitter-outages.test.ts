@@ -57,7 +57,7 @@ const METHODS = {
 } as const satisfies Partial<Record<keyof Chain | "sign", "confirmed" | "recorded" | "queued">>;
 
 /** A running submitter with its cluster, on a chain of which one method can fail. */
-async function start(tally = new Tally(), audit = createMemoryAuditLog()) {
+async function start(tally = new Tally(), wrap = (port) => port, audit = createMemoryAuditLog()) {
   const { clock } = tally;
   const real = new MemoryChain({ cluster: CLUSTER }, tally);
   real.fund(ADDRESS, ETHER);
@@ -66,8 +66,8 @@ async function start(tally = new Tally(), audit = createMemoryAuditLog()) {
   const broken: Record<string, () => Promise<unknown>> = {};
   const watchHeads: Chain["watchHeads"] = (onHead, options) =>
     real.watchHeads((head) => ("watchHeads" in broken ? undefined : onHead(head)), options);
-  const chain = overriding<Chain>(overriding<Chain>(real, broken), { watchHeads });
-  const store = tally.client();
+  const chain = wrap(overriding<Chain>(overriding<Chain>(real, broken), { watchHeads }));
+  const store = wrap(tally.client());
   const fatal: unknown[] = [];
   const submissions = createMemorySubmissionStore({ nowMs: () => clock.nowMs() });
   const service = new SubmitterService(OPTIONS, {
@@ -226,7 +226,7 @@ test("leases that end while history catches up are taken again, and history goes
   const real = createMemoryAuditLog();
   const database = Promise.withResolvers();
   const append = (...all) => database.promise.then(() => real.append(...all));
-  const { service, fatal, pass } = await start(tally, overriding(real, { append }));
+  const { service, fatal, pass } = await start(tally, undefined, overriding(real, { append }));
   const endLeases = () => {
     for (const [leader] of tally.shared.queues.values()) tally.shared.endLease(leader.leaseId);
   };
@@ -278,7 +278,7 @@ test("a submitter that copied without a lease stands by, and is ready, once anot
   await tally.vote("open", "7....");
   fill(tally);
   const append = vi.fn(() => Promise.reject(new Error("PostgreSQL is away")));
-  const { service, fatal, pass } = await start(tally, overriding(real, { append }));
+  const { service, fatal, pass } = await start(tally, undefined, overriding(real, { append }));
   await pass(2 * BLOCK_MS);
   expect(service.problems.all).toMatchObject([{ name: "projecting history" }]);
   await tally.store.disarm();

@@ -32,10 +32,7 @@ import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
-function stage(
-  tracer?: Tracer,
-  { cluster = CLUSTER, openOldIds, morePorts } = {},
-) {
+function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, morePorts } = {}) {
   const tally = new Tally(cluster);
   const { clock } = tally;
   const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);

@@ -128,5 +128,13 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
     { ...shared, store, metrics: shared.nodeMetrics },
   );
   const parts = { hasSubmitter, retired, witness, rollbacks };
-  return { ordering, feed: ordering, store, inbox: store, repairs: store, isOwnTally: false, ...parts };
+  return {
+    ordering,
+    feed: ordering,
+    store,
+    inbox: store,
+    repairs: store,
+    isOwnTally: false,
+    ...parts,
+  };
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { type Replica, restore } from "@quorate/consensus";
-import { assert, type Charter, LIMITS, type PeerId, type TxId, type Value } from "@quorate/core";
+import { assert, type Charter, LIMITS, type PeerId, type TxId } from "@quorate/core";
 import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
 import type { LogPorts } from "@quorate/ports/internal";
 import { checkOf, type Options, Problems, runTogether } from "@quorate/runtime";

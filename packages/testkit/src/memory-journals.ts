@@ -1,5 +1,14 @@
 import type { TxId } from "@quorate/core";
-import type { Accusation, AccusationJournal, CharterFile, JournalEntry, KeptCharters, Outcome, OutcomeJournal, VoteJournal } from "@quorate/ports";
+import type {
+  Accusation,
+  AccusationJournal,
+  CharterFile,
+  JournalEntry,
+  KeptCharters,
+  Outcome,
+  OutcomeJournal,
+  VoteJournal,
+} from "@quorate/ports";
 
 // Each of these outlives `close` and a crash, as a disk does, as long as the test holds on to it.
 
@@ -86,7 +95,9 @@ export function memoryOutcomeJournal(
       ),
     ],
     finalAborts: () => [
-      [...kept].flatMap(([txId, outcome]) => (outcome.kind === "abort" && outcome.final ? txId : [])),
+      [...kept].flatMap(([txId, outcome]) =>
+        outcome.kind === "abort" && outcome.final ? txId : [],
+      ),
     ],
     // No other release can open a journal in memory.
     lockOutOlderReleases: async () => {},

@@ -29,7 +29,8 @@ export class MemoryLinks {
 
   linkOf(self: PeerId): PeerLink {
     const listening = this.#listening;
-    const admits = (one: PeerId, other: PeerId): boolean => listening.has(one) && this.#admitted.get(one)?.includes(other) === true;
+    const admits = (one: PeerId, other: PeerId): boolean =>
+      listening.has(one) && this.#admitted.get(one)?.includes(other) === true;
     const isConnected = (peer: PeerId): boolean => admits(self, peer) && admits(peer, self);
     const handled = new Map<PeerId, Promise<unknown>>();
     const send = (to: PeerId, data: Uint8Array): void => {
@@ -38,7 +39,10 @@ export class MemoryLinks {
       this.onSend(self, message);
       if (this.isLost(to, message)) return;
       const arrived = Promise.all([this.#clock.sleep(LATENCY_MS), handled.get(to)]);
-      handled.set(to, arrived.then(() => listening.get(to)?.onMessage(self, data)));
+      handled.set(
+        to,
+        arrived.then(() => listening.get(to)?.onMessage(self, data)),
+      );
     };
     return {
       isConnected,

@@ -220,7 +220,13 @@ export class Seat {
     const { store } = log;
     const charters = new TrustedCharters(
       { clusterId, first, finality: FINALITY },
-      { ...shared, store, repairs: null, addressOf: () => chain.contractAddress, file: this.#charterFile },
+      {
+        ...shared,
+        store,
+        repairs: null,
+        addressOf: () => chain.contractAddress,
+        file: this.#charterFile,
+      },
     );
     const owner = { cluster: first };
     const journal = createVoteJournal(disk.path("votes"), owner, this.#hasRun);

@@ -135,7 +135,8 @@ export class World {
       chain: this.chain,
       recover: this.keys.recover,
       charterInForce: () => this.charter,
-      onTooFewSignatures: (count) => this.laws.accuse("contract", `an anchor is sent with ${count} signatures`),
+      onTooFewSignatures: (count) =>
+        this.laws.accuse("contract", `an anchor is sent with ${count} signatures`),
     });
     this.network = new SimNetwork({
       clock: this.clock,

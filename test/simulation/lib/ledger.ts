@@ -1,6 +1,13 @@
 import { createMemoryLedgerStore, headIn, readText, Shard } from "@quorate/ledger";
 import { overriding } from "@quorate/engine";
-import { type MemoryAuditLog, MemoryCheckpointExchange, memoryPastVotes, NO_ANCHORS, type SimLink, simVoteSigner } from "@quorate/testkit";
+import {
+  type MemoryAuditLog,
+  MemoryCheckpointExchange,
+  memoryPastVotes,
+  NO_ANCHORS,
+  type SimLink,
+  simVoteSigner,
+} from "@quorate/testkit";
 import type { World } from "./world.ts";
 
 /** A process's client of a server: each call goes over the link. */

@@ -86,10 +86,7 @@ const DEPLOYMENT_LAG_MS = 10_000;
  * go to all endpoints.
  * @throws TypeError if an RPC URL is invalid; AssertionError if there is no URL
  */
-export function createEvmChain(
-  options: EvmChainOptions,
-  dependencies: PoolDependencies,
-): Chain {
+export function createEvmChain(options: EvmChainOptions, dependencies: PoolDependencies): Chain {
   assert(options.rpcUrls.length > 0, "a chain needs at least one RPC URL");
   assert(
     Number.isSafeInteger(options.chainId) && options.chainId > 0,

@@ -158,7 +158,14 @@ export function chartersOf(
   const addressOf = () => parts.chain.contractAddress;
   return new TrustedCharters(
     { clusterId: set.clusterId, first: set.fingerprint, finality: FINALIZED, ...options },
-    { addressOf, repairs: parts.store, file: memoryCharterFile(), recover, logger: memoryLogger(), ...parts },
+    {
+      addressOf,
+      repairs: parts.store,
+      file: memoryCharterFile(),
+      recover,
+      logger: memoryLogger(),
+      ...parts,
+    },
   );
 }
 

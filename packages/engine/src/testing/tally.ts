@@ -9,7 +9,8 @@ import {
 } from "@quorate/core";
 import type { ChangeSet, ClusterConfig, PurgeLevel } from "@quorate/ports";
 import {
-  allStored, castVotes,
+  allStored,
+  castVotes,
   MemoryTallyStore,
   SharedTally,
   SimClock,

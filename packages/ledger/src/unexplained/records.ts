@@ -71,7 +71,8 @@ export async function judgeUnexplained(
   const { fold, finalBlock, through, acceptedGaps } = circumstances;
   const origins = new Map<RecordedEvent, Origin>();
   const originOf: OriginOf = async (record) => {
-    const origin = origins.get(record) ?? (await chain.originOf(fold.state.shard.contract, record, options));
+    const origin =
+      origins.get(record) ?? (await chain.originOf(fold.state.shard.contract, record, options));
     origins.set(record, origin);
     return origin;
   };

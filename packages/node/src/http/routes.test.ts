@@ -42,7 +42,12 @@ async function startNode() {
       ...own,
       charters: new TrustedCharters(
         { clusterId, first, finality },
-        { ...shared, repairs: shared.store, addressOf: () => chain.contractAddress, file: kit.memoryCharterFile() },
+        {
+          ...shared,
+          repairs: shared.store,
+          addressOf: () => chain.contractAddress,
+          file: kit.memoryCharterFile(),
+        },
       ),
       gossip: new kit.MemoryGossip(own, new kit.MemoryNetwork({ clock })),
       journal: kit.memoryVoteJournal(),

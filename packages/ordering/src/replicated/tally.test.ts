@@ -241,9 +241,10 @@ test("after a day a lone id leaves and may open again, and one that has ended ta
     at(0).tally.standingOf(one),
   );
   expect([tx().status, ...standings]).toEqual([null, "NEW", "ARCHIVED"]);
-  expect([at(0).state.pageAfter("stored", 0, "", 9), at(0).tally.head.lone.get(nodeAt(cluster, 0).peerId)]).toEqual(
-    [[], 0],
-  );
+  expect([
+    at(0).state.pageAfter("stored", 0, "", 9),
+    at(0).tally.head.lone.get(nodeAt(cluster, 0).peerId),
+  ]).toEqual([[], 0]);
 });
 
 test("the next charter holds once f + 1 proposers have seen it in the contract, and ends a minority ban", async () => {

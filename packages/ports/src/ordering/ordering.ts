@@ -164,11 +164,7 @@ export interface TallyRepairs extends OpenIndex {
 }
 
 /** What a node needs from the tally, in both ordering modes. */
-export interface NodeTally
-  extends TallyReader,
-    NodeFeed,
-    NodeReports,
-    SignatureAnswers {}
+export interface NodeTally extends TallyReader, NodeFeed, NodeReports, SignatureAnswers {}
 
 /** Where a process reads the charters. */
 export interface CharterStore {

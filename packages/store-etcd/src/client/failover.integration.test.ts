@@ -1,6 +1,14 @@
 import { freePort } from "@quorate/devkit";
 import { leaderIndex } from "@quorate/devkit/testing";
-import { allStored, memoryLogger, realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
+import {
+  allStored,
+  memoryLogger,
+  realClock,
+  testClusterId,
+  txIdOf,
+  valueOf,
+  Watched,
+} from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { createEtcdTallyStore } from "../etcd-tally-store.ts";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";

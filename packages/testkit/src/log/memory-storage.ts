@@ -104,7 +104,8 @@ export class MemoryBlockLog implements BlockLog {
 
   /** @param value undefined deletes */
   #write<Key, Value>(table: Map<Key, Value>, key: Key, value: Value | undefined): void {
-    const put = (one: Value | undefined) => (one === undefined ? table.delete(key) : table.set(key, one));
+    const put = (one: Value | undefined) =>
+      one === undefined ? table.delete(key) : table.set(key, one);
     const before = table.get(key);
     this.#undo.push(() => put(before));
     put(value);
@@ -173,7 +174,10 @@ export function memoryStorage(clock: Clock, options = { isNew: true }): MemorySt
  * Leaves what a power cut leaves. @returns how many writes are lost
  * @param keep says for each file how many of its unsynced writes have reached the disk
  */
-export function crashStorage({ blocks, state }: MemoryStorage, keep = (_unsynced: number) => 0): number {
+export function crashStorage(
+  { blocks, state }: MemoryStorage,
+  keep = (_unsynced: number) => 0,
+): number {
   let lost = 0;
   for (const file of [blocks, state]) {
     const kept = keep(file.unsyncedWrites);

@@ -146,7 +146,8 @@ export class SimNetwork<Seat extends { readonly peerId: PeerId }> {
   }
 
   #mayConnect(one: End<Seat>, other: End<Seat>): boolean {
-    const admits = (end: End<Seat>, { seat }: End<Seat>): boolean => end.peers.has(seat.peerId) || end.gossip.admits(seat.peerId);
+    const admits = (end: End<Seat>, { seat }: End<Seat>): boolean =>
+      end.peers.has(seat.peerId) || end.gossip.admits(seat.peerId);
     if (!this.#ends.has(other) || one.seat.peerId === other.seat.peerId) return false;
     return admits(one, other) && admits(other, one) && !this.#isCut(one.seat, other.seat);
   }

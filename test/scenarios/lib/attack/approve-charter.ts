@@ -24,9 +24,7 @@ export async function approveCharter(cluster: LocalCluster, charter: Charter): P
   };
   if (place.etcd) await withClusterStore({ clusterId, etcdHosts: place.etcd.hosts }, propose);
   else {
-    const log = new LogFiles(
-      join(directory, nodes.find(({ running }) => running)!.name, "blocks"),
-    );
+    const log = new LogFiles(join(directory, nodes.find(({ running }) => running)!.name, "blocks"));
     await propose(log).finally(() => log.close());
   }
   const data = evm.encodeAdvance(set, { charter, signatures: orderSignatures(signatures) });

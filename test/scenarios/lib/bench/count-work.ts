@@ -1,7 +1,8 @@
 import { StatementSync } from "node:sqlite";
 import { LIMITS, type Recover, RULES_VERSION, type Verify } from "@quorate/core";
 import {
-  kindOf, MemoryNetwork,
+  kindOf,
+  MemoryNetwork,
   type SimClock,
   simVerify,
   simVoteSigner,

@@ -141,7 +141,12 @@ async function clusterInMemory(trustees: number) {
         ...common,
         charters: new TrustedCharters(
           { clusterId, first: fingerprint, finality: FINALITY },
-          { ...common, repairs: common.store, addressOf: () => chain.contractAddress, file: memoryCharterFile() },
+          {
+            ...common,
+            repairs: common.store,
+            addressOf: () => chain.contractAddress,
+            file: memoryCharterFile(),
+          },
         ),
         gossip: new MemoryGossip(identity, network),
         signer: identity.signer,

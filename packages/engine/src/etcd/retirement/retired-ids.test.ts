@@ -2,7 +2,8 @@ import { isArchived, statusWrites } from "@quorate/core";
 import {
   MemoryChain,
   MemoryTallyStore,
-  memoryOutcomeJournal, memorySpentIndex,
+  memoryOutcomeJournal,
+  memorySpentIndex,
   memoryVoteJournal,
   SharedTally,
   SimClock,
@@ -27,7 +28,11 @@ async function setUp({
   shared.retiredThrough = mark;
   const config = { ...shared.config, dataVersion };
   const chain = new MemoryChain({ cluster: CLUSTER, fault: () => fault }, { clock });
-  const files = { index: memorySpentIndex(), journal: memoryVoteJournal(), outcomes: memoryOutcomeJournal() };
+  const files = {
+    index: memorySpentIndex(),
+    journal: memoryVoteJournal(),
+    outcomes: memoryOutcomeJournal(),
+  };
   const parts = { chain, clock, ...quietly() };
   const follower = followerOf(() => ids.keys, { kind: "confirmations", blocks: 0 }, parts);
   const ids = new RetiredIds(

@@ -22,7 +22,8 @@ function given(closedAt: bigint | null, position = world.shared.revision) {
   const { store, clock } = world;
   const charters = { readConfig: () => store.readConfig(), closedAt: () => closedAt };
   const lineage = async () => ({ id: null, restarts: 0 });
-  const audit = { position: async () => position, lineage };
+  const continuity = async () => ({ bookmark: null, rollback: null });
+  const audit = { position: async () => position, lineage, continuity };
   return { store, election: store, charters, retention, audit, clock, verify: CLUSTER.verify };
 }
 

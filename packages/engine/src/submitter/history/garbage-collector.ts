@@ -277,8 +277,7 @@ export class GarbageCollector {
     const { store, retention } = this.#deps;
     // etcd blocks writes while it counts, so with many ids use PostgreSQL's estimate instead.
     const unpurged = await retention.unpurgedCount(options);
-    const ids =
-      unpurged.isExact ? await store.countTransactions(options) : unpurged.count;
+    const ids = unpurged.isExact ? await store.countTransactions(options) : unpurged.count;
     this.#metrics.activeTransactions.set({}, ids);
     const { active, archived } = await retention.submissionCounts(options);
     this.#metrics.activeSubmissions.set({}, active);

@@ -1,5 +1,10 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
-import { type AbortOptions, type ListedTransaction, type OpenIndex, untilAborted } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type ListedTransaction,
+  type OpenIndex,
+  untilAborted,
+} from "@quorate/ports";
 import type { OrderedTally } from "@quorate/ports/internal";
 import { eachAlone } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
