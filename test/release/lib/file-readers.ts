@@ -27,10 +27,11 @@ async function logFilesOf(load: Release["load"]) {
   return LogReader ?? (await load("ordering/src/log-files.ts")).LogFiles;
 }
 
-/** The stored ids, oldest first. Release 0.1.0 has only `listTransactions`. */
+/** The oldest 100 ids, as the releases' readings have them. Release 0.1.0 has only `listTransactions`. */
 async function storedIn(store) {
   if (store.listStored === undefined) return store.listTransactions({ after: null, limit: 100 });
-  return (await allStored(store)).map(({ txId, status, record }) => ({ txId, status, record }));
+  const oldest = (await allStored(store)).slice(0, 100);
+  return oldest.map(({ txId, status, record }) => ({ txId, status, record }));
 }
 
 /** The formats that need no server. */
