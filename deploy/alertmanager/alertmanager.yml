@@ -6,9 +6,6 @@ route:
   group_interval: 5m
   repeat_interval: 12h
   routes:
-    # An older name of a fault that another alert reports. See rules/precharter.yml.
-    - matchers: [severity = none]
-      receiver: discard
     - matchers: [severity = critical]
       receiver: page
       group_wait: 5s
@@ -19,19 +16,10 @@ route:
 # quorate_cluster count as one cluster.
 inhibit_rules:
   - source_matchers: [alertname = QuorumLost]
-    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|OutageJudged|TrusteeAbsent|LogStalled"]
+    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent|LogStalled"]
     equal: [quorate_cluster]
   - source_matchers: [alertname = EtcdClusterUnhealthy, cause = alarm]
     target_matchers: [alertname =~ "EtcdQuotaNearlyFull|ProjectorStuck"]
-    equal: [quorate_cluster]
-  - source_matchers: [alertname = EtcdClusterUnhealthy]
-    target_matchers: [alertname =~ "EtcdSlow|ReceiptsLost|OutageJudged"]
-    equal: [quorate_cluster]
-  - source_matchers: [alertname =~ "PostgreSQLDown|GarbageCollectionFailed"]
-    target_matchers: [alertname = GarbageCollectionOverdue]
-    equal: [quorate_cluster]
-  - source_matchers: [alertname = SubmissionsStuck]
-    target_matchers: [alertname =~ "FeeCapReached|ChainHeadOld"]
     equal: [quorate_cluster]
   - source_matchers: [alertname = PostgreSQLDown]
     target_matchers: [alertname =~ "ProjectorStuck|GarbageCollectionFailed"]
@@ -53,5 +41,3 @@ receivers:
     # webhook_configs:
     #   - url: https://pager.example.org/alerts
   - name: watch
-  # This one must stay without an address.
-  - name: discard

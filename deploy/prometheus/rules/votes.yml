@@ -71,13 +71,13 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}No trustee to spare: one more failure stops all decisions"
           description: "Only as many trustees take part as the threshold or BFT consensus needs. If one more is lost, nothing can be decided. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumAtRisk"
-      # An absent trustee can vote. Release 0.1.0 exports only the second gauge.
+      # An absent trustee can vote.
       # Service discovery drops the target of a deleted pod, so the rule remembers each cluster's nodes
       # for a day. A node that is still scraped under other labels has only been renamed.
       # The last line is for a Prometheus that knows no node at all.
       - alert: QuorumLost
         expr: |
-          max by (quorate_cluster) (quorum_trustees_reachable or quorum_trustees_voting) < max by (quorate_cluster) (quorum_threshold)
+          max by (quorate_cluster) (quorum_trustees_reachable) < max by (quorate_cluster) (quorum_threshold)
           or max by (quorate_cluster) (log_trustees_spare) < 0
           or sum by (quorate_cluster) (up{job="quorate-node"}) == 0
           or group by (quorate_cluster) (

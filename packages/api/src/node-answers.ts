@@ -16,7 +16,6 @@ import {
 } from "./fields.ts";
 import { observedGuard } from "./observers/observed-guards.ts";
 import { observedRoute } from "./observers/observed-routes.ts";
-import { BAN_LIST_FIELDS, STATUS_FIELDS, TRANSACTION_FIELDS } from "./precharter.ts";
 import { errorBody, verifiedReceipt } from "./refusals.ts";
 import { reputation, sender, submission, submitterStatus } from "./submitter-answers.ts";
 import { trackedBridge } from "./observers/tracked-deposits.ts";
@@ -81,7 +80,6 @@ export const transaction = z.object({
   votes: z.array(z.object({ nodeId: text, value, issuedAt: time })),
   violations: z.array(z.object({ nodeId: text, type: violationType, grade })),
   chain: z.object({ txHash: text, blockNumber: decimal }).nullable(),
-  ...TRANSACTION_FIELDS,
 });
 export type TransactionView = Json<typeof transaction>;
 
@@ -196,7 +194,6 @@ export const nodeStatus = z.object({
     ),
   openTransactions: whole,
   pendingVotes: whole,
-  ...STATUS_FIELDS,
 });
 export type NodeStatus = Json<typeof nodeStatus>;
 
@@ -242,7 +239,7 @@ const ban = z.object({
 });
 export type BanView = Json<typeof ban>;
 
-export const banList = z.object({ bans: z.array(ban), ...BAN_LIST_FIELDS });
+export const banList = z.object({ bans: z.array(ban) });
 
 export type EvidenceSummary = Json<typeof evidenceSummary>;
 

@@ -23,7 +23,6 @@ import {
   routesReport,
 } from "./observers/observed-routes.ts";
 import { OUTCOMES_ROUTE, RECORD_KEY_ROUTE } from "./outcomes.ts";
-import { BAN_QUERY, LIFT_ROUTE } from "./precharter.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
@@ -264,11 +263,8 @@ export const NODE_API = {
       ...READ,
       path: "/v1/bans",
       summary: "Who is banned, and by what evidence",
-      query: BAN_QUERY,
       answer: answers.banList,
-      refusals: ["STORE_UNAVAILABLE"],
     },
-    liftBan: LIFT_ROUTE,
     evidence: {
       ...READ,
       path: "/v1/evidence",

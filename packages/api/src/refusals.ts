@@ -158,11 +158,6 @@ const NODE = {
   },
   EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
   TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
-  CHARTER_NEEDED: {
-    status: 410,
-    message:
-      "one operator can't lift a ban: a trustee proposes it with `quorate ban lift TRUSTEE`, and the others sign with `quorate approve`",
-  },
   STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },
   TOO_MANY_LISTENERS: { status: 503, message: "too many listen to events; close one of them" },
   SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),

@@ -12,7 +12,6 @@ import {
   value,
   whole,
 } from "./fields.ts";
-import { SENDER_FIELDS } from "./precharter.ts";
 
 const perState = Object.fromEntries(submissionState.options.map((state) => [state, whole]));
 const counts = z.object(perState as Record<Json<typeof submissionState>, typeof whole>);
@@ -141,6 +140,5 @@ export const sender = z.object({
     finalizedBlock: decimal.nullable(),
     problem: text.nullable().describe("Why the chain's part is null."),
   }),
-  ...SENDER_FIELDS,
 });
 export type SenderView = Json<typeof sender>;

@@ -126,7 +126,6 @@ export const SUBMITTER_API = {
       path: "/v1/sender/unfreeze",
       summary: "Let the account sign again",
     },
-    thaw: { ...SENDER_ORDER, path: "/v1/sender/thaw", summary: "An older name of unfreeze" },
     lowerNonce: {
       ...SENDER_ORDER,
       path: "/v1/sender/lower-nonce",

@@ -6,7 +6,6 @@ import type { CommandContext, Host } from "./shell/context.ts";
 import { appInvocation } from "./shell/app.ts";
 import { CliError, describeError, EXIT, usageError } from "./shell/failure.ts";
 import { nameConfig, nameTokenFile } from "./shell/find-tokens.ts";
-import { addPrecharterFlags } from "./shell/precharter.ts";
 import { addHeadersFlags, readHeadersFlag } from "./shell/rpc-headers/flag.ts";
 import type { Terminal } from "./shell/terminal.ts";
 
@@ -205,7 +204,6 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
   program.helpCommand(true);
   addConfigFlags(program);
   addHeadersFlags(program);
-  addPrecharterFlags(program, terminal);
   return program;
 }
 

@@ -132,11 +132,9 @@ const unwrapped = (page: string): string =>
 
 /** The code spans that begin with one of our commands, such as `cluster upgrade`, each with `quorate` before it. */
 function unprefixedIn(page: string): readonly string[] {
-  // The pre-charter release's exceptions name flags that are gone.
-  const current = unwrapped(page).replace(/\n## Exceptions\n[^]*?(?=\n#|$)/, "");
   // A span that begins with `node` runs Node itself.
   const names = program.commands.map((one) => one.name()).filter((name) => name !== "node");
-  return (current.match(CODE) ?? [])
+  return (unwrapped(page).match(CODE) ?? [])
     .filter(isSpan)
     .map((span) => span.slice(1, -1))
     .filter((code) => names.some((name) => code.startsWith(`${name} `)))

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { Command, Option } from "commander";
+import { Command } from "commander";
 import type { z } from "zod";
 import { envNameOf } from "./environment.ts";
 import { describeProblems, loadSettings } from "./load-settings.ts";
@@ -55,9 +55,6 @@ export function readCommandLine<Schema extends z.ZodType>(
       flags[flag] = text;
     });
   }
-  // A flag of the pre-charter release's node. It is accepted, and ignored with a warning.
-  if (settings.some(({ path }) => path === "network.listen"))
-    command.addOption(new Option("--bootstrap <list>").hideHelp());
   command.addHelpText(
     "after",
     `\nA flag wins over the environment, and the environment over the file.\nFurther settings, by --set or environment:\n${settings
@@ -72,7 +69,7 @@ export function readCommandLine<Schema extends z.ZodType>(
     const code = error instanceof Error && "exitCode" in error ? Number(error.exitCode) : 2;
     return { kind: "exit", code: code === 0 ? 0 : 2 };
   }
-  const { config, bootstrap } = command.opts<{ config?: string; bootstrap?: string }>();
+  const { config } = command.opts<{ config?: string }>();
   // A process that gets its cluster from flags or variables needs no file, and a file that happens
   // to be in the working directory must not add settings to it.
   const namesCluster =
@@ -85,7 +82,7 @@ export function readCommandLine<Schema extends z.ZodType>(
   const warn = ({ path, message, source }: Problem): void => {
     process.stderr.write(`${name}: warning: ${path} ${message} (from ${source})\n`);
   };
-  const loaded = loadSettings({ schema, file, env, flags: { ...flags, bootstrap }, set, warn });
+  const loaded = loadSettings({ schema, file, env, flags, set, warn });
   if (loaded.ok) return { kind: "run", settings: loaded.value };
   process.stderr.write(`${name}: ${describeProblems(loaded.error)}\n`);
   return { kind: "exit", code: 2 };

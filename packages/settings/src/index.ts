@@ -5,7 +5,7 @@ export { describeProblems, loadSettings } from "./load-settings.ts";
 export type { Problem } from "./problem.ts";
 export { type ObserverSettings, observerSchema } from "./observer/schema.ts";
 export { findExposures, type ProcessSettings, refuseExposures } from "./plain-text.ts";
-export { readExisting, replaceFile } from "./replace-file.ts";
+export { replaceFile } from "./replace-file.ts";
 export { type App, runMain } from "./run-app.ts";
 export {
   chainSchema,

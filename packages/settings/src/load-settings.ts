@@ -13,7 +13,7 @@ import type { z } from "zod";
 import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
-import { withoutPrecharterSettings } from "./precharter/old-settings.ts";
+import { dropRetiredKeys } from "./retired-keys.ts";
 import { relaySchema } from "./relay/schema.ts";
 import { IDLE_POLL_MS, nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
@@ -27,7 +27,7 @@ export interface LoadRequest<Schema extends z.ZodType> {
   readonly flags?: Readonly<Record<string, string | undefined>>;
   /** The `path=value` arguments of the `--set` flags. */
   readonly set?: readonly string[];
-  /** Called for each setting that is accepted but has no effect. */
+  /** Called for each key of the file that no longer has an effect. */
   readonly warn?: (warning: Problem) => void;
 }
 
@@ -70,10 +70,9 @@ export function settleTree<Schema extends z.ZodType>(
   const fileName = file ?? "configuration";
   const problems: Problem[] = [];
   const looksOld = PRECHARTER_MARKS.some((path) => at(tree, path) !== undefined);
-  const current = withoutPrecharterSettings(tree, fileName, { env, flags, set });
-  for (const warning of current.warnings) warn?.(warning);
-  problems.push(...unknownVariables(current.env, allPaths));
-  const pairs = readPairs(current.set, settings, problems);
+  for (const warning of dropRetiredKeys(tree, fileName)) warn?.(warning);
+  problems.push(...unknownVariables(env, allPaths));
+  const pairs = readPairs(set, settings, problems);
   const sources = new Map<string, string>();
   for (const setting of settings) {
     const { path, flag = "" } = setting;
@@ -144,8 +143,7 @@ export function readTree(file: string, problems: Problem[]): Tree {
   if (!isRecord(tree)) return problem("must hold one JSON object");
   const newer = whyNewer(tree, "configuration", "it");
   if (newer !== null) return problem(newer);
-  // The format marker is accepted but never written, because release 0.1.0 refuses it as an unknown
-  // setting.
+  // The format marker is optional, and is not a setting.
   if (tree["format"] === formatMark("configuration")) delete tree["format"];
   return tree;
 }

@@ -1,4 +1,4 @@
-import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
+import { open, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { explainFullDisk } from "@quorate/core";
 
@@ -28,17 +28,4 @@ async function writeDraft(path: string, text: string | Iterable<string>): Promis
   if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);
   await writeFile(fresh, text);
   await fresh.sync();
-}
-
-/**
- * Reads a text file, or returns "" if it does not exist.
- * @throws for any other failure
- */
-export async function readExisting(path: string): Promise<string> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return "";
-    throw error;
-  }
 }

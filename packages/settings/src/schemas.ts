@@ -23,7 +23,7 @@ import {
   PUBLISHER_TUNING,
   RETENTION_TUNING,
   SUBMITTER_TUNING,
-} from "./precharter/tuning.ts";
+} from "./tuning.ts";
 
 // The single definition of the node's and the submitter's settings. `help` is a setting's text in
 // --help and docs/reference/settings.md, and `flag` is its command-line flag. Environment

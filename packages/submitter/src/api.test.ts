@@ -198,13 +198,6 @@ it("the sender can be frozen and unfrozen by name, which is kept", async () => {
   ]);
 });
 
-it("thaw unfreezes, and answers with the fields that a pre-charter client reads", async () => {
-  const { ask } = await leader();
-  await ask("/v1/sender/freeze", WHO);
-  const { body } = await ask("/v1/sender/thaw", WHO);
-  expect(body).toMatchObject({ frozen: null, importedThroughBlock: null, history: null });
-});
-
 it.each(["freeze", "unfreeze", "lower-nonce"])(
   "a sender that never led takes no %s",
   async (order) => {

@@ -236,8 +236,7 @@ function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
   add(routes.freeze, async ({ body: { operator, reason } }) =>
     shown(await submissions.freeze(sender, `by ${operator}: ${reason}`, within())),
   );
-  for (const route of [routes.unfreeze, routes.thaw])
-    add(route, async ({ body: { operator, reason } }) =>
+  add(routes.unfreeze, async ({ body: { operator, reason } }) =>
       shown(await submissions.unfreeze(sender, `${operator}: ${reason}`, within())),
     );
   // Lowers the sender's next nonce, but only past nonces that the endpoints agree were never used.
@@ -282,7 +281,7 @@ async function senderJson(context: SubmitterApiContext) {
   const nonces = { nextNonce, liveNonces: live.map(({ nonce }) => nonce), gaps };
   const reopened = await submissions.reopened(sender, SHOWN_MAX, within());
   const known = state !== null;
-  const view = jsonOf({
+  return jsonOf({
     ...accountOf(context),
     known,
     leaderEpoch,
@@ -293,7 +292,6 @@ async function senderJson(context: SubmitterApiContext) {
     counts,
     chain,
   });
-  return { ...view, importedThroughBlock: null, history: null };
 }
 
 async function chainSide({ chain, address, finality }: SubmitterApiContext) {

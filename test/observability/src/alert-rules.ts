@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { PRECHARTER_RULES } from "./precharter.ts";
 
 export interface AlertRule {
   readonly alert: string;
@@ -23,18 +22,9 @@ interface RuleFile {
 
 /** The alerts in deploy/prometheus/rules. promtool checks their form; this reads what it trusts. */
 export function readAlerts(root: string): readonly AlertRule[] {
-  return alertsIn(root, (name) => name.endsWith(".yml") && name !== PRECHARTER_RULES);
-}
-
-/** The alerts that `readAlerts` leaves out. */
-export function readPrecharterAlerts(root: string): readonly AlertRule[] {
-  return alertsIn(root, (name) => name === PRECHARTER_RULES);
-}
-
-function alertsIn(root: string, isWanted: (file: string) => boolean): readonly AlertRule[] {
   const directory = join(root, "deploy/prometheus/rules");
   return readdirSync(directory)
-    .filter(isWanted)
+    .filter((name) => name.endsWith(".yml"))
     .sort()
     .flatMap((file) => {
       const { groups } = parse(readFileSync(join(directory, file), "utf8")) as RuleFile;

@@ -65,7 +65,7 @@ export async function startAlertmanager(directory: string) {
     ...rest,
     route: { ...route, ...HURRIED, routes: route.routes.map((one) => ({ ...one, ...HURRIED })) },
     receivers: receivers.map(({ name }) =>
-      name === "discard" ? { name } : { name, webhook_configs: [{ url }] },
+      ({ name, webhook_configs: [{ url }] }),
     ),
   };
   await mkdir(directory, { recursive: true });

@@ -2,13 +2,12 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LOG_REMEDIES, REMEDIES } from "@quorate/api";
 import { parse } from "yaml";
-import { type AlertRule, readPrecharterAlerts } from "./alert-rules.ts";
+import type { AlertRule } from "./alert-rules.ts";
 import { catalogue, processMetricNames, seriesNames } from "./catalogue.ts";
 import type { Dashboard } from "./dashboards.ts";
 import { lintClusters, lintSelector } from "./lint-clusters.ts";
 import { lintLinks } from "./lint-links.ts";
 import { lintPanels } from "./lint-panels.ts";
-import { PRECHARTER_METRICS } from "./precharter.ts";
 import { namesIn } from "./promql-names.ts";
 
 /** What etcd and Prometheus themselves provide and is asked for here; a live check holds them against real ones. */
@@ -23,6 +22,18 @@ export const FOREIGN_METRICS: readonly string[] = [
   "etcd_server_has_leader",
   "etcd_server_quota_backend_bytes",
   "go_memstats_heap_inuse_bytes",
+];
+
+/** These metrics serve operators' own dashboards and rules, so they need no panel here. */
+const WITHOUT_PANEL: readonly string[] = [
+  "bans_struck_total",
+  "etcd_db_size_in_use_bytes",
+  "gc_duration_seconds",
+  "gc_kept",
+  "gossip_connections",
+  "postgres_pool_connections",
+  "postgres_pool_idle_connections",
+  "trustee_missed_votes_total",
 ];
 
 /** The dashboard's variable. The uid of a data source means nothing in another Grafana. */
@@ -55,7 +66,7 @@ export async function lintObservability(
   for (const { uid, queries } of dashboards)
     for (const { panel, expr } of queries) use(`panel "${panel}" of ${uid}`, expr);
   for (const rule of alerts) use(`alert ${rule.alert}`, rule.expr);
-  for (const entry of entries.filter(({ name }) => !PRECHARTER_METRICS.includes(name)))
+  for (const entry of entries.filter(({ name }) => !WITHOUT_PANEL.includes(name)))
     if (!seriesNames(entry).some((name) => used.has(name)))
       faults.push(`${entry.name} is on no panel and in no alert`);
   for (const name of FOREIGN_METRICS)
@@ -66,7 +77,7 @@ export async function lintObservability(
     ...lintPanels(alerts, dashboards),
     ...lintLinks(root, alerts, dashboards),
     ...lintAlerts(root, alerts),
-    ...lintClusters(root, [...alerts, ...readPrecharterAlerts(root)]),
+    ...lintClusters(root, alerts),
     ...dashboards.flatMap(lintSelector),
     ...lintRunbooks(root, alerts),
   ];

@@ -1,5 +1,5 @@
 import type { LocalCluster } from "@quorate/localcluster";
-import { readAlerts, readPrecharterAlerts } from "./alert-rules.ts";
+import { readAlerts } from "./alert-rules.ts";
 import { catalogue, type MetricApp, processMetricNames, seriesNames } from "./catalogue.ts";
 import { readDashboards } from "./dashboards.ts";
 import { FOREIGN_METRICS, lintObservability } from "./lint.ts";
@@ -29,9 +29,8 @@ export async function checkLive(
   const rules = await prometheus.rules();
   for (const { name, health, lastError } of rules)
     if (health !== "ok") faults.push(`alert ${name} is ${health}: ${lastError}`);
-  const expected = alerts.length + readPrecharterAlerts(ROOT).length;
-  if (rules.length !== expected)
-    faults.push(`Prometheus has ${rules.length} rules, the checkout ${expected}`);
+  if (rules.length !== alerts.length)
+    faults.push(`Prometheus has ${rules.length} rules, the checkout ${alerts.length}`);
   const names = await prometheus.metricNames();
   for (const name of FOREIGN_METRICS)
     if (!names.includes(name)) faults.push(`${name} is provided by nobody here`);

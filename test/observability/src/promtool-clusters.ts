@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
-import { readAlerts, readPrecharterAlerts } from "./alert-rules.ts";
+import { readAlerts } from "./alert-rules.ts";
 import { CLUSTER_LABEL } from "./cluster-label.ts";
 import { namesIn } from "./promql-names.ts";
 import { ROOT } from "./root.ts";
@@ -84,7 +84,7 @@ interface TestFile {
  */
 export function besideHealthyCluster(path: string, cluster: string): TestFile {
   const file = parse(readFileSync(path, "utf8"), { maxAliasCount: -1 }) as TestFile;
-  const rules = [...readAlerts(ROOT), ...readPrecharterAlerts(ROOT)];
+  const rules = readAlerts(ROOT);
   const metrics = [...new Set(rules.flatMap(({ expr }) => namesIn(expr)))];
   return {
     ...file,

@@ -224,5 +224,5 @@ function* metricsOf({ catalogue }): Iterable<string> {
     }
 }
 
-const alertsOf = ({ readAlerts, readPrecharterAlerts }, root: string): string[] =>
-  [...readAlerts(root), ...readPrecharterAlerts(root)].map(({ alert }) => `alert ${alert}`);
+const alertsOf = ({ readAlerts }, root: string): string[] =>
+  readAlerts(root).map(({ alert }) => `alert ${alert}`);

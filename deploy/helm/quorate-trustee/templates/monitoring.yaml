@@ -38,10 +38,7 @@ spec:
 {{- $groups := list }}
 {{- /* npm packs no link, so the package has copies. */}}
 {{- range $path, $_ := .Files.Glob "rules/*.yml" | default (.Files.Glob "packed-rules/*.yml") }}
-{{- /* The older names of alerts need the routes of deploy/alertmanager. */}}
-{{- if ne (base $path) "precharter.yml" }}
 {{- $groups = concat $groups ($.Files.Get $path | fromYaml).groups }}
-{{- end }}
 {{- end }}
 {{- if not $groups }}
 {{- fail "monitoring.alerts: the chart's link `rules` is broken. Install from a checkout, from the npm package, or from `helm package`" }}

@@ -68,11 +68,6 @@ interface ParkOptions {
   readonly park?: boolean | undefined;
 }
 
-interface BanOptions extends CallOptions {
-  /** Also list the bans that a charter has lifted. */
-  readonly withLifts?: boolean | undefined;
-}
-
 interface EventOptions extends RetryOptions {
   /**
    * Resumes the stream after this point: the `position` of the last message that the caller
@@ -277,8 +272,7 @@ export function createNodeClient(access: ApiAccess) {
       ask(routes.installation, { ...options, params: { address } }),
     /** The submitter's status, as seen by this node. */
     submitter: (options?: CallOptions) => ask(routes.submitter, options),
-    bans: ({ withLifts, ...options }: BanOptions = {}) =>
-      ask(routes.bans, { ...options, query: { lifts: withLifts ? "1" : undefined } }),
+    bans: (options?: CallOptions) => ask(routes.bans, options),
     /** A page of recorded violations. */
     evidence: (query: Query<typeof routes.evidence> = {}, options?: CallOptions) =>
       ask(routes.evidence, { ...options, query }),

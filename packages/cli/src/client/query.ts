@@ -112,18 +112,14 @@ messages of a flood: COUNT says for how many, and only what all of them have in 
 });
 
 const bans = command({
-  inputs: { node: NODE, lifted: toggle("--lifted", "also the bans that a charter has lifted") },
+  inputs: { node: NODE },
   examples: [
     "quorate bans",
     `quorate bans --json | jq -r '.bans[] | select(.grade == "OPINION") | .nodeId'`,
   ],
-  run: async ({ node, lifted }, out) => {
+  run: async ({ node }, out) => {
     const client = nodeClientFrom(node);
-    const list = await client.bans({ withLifts: lifted });
-    if (lifted && list.lifts === undefined)
-      throw new CliError(
-        `${client.url} lists no lifted bans: it runs 0.1.0, or has no etcd. See the minority votes in quorate evidence list`,
-      );
+    const list = await client.bans();
     if (list.bans.length === 0 && isBlind(await client.status()))
       throw new CliError(
         `${client.url} does not reach etcd, so its list of bans may be incomplete: ask another node`,
@@ -141,16 +137,6 @@ const bans = command({
       list,
       rows.length === 0 ? "no trustee is banned" : table(headings, rows, out.dataStyle.dim),
     );
-    if (!out.json && list.lifts !== undefined) {
-      const lifts = list.lifts.map(({ nodeId, banReason, by, peerId }) => [
-        nodeId ?? "-",
-        banReason,
-        by,
-        peerId,
-      ]);
-      const text = table(["TRUSTEE", "WAS FOR", "LIFTED BY", "PEER"], lifts, out.dataStyle.dim);
-      out.data(`\n${lifts.length === 0 ? "no ban was lifted" : text}`);
-    }
     if (!out.json && list.bans.some(({ grade }) => grade === "OPINION"))
       out.note("The trustees can end a ban for a minority vote: quorate ban lift TRUSTEE");
   },

@@ -4,10 +4,9 @@ import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { EventFeed } from "@quorate/http";
 import type { BanEntry, ChangeSet } from "@quorate/ports";
 import { pendingAbortJson } from "./abort-views.ts";
-import { withPolicy } from "./precharter.ts";
 import { knownIn, type StatusContext, transactionJson } from "./views.ts";
 
-type EventNode = Pick<TrusteeNode, "view" | "set" | "config" | "standingOf">;
+type EventNode = Pick<TrusteeNode, "view" | "set" | "standingOf">;
 type EventContext = StatusContext & { readonly node: EventNode & Pick<TrusteeNode, "committed"> };
 
 /**
@@ -58,7 +57,7 @@ export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: Event
     const transaction =
       snapshot === null
         ? partOf(txId, standing)
-        : withPolicy(node, transactionJson(snapshot, standing));
+        : transactionJson(snapshot, standing);
     events.push({ type: "transaction", transaction, newVotes: votes.get(txId)?.length ?? 0 });
   }
   for (const change of set.changes) {

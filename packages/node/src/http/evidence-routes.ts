@@ -36,7 +36,6 @@ import {
   type VoteSigner,
 } from "@quorate/ports";
 import type { OldIdList } from "@quorate/precharter/old-ids";
-import { liftsOf } from "./precharter.ts";
 import { FIRST_RETIRED, isAmongRetired, retiredSilences } from "./retired-silences.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink, silenceInHistory } from "./submitter-routes.ts";
@@ -88,13 +87,7 @@ export interface EvidenceContext {
 
 /** `GET /v1/bans`, `/v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
 export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContext): void {
-  serve(
-    app,
-    routes.bans,
-    ({ query }) => listBans(context, query.lifts !== undefined),
-    storeRefusal,
-  );
-  serve(app, routes.liftBan, () => refuse("CHARTER_NEEDED"));
+  serve(app, routes.bans, () => listBans(context));
   const list = ({ source, ...query }: Query) =>
     source === undefined && query.group === undefined
       ? listedWithRetired(context, query)
@@ -104,16 +97,8 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.evidenceFile, ({ params }) => withOne(context, params, fileOf), storeRefusal);
 }
 
-async function listBans(
-  { logStatus, node, store, verify, oldIds }: EvidenceContext,
-  withLifts: boolean,
-) {
-  const bans = [...node.view.banRecords.values()].map(banJson).concat(oldBans(oldIds?.()));
-  // In BFT mode `lifts` is omitted: the consensus log forgets lifted bans, so an empty list could
-  // be wrong.
-  if (!withLifts || logStatus !== undefined) return { bans };
-  const stored = await store.readBans(inTime());
-  return { bans, lifts: liftsOf(stored.bans, node.config, verify) };
+function listBans({ node, oldIds }: EvidenceContext): { readonly bans: BanView[] } {
+  return { bans: [...node.view.banRecords.values()].map(banJson).concat(oldBans(oldIds?.())) };
 }
 
 /** The bans from before a migration. Their evidence is in the migration's history file. */

@@ -93,18 +93,6 @@ async function fullNode(room = 0) {
 
 const batchOf = (...txIds: string[]) => ({ votes: txIds.map((txId) => ({ txId, value: "7" })) });
 
-test("a pre-charter client finds its fields, and is told how a ban is lifted now", async () => {
-  const { ask, others } = await startNode();
-  await others("a", [7]);
-  const fields = { policy: cluster.set.rules.policy, profile: null };
-  expect((await ask("/v1/transactions/a"))[2]).toMatchObject(fields);
-  expect((await ask("/v1/transactions"))[2].transactions).toMatchObject([fields]);
-  expect((await ask("/v1/status"))[2].observers).toEqual([]);
-  expect((await ask("/v1/bans?lifts"))[2]).toEqual({ bans: [], lifts: [] });
-  const [status, , { error }] = await ask("/v1/bans/node-002/lift", { reason: "r", operator: "o" });
-  expect([status, error.message]).toEqual([410, expect.stringContaining("quorate approve")]);
-});
-
 test("a vote with an unknown field is refused and not cast, alone or in a batch", async () => {
   const { clock, node, ask } = await startNode();
   const cast = vi.spyOn(node, "cast");

@@ -30,11 +30,6 @@ export function renderScreen(
     paintTrustee(one, style),
     one.version ?? "-",
   ]);
-  const others = (status.observers ?? []).map((one) => [
-    one.nodeId,
-    one.draining ? style.warn("draining") : "no trustee",
-    one.version,
-  ]);
   const rows = (transactions ?? []).map((tx) => [
     tx.txId,
     paintStatus(tx.status, style),
@@ -43,7 +38,7 @@ export function renderScreen(
   ]);
   return [
     head,
-    table(["TRUSTEE", "STATE", "VERSION"], [...trustees, ...others], style.dim),
+    table(["TRUSTEE", "STATE", "VERSION"], trustees, style.dim),
     table(["TX", "STATUS", "VOTES", "VALUE"], rows, style.dim),
   ].join("\n\n");
 }

@@ -89,9 +89,10 @@ const list = command({
     "quorate trustee list --config trustee-1/node.json --json | jq -r '.trustees[].peerId'",
   ],
   run: async ({ etcd, cluster, config, epochs }, out) => {
-    // In the pre-charter release, -c was short for --cluster.
+    if (etcd !== undefined && config !== undefined)
+      throw usageError("--etcd reads no configuration: name the cluster with --cluster");
     if (etcd !== undefined)
-      return await listFromEtcd(etcd, cluster ?? config ?? "quorate", { epochs }, out);
+      return await listFromEtcd(etcd, cluster ?? "quorate", { epochs }, out);
     if (cluster !== undefined) throw usageError("--cluster needs --etcd");
     await withCluster(config, out, (access) => listTrustees({ epochs }, out, access));
   },

@@ -2,7 +2,6 @@ import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { INSTALLATION } from "@quorate/localcluster/apps";
 import { argument, command } from "../command.ts";
-import { MOVED_PAGES, RENAMED_SECTIONS, SPLIT_PAGES } from "./docs-moved.ts";
 import { CliError, usageError } from "../failure.ts";
 import { table } from "../table.ts";
 
@@ -59,21 +58,14 @@ const fileOf = (page: string): string =>
 
 const textOf = (page: string): string => readFileSync(fileOf(page), "utf8");
 
-/** Finds a page or section by its present or former name, with or without its folder. */
+/** Finds a page or section by its name, with or without its folder. */
 function findPlace(name: string, pages: readonly string[]): Place {
   const [path = "", anchor] = name.split("#");
   const wanted = path.replace(/^docs\/|\.md$/g, "");
-  const names = [...pages, ...Object.keys(MOVED_PAGES)];
-  const found = names.find((one) => one === wanted || one.endsWith(`/${wanted}`));
-  if (found === undefined)
+  const page = pages.find((one) => one === wanted || one.endsWith(`/${wanted}`));
+  if (page === undefined)
     throw usageError(`there is no page ${JSON.stringify(path)}; there are ${pages.join(", ")}`);
-  const renamed = RENAMED_SECTIONS[`${found}#${anchor ?? ""}`];
-  const [page = "", section] = (renamed ?? MOVED_PAGES[found] ?? found).split("#");
-  if (anchor === undefined || renamed !== undefined) return { page, anchor: section };
-  const hasSection = (one: string): boolean =>
-    headingsOf(textOf(one)).some((heading) => heading.anchor === anchor);
-  const candidates = [page, ...(SPLIT_PAGES[page] ?? [])];
-  return { page: candidates.find(hasSection) ?? page, anchor };
+  return { page, anchor };
 }
 
 const headingsOf = (text: string): readonly Heading[] =>

@@ -1,9 +1,9 @@
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { envNameOf } from "../environment.ts";
-import { IGNORED_SETTINGS } from "./old-settings.ts";
-import { nodeSchema, submitterSchema } from "../schemas.ts";
-import { fileOf, KEYLESS, NODE, runWith } from "../testing/fixtures.ts";
+import { envNameOf } from "./environment.ts";
+import { RETIRED_KEYS } from "./retired-keys.ts";
+import { nodeSchema, submitterSchema } from "./schemas.ts";
+import { fileOf, KEYLESS, NODE, runWith } from "./testing/fixtures.ts";
 
 const SUBMITTER = { ...KEYLESS, keyFile: "submitter.key" };
 
@@ -16,26 +16,24 @@ function start(file, argv = [], env = {}) {
   );
 }
 
-test.each(Object.keys(IGNORED_SETTINGS))(
-  "%s is accepted from any source, with a warning",
-  (path) => {
-    const [group, key] = path.split(".");
-    for (const file of group === "network" ? [NODE] : [NODE, SUBMITTER])
-      for (const { line, printed } of [
-        start({ ...file, [group]: { ...file[group], [key]: 0 } }),
-        start(file, ["--set", `${path}=7`]),
-        start(file, [], { [envNameOf(path)]: "7" }),
-      ]) {
-        expect(line.kind, printed).toBe("run");
-        expect(line.settings[group]?.[key]).toBeUndefined();
-        expect(printed).toContain(`warning: ${path} is ignored`);
-      }
-  },
-);
+test.each(Object.keys(RETIRED_KEYS))("a file with %s opens, with a warning", (path) => {
+  const [group, key] = path.split(".");
+  for (const file of group === "network" ? [NODE] : [NODE, SUBMITTER]) {
+    const { line, printed } = start({ ...file, [group]: { ...file[group], [key]: 0 } });
+    expect(line.kind, printed).toBe("run");
+    expect(line.settings[group]?.[key]).toBeUndefined();
+    expect(printed).toContain(`warning: ${path} is ignored`);
+  }
+});
 
-test("a node warns of --bootstrap, and of nothing that is not given", () => {
-  const { line, printed } = start(NODE, ["--bootstrap", "/ip4/127.0.0.1/tcp/1"]);
-  expect([line.kind, printed]).toEqual(["run", expect.stringContaining("(from --bootstrap)")]);
+test.each(Object.keys(RETIRED_KEYS))("%s is refused by name outside the file", (path) => {
+  const variable = envNameOf(path);
+  const refused = (name) => ({ line: { code: 2 }, printed: expect.stringContaining(name) });
+  expect(start(NODE, ["--set", `${path}=7`])).toMatchObject(refused(path));
+  expect(start(NODE, [], { [variable]: "7" })).toMatchObject(refused(variable));
+});
+
+test("empty groups of retired keys draw no warning", () => {
   expect(start({ ...NODE, protocol: {}, steps: {} }).printed).toBe("");
 });
 

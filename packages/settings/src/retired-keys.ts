@@ -1,13 +1,15 @@
 import { isRecord } from "@quorate/core";
-import { envNameOf } from "../environment.ts";
-import type { Problem } from "../problem.ts";
-import { meaningOf } from "../settings-of.ts";
+import type { Problem } from "./problem.ts";
+import { meaningOf } from "./settings-of.ts";
 
 const IN_CHARTER = "the charter sets this rule for all trustees: see quorate trustee rules";
 const NO_SILENCE_BAN = "silence no longer bans a trustee";
 
-/** Settings of the pre-charter release that are accepted and have no effect, each with the reason. */
-export const IGNORED_SETTINGS: Readonly<Record<string, string>> = {
+/**
+ * Keys that have no effect, each with the reason. Releases up to 0.6.0 ran on files that have them,
+ * so such a file must still open. No flag or variable can set them.
+ */
+export const RETIRED_KEYS: Readonly<Record<string, string>> = {
   "protocol.policy": IN_CHARTER,
   "protocol.settleMs": IN_CHARTER,
   "protocol.deadlineMs": IN_CHARTER,
@@ -19,41 +21,16 @@ export const IGNORED_SETTINGS: Readonly<Record<string, string>> = {
   "sender.resendHeads": "transactions are now resent after a set time: see sender.resendMs",
 };
 
-/** The sources of settings that override the configuration file. */
-interface Overrides {
-  readonly env: Readonly<Record<string, string | undefined>>;
-  readonly flags: Readonly<Record<string, string | undefined>>;
-  readonly set: readonly string[];
-}
-
 /**
- * Takes the ignored settings out of a configuration, and rewrites the old form of `chain.finality`.
+ * Takes the retired keys out of a configuration file, and rewrites the old form of `chain.finality`.
  * @param tree the file's content, which is changed in place
- * @returns the remaining overrides, and a warning for each setting that was taken out
+ * @returns a warning for each key that was taken out
  */
-export function withoutPrecharterSettings(
-  tree: Record<string, unknown>,
-  fileName: string,
-  given: Overrides,
-): Pick<Overrides, "env" | "set"> & { readonly warnings: readonly Problem[] } {
-  const env = { ...given.env };
-  let set = given.set;
+export function dropRetiredKeys(tree: Record<string, unknown>, fileName: string): Problem[] {
   const warnings: Problem[] = [];
-  for (const [path, why] of Object.entries(IGNORED_SETTINGS)) {
-    const variable = envNameOf(path);
-    const isOwnPair = (pair: string): boolean => pair.startsWith(`${path}=`);
-    const values = new Map([
-      ["--set", set.find(isOwnPair)],
-      ["--bootstrap", path === "network.bootstrap" ? given.flags["bootstrap"] : undefined],
-      [variable, env[variable]],
-      [fileName, takeOut(tree, path)],
-    ]);
-    for (const [source, value] of values)
-      if (meaningOf({ kind: "text" }, value) !== undefined)
-        warnings.push({ path, source, message: `is ignored, because ${why}` });
-    delete env[variable];
-    set = set.filter((pair) => !isOwnPair(pair));
-  }
+  for (const [path, why] of Object.entries(RETIRED_KEYS))
+    if (meaningOf({ kind: "text" }, takeOut(tree, path)) !== undefined)
+      warnings.push({ path, source: fileName, message: `is ignored, because ${why}` });
   // Delete these groups only if they are now empty. One with an unknown key stays, so that the
   // schema refuses it.
   for (const name of ["protocol", "steps"]) {
@@ -63,7 +40,7 @@ export function withoutPrecharterSettings(
   const chain = tree["chain"];
   if (isRecord(chain) && isRecord(chain["finality"]))
     chain["finality"] = depthOf(chain["finality"]);
-  return { env, set, warnings };
+  return warnings;
 }
 
 function takeOut(tree: Record<string, unknown>, path: string): unknown {

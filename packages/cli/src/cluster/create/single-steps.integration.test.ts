@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { startAnvil, startEtcd, stopAll } from "@quorate/devkit";
 import { afterAll, expect, test } from "vitest";
-import { failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
+import { failure, quorate, readJson, useScratch } from "../../testing/fixtures.ts";
 
-// Command lines as the pre-charter release's help gave them.
+// The commands that each do one step of `cluster deploy`, and those that read etcd directly.
 
 const path = useScratch();
 afterAll(() => stopAll());
@@ -17,28 +17,23 @@ async function succeeds(line) {
   return answer;
 }
 
-test("the old steps make a cluster, put it in place, list it and prepare a new node", async () => {
+test("single steps make a cluster, put it in place, list it and prepare a new node", async () => {
   const [etcd, anvil] = await Promise.all([
     startEtcd({ dataDir: path("etcd"), members: 1 }),
     startAnvil({ logFile: path("anvil.log") }),
   ]);
   const [host] = etcd.endpoints;
-  const [{ privateKey, address }] = anvil.accounts;
+  const [{ privateKey }] = anvil.accounts;
   writeFileSync(path("payer.key"), privateKey, { mode: 0o600 });
 
   const created = await succeeds(
-    "cluster create --trustees 3 --threshold 2 --out @/c --name old --containers --confirmations 7 --profile strict --silence-streak 2",
+    "cluster create --trustees 3 --threshold 2 --out @/c --name old --containers --finality 7",
   );
-  for (const warning of [
-    "keys of all trustees",
-    "--profile is ignored",
-    "--silence-streak is ignored",
-  ])
-    expect(created.stderr).toContain(warning);
+  expect(created.stderr).toContain("keys of all trustees");
   const { chain, network } = readJson(path("c/trustee-3/node.json"));
   expect([chain.finality, network.announce]).toEqual([7, ["/dns4/trustee-3/tcp/4001"]]);
 
-  const deploy = `cluster deploy-contract --rpc ${anvil.rpcUrl} --key-file @/payer.key --submitter ${address}`;
+  const deploy = `cluster deploy-contract --rpc ${anvil.rpcUrl} --pay-with @/payer.key`;
   const update = "--update @/c/submitter/submitter.json";
   expect(await typed(deploy)).toEqual(failure(2, "give the cluster's directory"));
   expect(await typed(`${deploy} @/c --update @/other.json`)).toEqual(
@@ -50,7 +45,7 @@ test("the old steps make a cluster, put it in place, list it and prepare a new n
   );
 
   await succeeds(`cluster init @/c/cluster.json --etcd ${host}`);
-  for (const cluster of ["-c old", "--cluster @/c/cluster.json"]) {
+  for (const cluster of ["--cluster old", "--cluster @/c/cluster.json"]) {
     const { stdout, stderr } = await succeeds(`trustee list --etcd ${host} ${cluster} --json`);
     expect(JSON.parse(stdout)).toMatchObject({ clusterId: "old", totalNodes: 3, observers: [] });
     expect(stderr).toContain("from etcd alone");
@@ -58,7 +53,7 @@ test("the old steps make a cluster, put it in place, list it and prepare a new n
 
   const listen = "/ip4/0.0.0.0/tcp/5";
   const announce = "/dns4/four/tcp/6";
-  const create = `trustee create four --out @/four --etcd ${host} --rpc ${anvil.rpcUrl} --bootstrap /x --listen ${listen} --announce ${announce}`;
+  const create = `trustee create four --out @/four --etcd ${host} --rpc ${anvil.rpcUrl} --listen ${listen} --address ${announce}`;
   expect(await typed(`${create} -c old`)).toEqual(failure(2, "--like"));
   await succeeds(`${create} -c @/c/cluster.json`);
   expect(readJson(path("four/node.json"))).toMatchObject({
@@ -69,25 +64,14 @@ test("the old steps make a cluster, put it in place, list it and prepare a new n
 });
 
 test.each([
-  ["trustee add four --peer-id p --evm-address a --etcd e", "quorate trustee add card.json"],
-  ["trustee remove four -w -c old --etcd e", "quorate trustee drain"],
-  ["trustee threshold 4 --etcd e", "quorate approve"],
-  ["ban lift four -r maintenance", "quorate approve"],
-  ["demo --steps @/none", "check:trace"],
-  ["cluster create --trustees 3 --threshold 2 --out @/none --contract 0x1", "quorate migrate"],
+  ["trustee threshold 4 --etcd e", "unknown option"],
+  ["trustee list --etcd http://127.0.0.1:1 -c old", "--cluster"],
   ["cluster create --trustees 3 --threshold 2 --out @/none --compose", "has 5 trustees"],
   ["cluster create --trustees 3 --threshold 2 --out @/none card.json", "takes no cards"],
   ["cluster create --trustees x --threshold 2 --out @/none", "number of trustees"],
-  ["cluster create --trustees 3 --threshold 2 --out @/none --confirmations x", "invalid"],
 ])("%s does nothing, and says: %s", async (line, answer) => {
   expect(await typed(line)).toEqual(failure(2, answer));
   expect(existsSync(path("none"))).toBe(false);
-});
-
-test("healthcheck asks the process at --url", async () => {
-  const url = await serve((_request, response) => response.end('{"status":"ok"}'));
-  const { stdout } = await succeeds(`healthcheck --url ${url} --json`);
-  expect(JSON.parse(stdout)).toMatchObject({ ok: true, url });
 });
 
 test("submitter doctor takes any file for a submitter's", async () => {
