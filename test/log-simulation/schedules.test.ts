@@ -84,27 +84,6 @@ for (const [name, { law, plant }] of Object.entries(MISTAKES).filter(([, one]) =
     expect(laws.broken[0]?.split(":")[0]).toBe(law);
   });
 
-schedule(
-  "peers of release 0.1.0, which answer no poll, stop no clock",
-  {},
-  async (world, seats) => {
-    const old = seats.slice(2);
-    for (const seat of old)
-      seat.onBuild.push(({ log: { store } }) => {
-        const announce = store.roster.announce.bind(store.roster);
-        store.roster.announce = (presence) => announce({ ...presence, formats: undefined });
-      });
-    world.network.delay((from, _, kind) =>
-      old.includes(from) && kind === "waiting" ? Infinity : 0,
-    );
-    for (const seat of old) makeLiar(world, seat, ["hold"]);
-    await world.start();
-    for (const seat of seats.slice(1)) world.cast(seat, "a", 7);
-    await world.clock.advance(2_000);
-    expect(txAt(seats[0]).claim).toBe(7n);
-  },
-);
-
 schedule("an answer to a poll brings no forged vote, and opens no id", {}, async (world, seats) => {
   const [first, , , liar] = seats;
   await world.start();

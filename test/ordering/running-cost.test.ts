@@ -9,27 +9,12 @@ import { openWorld, trusteesOrder } from "./world.ts";
 
 const RULES = { version: 2, settleMs: 500, deadlineMs: 6_000 };
 
-/** Makes a node's heartbeats look like those of release 0.4.0, which acknowledges nothing. */
-function withoutAcks(links, peer) {
-  const linkOf = links.linkOf.bind(links);
-  links.linkOf = (self) => {
-    const link = linkOf(self);
-    const strip = (data) => ({ ...JSON.parse(Buffer.from(data).toString()), acks: undefined });
-    const send = (to, data) => link.send(to, utf8(JSON.stringify(strip(data))));
-    return self === peer ? { ...link, send, sendConsensus: send } : link;
-  };
-}
-
 /** A log with one snapshot that all trustees have signed. The tests use t = N − 1. */
-async function begin({ trustees = 4, old = null } = {}) {
+async function begin({ trustees = 4 } = {}) {
   const keys = { trustees, threshold: trustees - 1, rules: RULES, signerOf: simVoteSigner };
   const cluster = { ...testCluster(keys), verify: simVerify };
   const peerOf = (index: number) => cluster.nodes[index].peerId;
-  const makeOrder = (time) => {
-    const order = trusteesOrder(time, 1, cluster);
-    if (old !== null) withoutAcks(order.links, peerOf(old));
-    return order;
-  };
+  const makeOrder = (time) => trusteesOrder(time, 1, cluster);
   const world = await openWorld(makeOrder, { cluster, endpoints: 2 });
   const { clock, chain, order, seats } = world;
   const heightNow = () => seats[0].store.tally.head.height;
@@ -93,18 +78,8 @@ describe("heartbeats", () => {
     expect(seats[1].changes.filter((one) => one.presence === null)).toEqual([]);
   });
 
-  test("a peer of 0.4.0 gets a hello and a status every 2 s, and the snapshots every 30 s", async () => {
-    const { clock, sentTo } = await begin({ old: 3 });
-    const toOld = sentTo(3);
-    await clock.advance(60_000);
-    expect(toOld).toEqual({ head: 20, hello: 30, status: 30, snapshots: 2 });
-    const toNew = sentTo(1);
-    await clock.advance(30_000);
-    expect(toNew).toEqual({ head: 10 });
-  });
-
-  test("a lagging peer of 0.4.0 is offered the snapshots every 2 s", async () => {
-    const { clock, order, peerOf, sentTo } = await begin({ old: 3 });
+  test("a lagging peer that acknowledges nothing is offered the snapshots every 2 s", async () => {
+    const { clock, order, peerOf, sentTo } = await begin();
     const nonce = "0".repeat(32);
     const head = { kind: "head", height: 0, wants: false, standing: "signing", nonce };
     const sent = sentTo(3);

@@ -97,7 +97,7 @@ export const STORED: readonly StoredFormat[] = [
     file: "made/consensus-journal.bin",
     mark: readOnly(after('{"format":')),
     reader: "the consensus journal",
-    note: "Older releases read the copy before its JSON",
+    note: "Releases up to 0.6.0 also wrote a copy in V8's format",
   },
 
   {

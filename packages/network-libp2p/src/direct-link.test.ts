@@ -1,5 +1,4 @@
-import { expect, it, onTestFinished, vi } from "vitest";
-import { DirectLink } from "./direct-link.ts";
+import { expect, it } from "vitest";
 import { eventually, testNode } from "./testing/test-kit.ts";
 
 /** Two linked nodes. The receiver notes the first byte of each message, and is charged `workMs` for it. */
@@ -29,20 +28,4 @@ it("consensus goes on while a peer's other messages have used up their budget", 
   await eventually("the costly message is handled", () => heard.length > 0);
   for (const byte of [3, 4]) link.sendConsensus(to, Uint8Array.of(byte));
   await expect.poll(() => heard).toEqual([1, 3, 4]);
-});
-
-it("a peer without the protocol of consensus gets every packet on the other stream", async () => {
-  const attach = Reflect.get(DirectLink.prototype, "attach");
-  const asReleased = vi.spyOn(DirectLink.prototype, "attach");
-  onTestFinished(() => asReleased.mockRestore());
-  asReleased.mockImplementationOnce(async function (node) {
-    await attach.call(this, node);
-    await node.unhandle("/quorate/test-cluster/consensus/1");
-    expect(node.getProtocols().filter((name) => name.includes("consensus"))).toEqual([]);
-  });
-  const { heard, link, to } = await linked();
-  for (const byte of [1, 2]) link.sendConsensus(to, Uint8Array.of(byte));
-  await expect.poll(() => heard).toEqual([1, 2]);
-  link.sendConsensus(to, Uint8Array.of(3));
-  await expect.poll(() => heard).toEqual([1, 2, 3]);
 });

@@ -14,8 +14,7 @@ type OnMessage = Parameters<PeerLink["listen"]>[0];
 
 /**
  * Point-to-point messages between trustees in BFT mode. Consensus has its own stream and rate
- * limit, so other messages cannot delay a block. Release 0.2.0 lacks the consensus protocol, and
- * receives all messages on the general one. @see PeerLink
+ * limit, so other messages cannot delay a block. @see PeerLink
  */
 export class DirectLink implements PeerLink {
   peers: ReadonlySet<PeerId> = new Set();
@@ -27,8 +26,8 @@ export class DirectLink implements PeerLink {
   #listener: Parameters<PeerLink["listen"]> | null = null;
 
   constructor(clusterId: ClusterId, clock: Clock, onPeers: () => void) {
-    this.#general = new Lane(`/quorate/${clusterId}/log/1`, clock, null);
-    this.#consensus = new Lane(`/quorate/${clusterId}/consensus/1`, clock, this.#general);
+    this.#general = new Lane(`/quorate/${clusterId}/log/1`, clock);
+    this.#consensus = new Lane(`/quorate/${clusterId}/consensus/1`, clock);
     this.#onPeers = onPeers;
   }
 
@@ -85,17 +84,12 @@ export class DirectLink implements PeerLink {
 class Lane {
   readonly #protocol: string;
   readonly #reader: RpcReader;
-  /** The lane to use for a peer that does not support this protocol. */
-  readonly #fallback: Lane | null;
-  /**
-   * For each connection: the open stream, the frames queued while it opens, or the fallback lane.
-   */
-  readonly #outbound = new WeakMap<Connection, Stream | Uint8Array[] | Lane>();
+  /** For each connection: the open stream, or the frames queued while it opens. */
+  readonly #outbound = new WeakMap<Connection, Stream | Uint8Array[]>();
 
-  constructor(protocol: string, clock: Clock, fallback: Lane | null) {
+  constructor(protocol: string, clock: Clock) {
     this.#protocol = protocol;
     this.#reader = new RpcReader(clock, () => {}, MESSAGE_BYTES_MAX);
-    this.#fallback = fallback;
   }
 
   offer(node: Node, onMessage: OnMessage): Promise<void> {
@@ -110,8 +104,7 @@ class Lane {
 
   write(connection: Connection, frame: Uint8Array): void {
     const outbound = this.#outbound.get(connection);
-    if (outbound instanceof Lane) outbound.write(connection, frame);
-    else if (Array.isArray(outbound)) {
+    if (Array.isArray(outbound)) {
       if (outbound.length < OPENING_MAX) outbound.push(frame);
     } else if (outbound?.writeStatus === "writable")
       try {
@@ -124,18 +117,13 @@ class Lane {
   }
 
   #open(connection: Connection, waiting: Uint8Array[]): void {
-    const flushTo = (outbound: Stream | Lane): void => {
+    const flushTo = (outbound: Stream): void => {
       this.#outbound.set(connection, outbound);
-      if (outbound instanceof Lane || outbound.writeStatus === "writable")
+      if (outbound.writeStatus === "writable")
         for (const frame of waiting) this.write(connection, frame);
     };
-    const onFailure = (error: unknown): void => {
-      const isUnsupported = error instanceof Error && error.name === "UnsupportedProtocolError";
-      if (isUnsupported && this.#fallback !== null) flushTo(this.#fallback);
-      else this.#outbound.delete(connection);
-    };
     this.#outbound.set(connection, waiting);
-    connection.newStream(this.#protocol).then(flushTo, onFailure);
+    connection.newStream(this.#protocol).then(flushTo, () => this.#outbound.delete(connection));
   }
 }
 

@@ -58,7 +58,7 @@ export class Notices {
       this.#sending.add(peer);
       void this.#send(connection, data)
         .catch(() => {
-          // A failure is ignored: the peer runs an older release, or has disconnected.
+          // A failure is ignored: the peer has disconnected, or does not know this notice.
         })
         .finally(() => this.#sending.delete(peer));
     }

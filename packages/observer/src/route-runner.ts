@@ -381,8 +381,7 @@ export class RouteRunner implements Runner {
 
   /**
    * The route's periodic upkeep: reports to the node, checks the vote deadline and reorgs, and
-   * verifies the consumer again. A node that is offline or runs release 0.2.0 does not delay
-   * voting.
+   * verifies the consumer again. A node that is offline does not delay voting.
    * @returns the first verification result that shows the consumer to be a guard
    */
   async #tend(

@@ -2,7 +2,6 @@ import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test, vi } from "vitest";
-import { DEADLINE_MS } from "./testing/scripted-node.ts";
 import { setStage, voteOn } from "./testing/stage.ts";
 import { Agenda } from "./voting/agenda.ts";
 import { Intake } from "./voting/intake.ts";
@@ -101,16 +100,14 @@ describe("an event that release 0.2.0 holds open", () => {
     expect([node.votes, metric("conflicts_total")]).toEqual([[voteOn(other)], 0]);
   });
 
-  test("under a shifted ordinal is corrected once no older observer votes on it", async () => {
+  test("under a shifted ordinal is corrected once the votes for the wrong hash have aborted", async () => {
     const { work, node, check } = await upgrade([first, second], [{ log: second }]);
     node.views.set(shifted.txId, voteOf("older", shifted.value));
     await work();
     await work(600_000);
-    expect(check("conflicts")).toContain("must upgrade their observers");
+    expect(check("conflicts")).toContain("has votes for a hash that the receipt lacks");
     node.views.set(shifted.txId, ABORTED);
     await work(60_000);
-    await work(2 * DEADLINE_MS - 1);
-    expect(node.votes).toEqual([]);
     await work(60_000);
     expect(node.votes).toHaveLength(2);
     expect(node.votes).toEqual(

@@ -34,7 +34,15 @@ export const MISTAKES = {
   },
   "peers-not-polled": {
     law: LAWS.dissent,
-    plant: ({ log }) => (log.store.roster.runsFirstRelease = () => true),
+    plant: ({ onWire }) =>
+      onWire.push((mempool) => {
+        const dueAfter = mempool.dueAfter.bind(mempool);
+        mempool.dueAfter = (nowMs) => {
+          const ended = mempool.timers.endedAt(nowMs);
+          for (const clock of ["settle", "deadline"]) mempool.clear(clock, ended[clock]);
+          return dueAfter(nowMs);
+        };
+      }),
   },
   "confirmations-not-reported": {
     law: LAWS.ends,

@@ -56,7 +56,7 @@ export const watchReport = z.object({
       whole: plainText(1_500)
         .optional()
         .describe(
-          "The call at greater length, with its amount in whole tokens. Absent if `call` says the same, and from release 0.4.0.",
+          "The call at greater length, with its amount in whole tokens. Absent if `call` says the same.",
         ),
     }),
   ).describe("The owner's open announcements. `readyAt` is in seconds since the Unix epoch."),
@@ -67,7 +67,7 @@ export const watchReport = z.object({
       canApprove: flag.describe("This watch would approve a genuine hold."),
     })
     .optional()
-    .describe("Absent for a basic guard, and from a watch of release 0.4.0."),
+    .describe("Absent for a basic guard."),
 });
 
 const amount = z.object({

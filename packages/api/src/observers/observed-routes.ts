@@ -27,14 +27,10 @@ const block = whole.min(-1).describe("The last block that the observer has read.
 
 const installationCheck = text.regex(/^installation\.[a-z]{1,20}$/);
 
-/**
- * Optional details of a route that are not part of its identity. Release 0.3.0 reports none of
- * them.
- */
+/** Optional details of a route that are not part of its identity. */
 const routeOptions = z.object({
   endBlock: whole.min(0).optional().describe("The route's end, if it has one."),
-  // Limited to 100 characters, so that a report of 32 routes fits in the 16 KiB that a node of
-  // release 0.3.0 accepts.
+  // Limited to 100 characters, so that a report of 32 routes fits in 16 KiB.
   where: plainText(100)
     .optional()
     .describe("The beginning of `source.where`, then `#` and a hash. Only the hash is compared."),

@@ -25,7 +25,7 @@ function checkDialable(metrics: string, addresses: readonly string[]): DoctorChe
       `other trustees can't dial this node at ${addresses.join(" ")}, so it only dials out`,
       `open or forward that port, and set network.announce to the address from outside: ${MANUAL}`,
     );
-  return ok("unknown until another trustee has tried; both nodes need release 0.2.0 or later");
+  return ok("unknown until another trustee has tried");
 }
 
 function checkRelayed(metrics: string): DoctorCheck[] {

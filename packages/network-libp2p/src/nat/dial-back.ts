@@ -74,7 +74,7 @@ export class DialBack {
     let failures = 0;
     for (const connection of samplePeers(this.#node.getConnections(), peersAskedMax)) {
       if (this.isDialable === true) break;
-      // The request fails for a peer on release 0.1.0, which lacks this protocol.
+      // A failed request says nothing about this node's port.
       const answer = await this.#ask(connection).catch(() => ANSWER.notTried);
       if (answer === ANSWER.failed) failures++;
     }

@@ -67,7 +67,7 @@ function requiredOf(watches: readonly Watch[], own: OwnKnowledge): number | null
 function obstacleOf({ state, detail, report }: Watch, able: readonly Watch[]): string | null {
   if (report === null || state === "stale") return state;
   const lapse = report.lapses.some((reason) => reason !== "unarmed") ? detail : null;
-  if (report.approvals === undefined) return lapse ?? "a watch of release 0.4.0 must be upgraded";
+  if (report.approvals === undefined) return lapse ?? "it reports no approvals";
   if (!report.approvals.canApprove) return lapse ?? "see the check `watch approvals`";
   const twin = able.find((other) => other.report?.guardian === report.guardian);
   return twin === undefined ? null : `the same guardian as ${twin.nodeId}`;

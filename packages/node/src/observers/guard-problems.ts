@@ -119,7 +119,7 @@ function formerGuardiansOf(guard: ObservedGuard): Problem[] {
 
 /**
  * Reports a guard without a healthy watch. It is only a warning if some trustee sends no report,
- * because a watch of release 0.3.0 protects the guard without reporting.
+ * because a watch protects the guard also while its node is down.
  */
 function lackOfWatches(guard: ObservedGuard, self: string): Problem[] {
   const { watches } = guard;

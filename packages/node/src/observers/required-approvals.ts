@@ -16,7 +16,7 @@ interface Entry {
 
 /**
  * Reads how many approvals each guard requires, from a majority of the node's endpoints. The node
- * needs this if all watches are of release 0.4.0, which neither reports that number nor approves.
+ * needs this without a watch of its own, because another trustee's report may be false.
  */
 export class RequiredApprovals {
   readonly #chain: ConsumerChain;

@@ -3,7 +3,7 @@ import { type ObservedRoute, SETTING_OF_TERM, TERMS } from "./route-board.ts";
 
 const COMPARE = "Compare the trustees' observer.json. All must name the same routes.";
 const AGREE =
-  "Set the same value in each observer.json. An observer of 0.3.0 must be upgraded first.";
+  "Set the same value in each observer.json.";
 const RESTART = "Ask the operators whose observers have stopped reporting to start them.";
 const ASK = "Ask its operator to run: quorate doctor --config observer.json";
 
@@ -68,10 +68,7 @@ function adapterFaultsOf({ consumer, trustees }: ObservedRoute): Problem[] {
   });
 }
 
-/**
- * Reports trustees that disagree on a route's end block or filter. An observer of release 0.3.0
- * reports neither.
- */
+/** Reports trustees that disagree on a route's end block or filter. */
 function disagreementsOn(route: ObservedRoute): Problem[] {
   const reporting = route.trustees.filter(({ state }) => state !== "silent");
   return (["endBlock", "where"] as const).flatMap((setting) => {
@@ -91,7 +88,7 @@ function disagreementsOn(route: ObservedRoute): Problem[] {
 /**
  * Reports the worst route that fewer than t trustees serve. It is critical only if too many
  * trustees report other routes instead. A trustee that sends no reports, or has fallen silent, may
- * still be voting with release 0.2.0.
+ * still be voting, because reports can be lost.
  */
 function shortageOf(routes: readonly ObservedRoute[], total: number, threshold: number): Problem[] {
   const reporting = new Set(routes.flatMap(observersOf));

@@ -55,7 +55,7 @@ const approving = (guardian, changes) => ({
   guardian: hex(guardian, 20),
   approvals: { required: 3, guardians: 4, canApprove: true, ...changes },
 });
-/** In place of a trustee's watch: its observer has none, or is of 0.3.0. */
+/** In place of a trustee's watch: its observer has none, or does not say. */
 const [OFF, OLD] = ["off", "old"];
 
 /** The first trustee's desk. */
@@ -130,7 +130,7 @@ test.each([
   expect([states(), alerts()]).toEqual(row.slice(1));
 });
 
-test("among observers of 0.3.0 no guard is known", async () => {
+test("among observers that mention no watch, no guard is known", async () => {
   const { desk, pass, told } = setUp();
   await pass(20, [OLD, OLD, OLD, OLD]);
   expect([desk.guards(), told]).toEqual([[], []]);
@@ -301,7 +301,7 @@ test.each([
 });
 
 test.each([
-  [CALM, "release 0.4.0"],
+  [CALM, "reports no approvals"],
   [null, "no report"],
   [approving(3, { canApprove: false, required: 1 }), "watch approvals"],
   [approving(2), "the same guardian"],
@@ -314,7 +314,7 @@ test.each([
   expect(problems()).toEqual([]);
 });
 
-test("if all watches are of 0.4.0, the node reads that the guard requires approvals", async () => {
+test("if no watch reports approvals, the node reads that the guard requires approvals", async () => {
   const { url } = await loopbackServer((request, response) => {
     void text(request).then((body) => {
       const { id, method } = JSON.parse(body);

@@ -146,7 +146,7 @@ export class WatchBoard {
       // down.
       const down = observers.find(({ hasWatch, state }) => hasWatch === true && state === "silent");
       if (down !== undefined) return { ...STALE, heardAt: down.since, report: null };
-      return { state: "no report", detail: "it is down, or runs release 0.3.0", ...unheard };
+      return { state: "no report", detail: "it may be down", ...unheard };
     }
     const { report } = entry;
     const heardAt = isoTime(Math.round(this.#clock.nowMs() - this.#ageMs(entry)));

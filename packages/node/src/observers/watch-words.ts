@@ -63,7 +63,7 @@ function pauseOf(watch: Watch, all: readonly Watch[]): Said[] {
 
 /**
  * The fullest known text of an announced call. This trustee's own watch is preferred, because a
- * report of release 0.4.0 has only the truncated text. If several announcements match that text,
+ * report may have only a truncated text. If several announcements match that text,
  * all are listed.
  */
 export function wholeCallOf({ call, readyAt, whole }: Announced, funds: Guard["funds"]): string {

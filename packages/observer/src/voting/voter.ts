@@ -8,7 +8,7 @@ import type { ObserverCounters } from "../metrics.ts";
 import { NO_ATTEMPT, type ObserverState } from "../state.ts";
 import { type Agenda, type Entry, idOf } from "./agenda.ts";
 import { readStanding, readStatus, type IdStanding } from "./standing.ts";
-import { SupersededVotes } from "./superseded-votes.ts";
+import { holdBySupersededVotes } from "./superseded-votes.ts";
 import { findMisplaced, findSurplus } from "./surplus-ordinals.ts";
 
 export interface VoterDependencies {
@@ -38,7 +38,6 @@ export interface VoterDependencies {
  */
 export class Voter {
   readonly #deps: VoterDependencies;
-  readonly #superseded: SupersededVotes;
   /**
    * Transactions on which this process has stopped voting, because the contract has a different
    * hash for one of their logs.
@@ -48,7 +47,6 @@ export class Voter {
 
   constructor(dependencies: VoterDependencies) {
     this.#deps = dependencies;
-    this.#superseded = new SupersededVotes(dependencies);
   }
 
   /** The cluster's vote deadline, in ms. Null until the node has answered. */
@@ -195,7 +193,7 @@ export class Voter {
       const blocking = unclear.find(({ phase, problem }) => phase !== "unread" || problem !== null);
       let hold = blocking ? `${idOf(blocking)} may be recorded with another hash` : null;
       if (unclear.length === 0)
-        hold = await this.#superseded.holdOn(transactionHash, status, signal);
+        hold = await holdBySupersededVotes(this.#deps, status.nodeId, transactionHash, signal);
       for (const entry of own) {
         entry.hold = hold;
         if (hold === null && unclear.length === 0) free.add(entry);

@@ -93,7 +93,7 @@ export class StatusBoard {
 
   #nodeStatus(peer: PeerId, replica: Replica, segment: number): NodeStatus {
     const report = this.#reports.get(peer);
-    // A peer sends no new report when only its height changes, and release 0.1.0 sends none at all.
+    // A peer sends no new report when only its height changes.
     const heartbeat = replica.peers.get(peer);
     const height = Math.max(report?.height ?? 0, (heartbeat?.height ?? 0) - 1);
     return {

@@ -81,10 +81,7 @@ export class ClockPoll {
   readonly #cleared: PolledMarks = { settle: 0, deadline: 0 };
   readonly #news = new News();
   readonly #polling = new Map<PeerId, Polling>();
-  /**
-   * The last incomplete reply to each peer, for rate limiting. Release 0.2.0 would request it again
-   * every 100 ms.
-   */
+  /** The last incomplete reply to each peer, so that a faulty peer cannot request it without pause. */
   readonly #shortAnswers = new Map<PeerId, { readonly height: number; readonly atMs: number }>();
 
   constructor(dependencies: ClockPollDependencies) {
@@ -216,13 +213,9 @@ export class ClockPoll {
     mempool.clear(clock, height);
   }
 
-  /**
-   * The height up to which a peer has replied. A peer on release 0.1.0 counts as having replied,
-   * because it never does, and waiting would stall all timers during an upgrade.
-   */
+  /** The height up to which a peer has replied. */
   #answerOf(peer: PeerId, clock: Polled): number {
-    const { self, store } = this.#deps;
-    if (peer === self || store.roster.runsFirstRelease(peer)) return Infinity;
+    if (peer === this.#deps.self) return Infinity;
     return this.#answered.get(peer)?.[clock] ?? 0;
   }
 

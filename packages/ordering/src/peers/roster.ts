@@ -86,12 +86,6 @@ export class Roster {
     else this.#unable.add(peer);
   }
 
-  /** Whether the peer runs release 0.1.0, which announces no format versions. */
-  runsFirstRelease(peer: PeerId): boolean {
-    const presence = this.#online.get(peer)?.presence;
-    return presence !== undefined && presence.formats === undefined;
-  }
-
   /** Sends a `hello` with this node's presence and its charter proposals. */
   greet(to: PeerId | null): void {
     const { presence } = this.#online.get(this.#deps.self) ?? {};

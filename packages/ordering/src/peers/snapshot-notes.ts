@@ -4,7 +4,6 @@ import {
   listOf,
   nullable,
   ok,
-  optional,
   parsedBy,
   parsePeerId,
   type Reader,
@@ -31,11 +30,8 @@ export const SNAPSHOT_NOTES = {
   snapshots: fieldsOf({
     /** The sender's two most recent snapshots. A full offer adds its newest certified one. */
     snapshots: listOf(snapshot, 3),
-    /**
-     * Whether the sender needs full offers, with every known signature. Releases up to 0.5.0 omit
-     * the field, and always get them.
-     */
-    wantsFull: optional(trueOrFalse),
+    /** Whether the sender needs full offers, with every known signature. */
+    wantsFull: trueOrFalse,
   }),
   getChunk: fieldsOf({ name }),
   /** The reply to `getChunk`: the chunk's compressed bytes, or null if the sender lacks them. */

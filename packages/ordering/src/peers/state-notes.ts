@@ -20,9 +20,8 @@ export interface StateNotesDependencies {
 }
 
 /**
- * For each kind of state message, how often it is repeated to a peer that is offline or sends no
- * acknowledgements, in ms. Releases up to 0.4.0 need a `hello` and a `status` every few seconds:
- * only a `hello` marks a peer as online there, and they read its height from its `status`.
+ * For each kind of state message, how often it is repeated to a peer that is offline or has sent no
+ * heartbeat yet, in ms. With 0 it is repeated whenever `send` is called.
  */
 const WITHOUT_ACKS_MS = { hello: 0, status: 0, snapshots: 30_000 } as const;
 type StateKind = keyof typeof WITHOUT_ACKS_MS;
@@ -56,8 +55,7 @@ interface Exchanged {
   /** The hash of the newest state message of each kind that was received from the peer. */
   readonly received: Map<StateKind, string>;
   /**
-   * The message hashes that the peer acknowledged in its last heartbeat. Null if the heartbeat had
-   * no such list.
+   * The message hashes that the peer acknowledged in its last heartbeat. Null before its first one.
    */
   acks: readonly string[] | null;
 }
@@ -76,7 +74,7 @@ export function isStateNote(note: object): note is StateNote {
  *
  * Each state note carries a tag, which is a hash of its content. Each heartbeat acknowledges the
  * tags that its sender holds from its receiver. A note is sent when it changes, and again until it
- * is acknowledged. Earlier releases ignore both fields.
+ * is acknowledged.
  */
 export class StateNotes {
   readonly #deps: StateNotesDependencies;
@@ -132,7 +130,7 @@ export class StateNotes {
    */
   onHeartbeat(from: PeerId, json: unknown): void {
     const read = readAcks(json, "");
-    this.#exchangedWith(from).acks = read.ok ? read.value.acks : null;
+    this.#exchangedWith(from).acks = read.ok ? read.value.acks : [];
   }
 
   /**
@@ -151,8 +149,7 @@ export class StateNotes {
   }
 
   /**
-   * Forgets what was exchanged with a reconnected peer, because it may have restarted, possibly
-   * with another release.
+   * Forgets what was exchanged with a reconnected peer, because it may have restarted.
    */
   onConnect(peer: PeerId): void {
     this.#peers.delete(peer);

@@ -9,7 +9,7 @@ const snapshotOf = (root: string) => ({
 const HOLDINGS = { recent: [snapshotOf("new")], certified: snapshotOf("old"), wantsFull: false };
 
 test("only a peer that keeps up, and has said so on this connection, gets a brief offer", () => {
-  const linked = ["level", "lagging", "asking", "reconnected", "earlier release", "silent"];
+  const linked = ["level", "lagging", "asking", "reconnected", "silent"];
   const signatures = {};
   const offers = new OwnOffers({
     self: "self",
@@ -21,8 +21,7 @@ test("only a peer that keeps up, and has said so on this connection, gets a brie
   });
   for (const peer of linked.slice(0, -1)) offers.onOffer(peer, { snapshots: [], wantsFull: false });
   offers.onOffer("asking", { snapshots: [], wantsFull: true });
-  offers.onOffer("earlier release", { snapshots: [] });
   offers.onConnect("reconnected");
   offers.sendChanged(HOLDINGS, ["lagging"]);
-  expect(linked.map((peer) => signatures[peer])).toEqual([1, 4, 4, 4, 4, 4]);
+  expect(linked.map((peer) => signatures[peer])).toEqual([1, 4, 4, 4, 4]);
 });

@@ -41,7 +41,7 @@ export class OwnOffers {
     this.#deps = dependencies;
   }
 
-  onOffer(from: PeerId, { wantsFull = true }: Offer): void {
+  onOffer(from: PeerId, { wantsFull }: Offer): void {
     if (wantsFull) this.#satisfied.delete(from);
     else this.#satisfied.add(from);
   }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { deserialize, serialize } from "node:v8";
+import { serialize } from "node:v8";
 import { emptyJournal } from "@quorate/consensus";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
@@ -48,25 +48,25 @@ function open() {
   };
 }
 
-test.each(JOURNALS)("a journal survives a rollback, and the way back: %#", async (journal) => {
+test.each(JOURNALS)("a journal is read in the layout of each release: %#", async (journal) => {
   const { blocks, row, putRow } = open();
   await blocks.persist(journal);
   expect(blocks.loadJournal()).toEqual(journal);
-  // Releases 0.1.0 and 0.2.0 read and write the row so.
-  expect(deserialize(row())).toEqual(journal);
+  // Releases 0.3.0 to 0.6.0 wrote V8's copy before the JSON, and earlier ones only that copy.
+  putRow(Buffer.concat([serialize(emptyJournal(1)), row()]));
+  expect(blocks.loadJournal()).toEqual(journal);
   await blocks.persist(emptyJournal(1));
   putRow(serialize(journal));
   expect(blocks.loadJournal()).toEqual(journal);
 });
 
-test("the journal's JSON is frozen, has a block once, and is read without V8's copy", async () => {
-  const { blocks, row, putRow } = open();
+test("the journal's JSON is frozen, and has a block once", async () => {
+  const { blocks, row } = open();
   await blocks.persist(locked({ ...block }));
   const said = `{"type":"PREPARE","height":7,"round":2,"hash":"h","prepared":0,"from":"peer","signature":"s"}`;
   const proposed = String.raw`{"height":7,"parent":"p","proposer":"peer","rejoins":["n"],"payload":"{\"é\":1}"}`;
   const json = `{"format":1,"journal":{"height":7,"statements":[${said}],"proposal":{"kind":"proposal","statement":${said},"block":${proposed},"changes":[${said}],"prepares":[]},"lock":{"block":null,"statements":[${said}]}}}`;
-  expect(row().includes(json)).toBe(true);
-  putRow(row().fill(0, 0, row().indexOf(json)));
+  expect(row().indexOf(json)).toBe(0);
   expect(blocks.loadJournal()).toEqual(locked(block));
 });
 

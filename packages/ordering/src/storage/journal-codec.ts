@@ -6,14 +6,14 @@ import {
   type Statement,
 } from "@quorate/consensus";
 import { NewerFormatError } from "@quorate/core";
-import { pack, unpack } from "./database.ts";
+import { unpack } from "./database.ts";
 
-// The consensus journal is one row with two copies of the same record:
+// The consensus journal is one row:
 //
-//     the record in V8's format | the record as JSON | the JSON's length, 4 bytes | MARK
+//     the record as JSON | the JSON's length, 4 bytes | MARK
 //
-// A node reads the JSON. Releases 0.1.0 and 0.2.0 read the V8 copy, and ignore what follows it. They
-// replace the whole row when they sign, so a rollback to them leaves no outdated JSON behind.
+// It is read from its end, because releases up to 0.6.0 put a copy in V8's format before the JSON.
+// A row of 0.1.0 or 0.2.0 has only that copy.
 
 const MARK = Buffer.from("quorate/journal");
 const LENGTH_BYTES = 4;
@@ -76,7 +76,7 @@ export function encodeJournal(journal: Journal | null): Uint8Array {
   const json = Buffer.from(JSON.stringify(document));
   const length = Buffer.alloc(LENGTH_BYTES);
   length.writeUInt32BE(json.length);
-  return Buffer.concat([pack(stored), json, length, MARK]);
+  return Buffer.concat([json, length, MARK]);
 }
 
 /**
@@ -108,10 +108,7 @@ function storedJournal({ height, statements, proposal, lock }: Journal): StoredJ
     lock: lock && { block: lockedBlock(lock), statements: lock.statements.map(storedStatement) },
   };
 
-  /**
-   * Reuses the proposal's block object if it is the locked block, because V8 serializes a repeated
-   * object only once.
-   */
+  /** Reuses the proposal's block object if it is the locked block, so that it is stored once. */
   function lockedBlock({ block }: Certified): StoredBlock {
     const isProposed = proposal !== null && hashOf(proposal.block) === hashOf(block);
     return isProposed && proposed !== null ? proposed.block : storedBlock(block);

@@ -1,5 +1,5 @@
 // Chooses and checks k, the number of approvals that a bridge's guard requires. The bridge file
-// stores k among the constructor's arguments, so that release 0.4.0 can read and compare it too.
+// stores k among the constructor's arguments, where every bridge file has it.
 
 import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal/bridge";
 import type { Bridge } from "@quorate/settings/internal";

@@ -33,7 +33,7 @@ export function renderBridge(row: BridgeRow, nowMs: number, style: Style): strin
     isPaused === false && style.good("open"),
     watches && `watches ${watches}`,
   ];
-  const untracked = "not tracked, because no observer of 0.5.0 or later reports them to this node";
+  const untracked = "not tracked, because no observer reports them to this node";
   const deposits = tracked === undefined ? style.dim(untracked) : describeUnpaid(tracked, nowMs);
   const doubt = tracked === undefined ? null : describeDoubt(tracked, nowMs);
   const isDelayed = tracked?.isLate || tracked?.isReverting || tracked?.isOverdue;
@@ -52,9 +52,7 @@ export function renderBridge(row: BridgeRow, nowMs: number, style: Style): strin
  * A route, and each trustee's cursor on it. If any trustee has set an end block or a filter, every
  * trustee's line shows that setting, so that differences stand out.
  */
-export function renderRoute(route: Route, { trustees, guards }: NodeStatus, style: Style): string {
-  // A node of release 0.3.0, recognised by its lack of `guards`, does not pass on end blocks.
-  const knowsEnds = guards !== undefined;
+export function renderRoute(route: Route, { trustees }: NodeStatus, style: Style): string {
   const hasEnd = route.trustees.some(({ endBlock }) => endBlock !== undefined);
   const hasFilter = route.trustees.some(({ where }) => where !== undefined);
   const cursors = trustees.map(({ nodeId }): Line => {
@@ -72,7 +70,7 @@ export function renderRoute(route: Route, { trustees, guards }: NodeStatus, styl
     ["route from", `${route.source} on chain ${route.sourceChainId}, finality ${route.finality}`],
     ["event", route.topic],
     ["to", `${route.consumer} on chain ${route.destinationChainId}`],
-    ["end", knowsEnds && !hasEnd ? "none" : null],
+    ["end", hasEnd ? null : "none"],
     ...cursors,
   ]);
 }

@@ -41,10 +41,6 @@ test("the rules' version is raised only when every unbanned trustee announces it
   );
 });
 
-test("the dry run warns of the auditors of 0.1.0, which no process list shows", async () => {
-  expect(await dryRun(clusterOf("new new new new"))).toMatch(/`quorate audit` of release 0\.1\.0/);
-});
-
 test("--without leaves a trustee out, unless the log would stop", async () => {
   expect(await dryRun(clusterOf("new new new away"), ["node-004"])).toContain(
     "node-004 must stay stopped",

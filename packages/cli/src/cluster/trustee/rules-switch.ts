@@ -47,7 +47,4 @@ export async function checkRulesSwitch(
       `${refusal}: the log needs ${needed} trustees, and would stop without ${names.join(", ")}`,
     );
   for (const name of names) out.warn(`${name} must stay stopped until it has this release`);
-  out.warn(
-    "tell your auditors to upgrade first: after this charter, `quorate audit` of release 0.1.0 prints FAIL for an honest ledger, and its other commands call charters.json damaged",
-  );
 }

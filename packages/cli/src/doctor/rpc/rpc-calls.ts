@@ -27,7 +27,7 @@ export async function askRpcCalls(api: ApiAddress, nowMs: number): Promise<Docto
 
 /**
  * Extrapolates the RPC call counters to a month.
- * @param metrics a process's `/metrics` text. Releases before 0.5.0 have no counters
+ * @param metrics a process's `/metrics` text
  */
 export function estimateRpcCalls(metrics: string, nowMs: number): DoctorCheck[] {
   const callsByEndpoint = new Map<string, number>();

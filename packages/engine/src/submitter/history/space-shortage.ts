@@ -52,7 +52,7 @@ export class SpaceShortage {
     const { leftBytes, obstacle } = this.#insufficient;
     const mebibytes = (leftBytes / 2 ** 20).toFixed(1);
     const cause = obstacle ?? "it holds nothing more that may be removed yet";
-    // The text repeats the remedy, because a node of release 0.5.0 does not know the diagnosis.
+    // The text repeats the remedy, because `/ready` shows it without the diagnosis.
     const text = `freeing space does not suffice, so raise the quota: etcd keeps filling up, and still holds ${mebibytes} MiB, because ${cause}`;
     return [{ ...checkOf("etcd quota", text, "", "etcd-quota"), advisory: true }];
   }
