@@ -24,6 +24,9 @@ export interface ApiToken {
 
 const TOKEN_BYTES = 32;
 
+/** What precedes a trustee's name in the name of its node's token for the submitter. */
+export const TRUSTEE_TOKEN_PREFIX = "node.";
+
 /**
  * Creates a token, to be shown once, and the hashed entry that the server stores.
  * @param name identifies the holder: 1 to 80 of `A-Z a-z 0-9 . _ -`

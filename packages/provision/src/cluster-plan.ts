@@ -21,7 +21,7 @@ import {
   unwrap,
   type ValueBits,
 } from "@quorate/core";
-import { createApiToken } from "@quorate/http/api-tokens";
+import { createApiToken, TRUSTEE_TOKEN_PREFIX } from "@quorate/http/api-tokens";
 import type { AddressPlan, NodeAddresses } from "./addresses.ts";
 import { type Member, makeEvmKey, makeMember } from "./member.ts";
 import { configFile, jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";
@@ -140,7 +140,7 @@ export function planCluster(
   const submitter = makeEvmKey();
   const readers = trustees.map(({ nodeId }) => ({
     nodeId,
-    ...createApiToken(`node.${nodeId}`, "read"),
+    ...createApiToken(TRUSTEE_TOKEN_PREFIX + nodeId, "read"),
   }));
   const guests = readers.map(({ entry }) => entry);
   const log = { level: logLevel };

@@ -1,4 +1,5 @@
 import { type TokenFileDependencies, type TokenSource, tokensOf } from "@quorate/http";
+import { TRUSTEE_TOKEN_PREFIX } from "@quorate/http/api-tokens";
 import type { HttpServerOptions } from "@quorate/http/internal";
 import type { SubmitterSettings } from "@quorate/settings";
 import { rotatingSecurityOf } from "@quorate/settings/internal";
@@ -15,9 +16,6 @@ export interface TrusteeNames {
 
 /** Returns null until the charters have been read. */
 type ReadNames = () => TrusteeNames | null;
-
-/** What precedes a trustee's name in the name of its token. */
-const TRUSTEE_TOKEN = "node.";
 
 /**
  * Reads the token file, and the certificate if there is one.
@@ -48,15 +46,15 @@ export function withoutFormerTrustees(
   return {
     tokens: () => {
       const listed = tokens();
-      const former = new Set(readNames()?.former?.map((nodeId) => TRUSTEE_TOKEN + nodeId));
+      const former = new Set(readNames()?.former?.map((nodeId) => TRUSTEE_TOKEN_PREFIX + nodeId));
       if (listed instanceof Error || former.size === 0) return listed;
       return listed.filter(({ name }) => !former.has(name));
     },
     callerWaits: (caller) => {
-      if (!caller.startsWith(TRUSTEE_TOKEN)) return null;
+      if (!caller.startsWith(TRUSTEE_TOKEN_PREFIX)) return null;
       const names = readNames();
       if (names === null) return "it has not read the charters yet";
-      const isCurrent = names.current.includes(caller.slice(TRUSTEE_TOKEN.length));
+      const isCurrent = names.current.includes(caller.slice(TRUSTEE_TOKEN_PREFIX.length));
       return isCurrent || names.former !== null ? null : "it has not read the contract yet";
     },
   };

@@ -19,6 +19,7 @@ import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.ts";
 import { timeoutSeconds } from "../shell/duration-flags.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
+import { OWN_ENDPOINT } from "../shell/own-endpoint.ts";
 import { findConfigFile } from "../shell/find-tokens.ts";
 import { httpUrls, parsedBy, TX } from "../shell/options.ts";
 import { depositHint } from "./render/deposit-hint.ts";
@@ -42,10 +43,7 @@ const PLACE = {
     "EVM endpoints, separated by commas; of several, two must agree",
     httpUrls,
   ),
-  ownEndpoint: toggle(
-    "--own-endpoint",
-    "trust a sole provider, because it is a chain node that you run",
-  ),
+  ownEndpoint: OWN_ENDPOINT,
   contract: flag("--contract <address>", "the cluster's recorder", parsedBy(parseEvmAddress)),
   clusterId: flag("--cluster-id <id>", "the cluster's name", parsedBy(parseClusterId)),
   finality: flag(

@@ -5,6 +5,7 @@ import { assert, parseWideValue, unwrap } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import type { ReviewFile } from "@quorate/ports/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { hasTable } from "./array-query.ts";
 import { HOLE_TABLE, readHoles, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
 
@@ -131,8 +132,7 @@ export function createReviewFile(
     },
     holes: () => {
       // A guest does not migrate the file, whose owner may be an older release.
-      const hasTable = query("SELECT 1 FROM sqlite_schema WHERE name = 'hole'").length > 0;
-      return hasTable ? readHoles(query) : [];
+      return hasTable(opened(), "hole") ? readHoles(query) : [];
     },
     cursor: () => ({
       trail: query("SELECT * FROM trail ORDER BY number").map((row) => ({

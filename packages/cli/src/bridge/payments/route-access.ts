@@ -32,8 +32,9 @@ import {
   type ObserverSettings,
 } from "@quorate/settings";
 import { loadRoutes, relaySchema, type WatchSettings } from "@quorate/settings/internal";
-import { flag, toggle, type ValuesOf } from "../../shell/command.ts";
+import { flag, type ValuesOf } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { findConfigFile, isBridgeFile, peekConfig } from "../../shell/find-tokens.ts";
 import { httpUrls, parsedBy } from "../../shell/options.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
@@ -73,10 +74,7 @@ export const SOURCE = {
 
 /** For a command that only reports. One that prepares an owner's call has no such flag. */
 export const TRUST = {
-  ownEndpoint: toggle(
-    "--own-endpoint",
-    "trust a sole provider of either chain, because it is a chain node that you run",
-  ),
+  ownEndpoint: OWN_ENDPOINT,
 };
 
 type Given = ValuesOf<typeof GUARD> & Partial<ValuesOf<typeof SOURCE>>;

@@ -10,6 +10,7 @@ import { relaySchema } from "@quorate/settings/internal";
 import { command, flag, flagOr, group, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { warnIfBesideNode } from "../../shell/keys/directories.ts";
 import { SIGNER } from "../../shell/keys/remote-signer.ts";
 import { secretFilesOf } from "../../shell/keys/secret-files.ts";
@@ -27,7 +28,7 @@ import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compa
 import { observerConfig, readExistingConfig, relayConfig, watchIn } from "./configurations.ts";
 import { writeConfig } from "../../shell/config/write-config.ts";
 import { type Account, checkAccounts, guardiansOf, tellNext, unfunded } from "./funds.ts";
-import { OWN_ENDPOINT, OWN_SOURCE_ENDPOINT, quorumFor } from "./providers.ts";
+import { OWN_SOURCE_ENDPOINT, quorumFor } from "./providers.ts";
 import { checkRisks } from "./risks.ts";
 import { chooseObserverDirectory, giveVoteToken } from "./routes/observer-directory.ts";
 import { reportChanges } from "./routes/report-changes.ts";

@@ -11,11 +11,6 @@ export const OWN_SOURCE_ENDPOINT = toggle(
   "trust a sole provider in --source-rpc, because it is a chain node that you run",
 );
 
-export const OWN_ENDPOINT = toggle(
-  "--own-endpoint",
-  "trust a sole provider in --rpc, because it is a chain node that you run",
-);
-
 const OPT_OUTS = { "--source-rpc": "--own-source-endpoint", "--rpc": "--own-endpoint" } as const;
 
 interface Choice {

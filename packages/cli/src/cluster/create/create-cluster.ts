@@ -33,8 +33,9 @@ import {
 import { DEVELOPMENT_CHAINS, finalityFrom } from "../../shell/chains.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
-import { endpointsFrom, OWN_ENDPOINT } from "./own-endpoints.ts";
+import { endpointsFrom } from "./own-endpoints.ts";
 import { givenHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";

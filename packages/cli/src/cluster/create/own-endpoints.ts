@@ -3,13 +3,7 @@
 import { hostOf } from "@quorate/core";
 import { lacksSecondProvider } from "@quorate/ports/internal";
 import type { Endpoints } from "@quorate/provision";
-import { toggle } from "../../shell/command.ts";
 import { usageError } from "../../shell/failure.ts";
-
-export const OWN_ENDPOINT = toggle(
-  "--own-endpoint",
-  "trust a sole provider in --rpc, because it is a chain node that you run (sets chain.quorum to 1)",
-);
 
 /**
  * The settings for `--rpc` and `--own-endpoint`.

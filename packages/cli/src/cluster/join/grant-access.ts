@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { PeerId, Trustee } from "@quorate/core";
-import { createApiToken, holderOf } from "@quorate/http/api-tokens";
+import { createApiToken, holderOf, TRUSTEE_TOKEN_PREFIX } from "@quorate/http/api-tokens";
 import type { ClusterConfig } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { replaceFile, securityOf } from "@quorate/settings";
@@ -155,7 +155,7 @@ async function giveEtcdUser(
 
 /** @returns false if the submitter accepts the token in the folder already */
 async function giveToken(tokensFile: string, folder: string, nodeId: string): Promise<boolean> {
-  const name = `node.${nodeId}`;
+  const name = TRUSTEE_TOKEN_PREFIX + nodeId;
   const file = join(folder, SUBMITTER_TOKEN_FILE);
   let isNew = false;
   await changeTokens(tokensFile, async (tokens) => {

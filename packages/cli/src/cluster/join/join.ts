@@ -31,10 +31,11 @@ import { argument, command, flag, required, toggle, type ValuesOf } from "../../
 import { COMMAND } from "../../shell/command-name.ts";
 import { configFileOf } from "../../shell/config/process-config.ts";
 import { EXIT, usageError } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { nameFrom } from "../../shell/keys/directories.ts";
 import { SIGNER, signerSettings } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";
-import { OWN_ENDPOINT, refuseSoleProvider } from "../create/own-endpoints.ts";
+import { refuseSoleProvider } from "../create/own-endpoints.ts";
 import { copyHeaders, headersSetting, useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";

@@ -20,9 +20,10 @@ import {
 } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, exitCodeIf, usageError } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { httpUrls, ORDER, parsedBy, TX, wholeNumber } from "../../shell/options.ts";
 import { charterSummary } from "../../client/render/charter.ts";
-import { endpointsFrom, OWN_ENDPOINT } from "../create/own-endpoints.ts";
+import { endpointsFrom } from "../create/own-endpoints.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { exitCodeAfter, handlingSignals } from "../../shell/signals.ts";
 import type { Output } from "../../shell/terminal.ts";

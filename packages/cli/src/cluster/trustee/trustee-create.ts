@@ -19,6 +19,7 @@ import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { observerDirectoryOf } from "../../shell/keys/directories.ts";
 import {
   checkSignsTransactions,
@@ -31,7 +32,7 @@ import {
   signerUrlWord,
 } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
-import { endpointsFrom, OWN_ENDPOINT } from "../create/own-endpoints.ts";
+import { endpointsFrom } from "../create/own-endpoints.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
