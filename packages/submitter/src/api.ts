@@ -237,8 +237,8 @@ function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
     shown(await submissions.freeze(sender, `by ${operator}: ${reason}`, within())),
   );
   add(routes.unfreeze, async ({ body: { operator, reason } }) =>
-      shown(await submissions.unfreeze(sender, `${operator}: ${reason}`, within())),
-    );
+    shown(await submissions.unfreeze(sender, `${operator}: ${reason}`, within())),
+  );
   // Lowers the sender's next nonce, but only past nonces that the endpoints agree were never used.
   add(routes.lowerNonce, async ({ body: { operator, reason } }) => {
     const before = await submissions.senderState(sender, within());

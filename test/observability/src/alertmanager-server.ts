@@ -64,9 +64,7 @@ export async function startAlertmanager(directory: string) {
   const config = {
     ...rest,
     route: { ...route, ...HURRIED, routes: route.routes.map((one) => ({ ...one, ...HURRIED })) },
-    receivers: receivers.map(({ name }) =>
-      ({ name, webhook_configs: [{ url }] }),
-    ),
+    receivers: receivers.map(({ name }) => ({ name, webhook_configs: [{ url }] })),
   };
   await mkdir(directory, { recursive: true });
   await writeFile(join(directory, "alertmanager.yml"), stringify(config));

@@ -55,9 +55,7 @@ export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: Event
     // rest.
     const standing = node.standingOf(snapshot ?? { txId, status: view.status(txId), claim: null });
     const transaction =
-      snapshot === null
-        ? partOf(txId, standing)
-        : transactionJson(snapshot, standing);
+      snapshot === null ? partOf(txId, standing) : transactionJson(snapshot, standing);
     events.push({ type: "transaction", transaction, newVotes: votes.get(txId)?.length ?? 0 });
   }
   for (const change of set.changes) {

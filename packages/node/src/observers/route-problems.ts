@@ -2,8 +2,7 @@ import { type NodeStatus, type Problem, problemOf } from "@quorate/api";
 import { type ObservedRoute, SETTING_OF_TERM, TERMS } from "./route-board.ts";
 
 const COMPARE = "Compare the trustees' observer.json. All must name the same routes.";
-const AGREE =
-  "Set the same value in each observer.json.";
+const AGREE = "Set the same value in each observer.json.";
 const RESTART = "Ask the operators whose observers have stopped reporting to start them.";
 const ASK = "Ask its operator to run: quorate doctor --config observer.json";
 

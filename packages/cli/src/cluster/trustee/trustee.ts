@@ -91,8 +91,7 @@ const list = command({
   run: async ({ etcd, cluster, config, epochs }, out) => {
     if (etcd !== undefined && config !== undefined)
       throw usageError("--etcd reads no configuration: name the cluster with --cluster");
-    if (etcd !== undefined)
-      return await listFromEtcd(etcd, cluster ?? "quorate", { epochs }, out);
+    if (etcd !== undefined) return await listFromEtcd(etcd, cluster ?? "quorate", { epochs }, out);
     if (cluster !== undefined) throw usageError("--cluster needs --etcd");
     await withCluster(config, out, (access) => listTrustees({ epochs }, out, access));
   },
