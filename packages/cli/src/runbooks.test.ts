@@ -160,7 +160,7 @@ describe("messages, help and pages", () => {
   const named = [...files, ...pages].flatMap((name) => {
     const whole = readFileSync(join(ROOT, name), "utf8");
     // An upgrade step begins with the last release's names, which may be gone.
-    const text = name === "CHANGELOG.md" ? whole.replaceAll(/^- `[^:\n]+`: /gm, "- ") : whole;
+    const text = name === "CHANGELOG.md" ? whole.replaceAll(/^- `(?:[^:\n]|\n {2})+`: /gm, "- ") : whole;
     const lines = name.endsWith(".md") ? namedInPage(text) : namedIn(text);
     return lines.map((line) => ({ name, line }));
   });

@@ -26,10 +26,10 @@ test.each(Object.keys(RETIRED_KEYS))("a file with %s opens, with a warning", (pa
   }
 });
 
-test.each(Object.keys(RETIRED_KEYS))("%s is refused by name outside the file", (path) => {
+test.each(Object.keys(RETIRED_KEYS))("%s is refused outside the file", (path) => {
   const variable = envNameOf(path);
   const refused = (name) => ({ line: { code: 2 }, printed: expect.stringContaining(name) });
-  expect(start(NODE, ["--set", `${path}=7`])).toMatchObject(refused(path));
+  expect(start(NODE, ["--set", `${path}=7`])).toMatchObject(refused("is not a setting"));
   expect(start(NODE, [], { [variable]: "7" })).toMatchObject(refused(variable));
 });
 

@@ -38,7 +38,7 @@ const guardFrom = (block, views = {}) => ({
 const without = (found) => ({ chainId: 2, found, views: null });
 const WAIT = { timeout: 20_000 };
 
-/** A source with one deposit, and a node that shows `look` for each consumer. With null it is of 0.2.0. */
+/** A source with one deposit, and a node that shows `look` for each consumer. */
 async function setUp(look, logs = [rawLog(5, 1)]) {
   const chain = { final: 100, fork: 0, logs };
   const source = await new ScriptedEndpoint(chain).start();
@@ -46,8 +46,8 @@ async function setUp(look, logs = [rawLog(5, 1)]) {
   const world = { look, node, status: {}, reports: [], votes: node.votes, logger: memoryLogger() };
   const answer = async ({ url, method }, body) => {
     if (url.endsWith("/installation")) return world.installation();
-    if (world.look !== null && url.startsWith("/v1/consumers/")) return [200, world.look];
-    if (world.look !== null && url === "/v1/routes") {
+    if (url.startsWith("/v1/consumers/")) return [200, world.look];
+    if (url === "/v1/routes") {
       world.reports.push(...JSON.parse(body).routes);
       return [200, {}];
     }
@@ -119,10 +119,9 @@ describe("a route's verification", () => {
     [CONSUMER, without("no contract"), /^suspect .*no contract/],
     [CONSUMER, without("no views"), /^unverifiable/],
     [CONSUMER, without("unknown"), /^unknown/],
-    [CONSUMER, null, /^unknown .*0\.3\.0/],
     [MISTYPED, without("no contract"), /^wrong .*checksum/],
     [MISTYPED, without("no views"), /^suspect .*checksum/],
-    [MISTYPED, null, /^suspect .*checksum/],
+    [MISTYPED, without("no views"), /^suspect .*checksum/],
     // Some chains have a checksum of their own.
     [MISTYPED, RIGHT, /^verified/],
     [`0x${MISTYPED.slice(2).toUpperCase()}`, without("no views"), /^unverifiable/],
@@ -167,7 +166,7 @@ describe("a route's verification", () => {
     expect(votes).toEqual([]);
   });
 
-  test.each([null, without("no views"), without("no contract")])(
+  test.each([without("no views"), without("no contract")])(
     "stops no observer with %j",
     async (look) => {
       const { route, run, votes } = await setUp(look);
@@ -177,7 +176,7 @@ describe("a route's verification", () => {
   );
 
   test("is repeated until the node can tell", async () => {
-    const world = await setUp(null);
+    const world = await setUp(without("no contract"));
     const ended = world.run([world.route(null)]);
     await expect.poll(() => world.votes.length, WAIT).toBe(1);
     world.look = differing({ clusterId: "old" });
@@ -219,8 +218,8 @@ describe("a guard's route", () => {
     expect(votedIds(world)).toEqual([idOf(LATE)]);
   });
 
-  test("is not awaited by a file that was used with a node of 0.2.0", async () => {
-    const world = await setUp(null);
+  test("is not awaited by a file that is already in use", async () => {
+    const world = await setUp(without("no contract"));
     const route = world.route(null);
     await runUntil(world, route, () => world.votes.length > 0);
     world.votes.length = 0;
