@@ -121,7 +121,6 @@ describe("a route's verification", () => {
     [CONSUMER, without("unknown"), /^unknown/],
     [MISTYPED, without("no contract"), /^wrong .*checksum/],
     [MISTYPED, without("no views"), /^suspect .*checksum/],
-    [MISTYPED, without("no views"), /^suspect .*checksum/],
     // Some chains have a checksum of their own.
     [MISTYPED, RIGHT, /^verified/],
     [`0x${MISTYPED.slice(2).toUpperCase()}`, without("no views"), /^unverifiable/],

@@ -5,6 +5,7 @@ import { Option } from "commander";
 import { command, flag, option, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { EXIT, usageError } from "../../shell/failure.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
@@ -16,7 +17,7 @@ import {
   ROOT_PASSWORD_FILE,
   refuseOtherAuthorities,
 } from "../create/etcd-credentials.ts";
-import { endpointsFrom, OWN_ENDPOINT } from "../create/own-endpoints.ts";
+import { endpointsFrom } from "../create/own-endpoints.ts";
 import { refuseUnfitNames } from "../create/secure-etcd.ts";
 import { publishClusterFile } from "../join/publish.ts";
 import { ensureContract } from "./contract.ts";
