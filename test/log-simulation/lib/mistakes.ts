@@ -1,6 +1,7 @@
 import { LIMITS } from "@quorate/core";
 import { OVERLOAD_MISTAKES } from "../../lib/overload.ts";
 import { LAWS } from "./laws.ts";
+import { kindOf } from "./network.ts";
 
 /** Mistakes to plant in each process, with the law that must notice. The product has no switch for them. */
 export const MISTAKES = {
@@ -34,15 +35,23 @@ export const MISTAKES = {
   },
   "peers-not-polled": {
     law: LAWS.dissent,
-    plant: ({ onWire }) =>
+    plant: ({ link, onWire }) => {
+      const { send } = link;
+      link.send = (peer, data) => (kindOf(data) === "poll" ? undefined : send(peer, data));
       onWire.push((mempool) => {
         const dueAfter = mempool.dueAfter.bind(mempool);
+        const cleared = { settle: 0, deadline: 0 };
         mempool.dueAfter = (nowMs) => {
           const ended = mempool.timers.endedAt(nowMs);
-          for (const clock of ["settle", "deadline"]) mempool.clear(clock, ended[clock]);
+          for (const clock of ["settle", "deadline"])
+            if (ended[clock] > cleared[clock]) {
+              cleared[clock] = ended[clock];
+              mempool.clear(clock, ended[clock]);
+            }
           return dueAfter(nowMs);
         };
-      }),
+      });
+    },
   },
   "confirmations-not-reported": {
     law: LAWS.ends,

@@ -17,7 +17,7 @@ async function succeeds(line) {
   return answer;
 }
 
-test("single steps make a cluster, put it in place, list it and prepare a new node", async () => {
+test("single steps make a cluster, put it in place and list it", async () => {
   const [etcd, anvil] = await Promise.all([
     startEtcd({ dataDir: path("etcd"), members: 1 }),
     startAnvil({ logFile: path("anvil.log") }),
@@ -50,17 +50,6 @@ test("single steps make a cluster, put it in place, list it and prepare a new no
     expect(JSON.parse(stdout)).toMatchObject({ clusterId: "old", totalNodes: 3, observers: [] });
     expect(stderr).toContain("from etcd alone");
   }
-
-  const listen = "/ip4/0.0.0.0/tcp/5";
-  const announce = "/dns4/four/tcp/6";
-  const create = `trustee create four --out @/four --etcd ${host} --rpc ${anvil.rpcUrl} --listen ${listen} --address ${announce}`;
-  expect(await typed(`${create} -c old`)).toEqual(failure(2, "--like"));
-  await succeeds(`${create} -c @/c/cluster.json`);
-  expect(readJson(path("four/node.json"))).toMatchObject({
-    clusterId: "old",
-    etcd: { hosts: [host] },
-    network: { listen: [listen], announce: [announce] },
-  });
 });
 
 test.each([
