@@ -89,7 +89,7 @@ export function encodingOf([first, second]: Uint8Array): string {
 }
 
 /** Formats an offset as the line and column that an editor shows. */
-export function placeOf(text: string, offset: number): string {
+export function placeOf(text: string, offset: number, firstLine = 1): string {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
-  return `line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
+  return `line ${firstLine + lines.length - 1}, column ${(lines.at(-1) ?? "").length + 1}`;
 }

@@ -1,6 +1,6 @@
 import { createReadStream, fstatSync, statSync } from "node:fs";
 import { whyUnreadable } from "@quorate/core";
-import { encodingOf } from "../read-file.ts";
+import { encodingOf, placeOf } from "../read-file.ts";
 
 export type Bytes = AsyncIterable<Uint8Array>;
 
@@ -48,10 +48,7 @@ export async function* linesOf(bytes: Bytes, onOpenEnd: () => void): AsyncGenera
   let rest = "";
   let count = 0;
   for await (const text of textOf(bytes)) {
-    if (text.includes("\0"))
-      throw new InputError(
-        "it is not text in UTF-8 or UTF-16: unpack an archive, or save a workbook as CSV",
-      );
+    if (text.includes("\0")) throw zeroByteError(rest + text, count + 1);
     // Keep a trailing CR for the next chunk, which may begin with its LF.
     const lines = (rest + text).split(/\r\n|\n|\r(?!$)/);
     rest = lines.pop() ?? "";
@@ -64,6 +61,14 @@ export async function* linesOf(bytes: Bytes, onOpenEnd: () => void): AsyncGenera
   }
   if (rest.trim() !== "" && !rest.endsWith("\r")) onOpenEnd();
   if (rest !== "") yield rest.replace(/\r$/, "");
+}
+
+/** @param firstLine the number of the line with which `text` begins */
+function zeroByteError(text: string, firstLine: number): InputError {
+  const place = placeOf(text, text.indexOf("\0"), firstLine);
+  return new InputError(
+    `it is not text in UTF-8 or UTF-16: it has a zero byte at ${place}. Remove that byte, unpack an archive, or save a workbook as CSV`,
+  );
 }
 
 async function* textOf(bytes: Bytes): AsyncGenerator<string> {
