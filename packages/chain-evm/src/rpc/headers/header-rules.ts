@@ -19,6 +19,8 @@ export interface HeaderRule {
 
 const FORM = "must be a URL, a space and a header, such as https://rpc.example x-api-key: KEY";
 const LINE = /^(\S+)[ \t]+([\w!#$%&*+.^|~-]+)[ \t]*:[ \t]*(.*)$/;
+/** As in `/v1/*`, `/{network}`, `/<network>`, `/$NETWORK` and `/v1/...`. None is expanded. */
+const PLACEHOLDER = /[*{}<>]|[/=]\$|\/\.{3}/;
 /** Headers that determine where a request goes, or how it and its response are framed. */
 const RESERVED = /^(host|connection|expect|upgrade|accept-encoding|transfer-encoding|content-.*)$/;
 
@@ -62,6 +64,10 @@ function parseLine(line: string): Result<HeaderRule, string> {
     );
   if (/[^\w.:[\]~-]/.test(url.hostname))
     return err("has punctuation or a wildcard in its URL's host: write the endpoint's exact host");
+  if (PLACEHOLDER.test(address))
+    return err(
+      "has a wildcard or a placeholder in its URL: write the endpoint's own path, or only its start. A URL also matches every path below it",
+    );
   if (RESERVED.test(name)) return err("names a header that Quorate sets itself: remove the line");
   if (value === "") return err("has no value after the header's name");
   if (hasComment(value)) return err("ends with a comment: put the comment on its own line");

@@ -46,6 +46,10 @@ describe("the headers file", () => {
     [`https://a.example/v1; x-api-key: ${KEY}`, "line 1 has a comma, semicolon or colon after"],
     [`https://a.example/v1: x-api-key: ${KEY}`, "line 1 has a comma, semicolon or colon after"],
     [`https://*.example x-api-key: ${KEY}`, "line 1 has punctuation or a wildcard"],
+    ...["*", "v1/*", "v1?net=*", "{network}", "<network>", "$NETWORK", "v1/..."].map((path) => [
+      `https://a.example/${path} x-api-key: ${KEY}`,
+      "line 1 has a wildcard or a placeholder",
+    ]),
     [`https://a.example x-api-key: "${KEY}"`, "in quotes"],
     // Appended to a file without a line end, folded by YAML, and written by `echo` without -e.
     [`${LINE}https://b.example x-api-key: ${KEY}`, "line 1 has a second URL"],
@@ -162,5 +166,16 @@ describe("a key in a header", () => {
     const { url } = await serve({ "*": http(401) });
     await use(`${url} x-api-key: ${KEY}`);
     await failure(call(url), { message: "it refuses the key in the RPC headers file (HTTP 401)" });
+  });
+
+  test.each([
+    ["", 401, "a request without a key"],
+    ["", 403, "a request without a key"],
+    [`/v2/${KEY}`, 401, "the key in this URL"],
+  ])("that no line gives to the path %j is missed after a %i", async (path, status, what) => {
+    const { url } = await serve({ "*": http(status) });
+    await use(`${url}/mistyped x-api-key: ${KEY}`);
+    const message = `it refuses ${what} (HTTP ${status}), and no line of the RPC headers file matches its URL`;
+    await failure(call(`${url}${path}`), { message });
   });
 });
