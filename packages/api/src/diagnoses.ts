@@ -36,6 +36,8 @@ export const DIAGNOSED_REMEDIES = {
     "List the client URL of every member in etcd.hosts, and restart the process. Start or remove a member that was added but does not run.",
   "etcd-unreachable":
     "Start the etcd member, or check the network and etcd.hosts. If its data is lost, replace it: docs/operate/etcd.md#replace-a-member",
+  "postgres-ca-file":
+    "PostgreSQL runs, but its certificate is for another name. Set postgres.caFile to its private authority's certificate: NODE_EXTRA_CA_CERTS is not enough for sslmode=verify-ca. Or use the certificate's name in postgres.url.",
   "postgres-certificate":
     "PostgreSQL runs, but TLS fails. Renew or correct the certificate that the cause names. The submitter reads changed files without a restart.",
   "postgres-connections":

@@ -19,6 +19,7 @@ export const DIAGNOSES = [
   "etcd-stray",
   "etcd-unlisted",
   "etcd-unreachable",
+  "postgres-ca-file",
   "postgres-certificate",
   "postgres-connections",
   "postgres-damaged",

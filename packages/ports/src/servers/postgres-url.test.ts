@@ -60,6 +60,9 @@ test.each([
     "postgres://?sslmode=require&channel_binding=require&options=endpoint%3Dep-1&application_name=q&pgbouncer=true",
     { tls: "encrypted", options: "endpoint=ep-1", applicationName: "q" },
   ],
+  ["postgres://?password=a+b%2Bc%20d&user=me+1", { password: "a+b+c d", user: "me+1" }],
+  ["postgres://u:a+b@/x", { user: "u", password: "a+b", database: "x" }],
+  ["postgres://?options=-c+a%3Db", { options: "-c a=b" }],
   ["postgres://u@/x", { user: "u", database: "x" }],
   ["postgres://?sslmode=disable", { tls: "off" }],
   ["postgres://?sslmode=verify-ca&sslnegotiation=direct", { tls: "ca", directTls: true }],
@@ -77,6 +80,27 @@ test.each([
 });
 
 test.each([
+  ["db/x?port=5433", "db:5433"],
+  ["db:1/x?port=5433", "db:5433"],
+  ["db:5433/x?host=other", "other:5433"],
+  ["db:1/x?host=other&port=5433", "other:5433"],
+  ["u@:5433/x?host=/run/postgresql", "/run/postgresql:5433"],
+  ["/x?port=5433", ":5433"],
+  ["a,b/x?port=1", "a:1 b:1"],
+  ["a,b/x?port=1,", "a:1 b:null"],
+  ["db:1/x?host=a,b", "a:1 b:1"],
+  ["c:1,d:2/x?host=a,b", "a:1 b:2"],
+  ["/x?hostaddr=127.0.0.1,127.0.0.2&port=1,2", ":1 :2"],
+])("each parameter of %s overrides only its own part", (rest, hosts) => {
+  const { value } = parsePostgresUrl(`postgres://${rest}`);
+  expect(value.hosts.map(({ host, port }) => `${host}:${port}`).join(" ")).toBe(hosts);
+});
+
+test.each([
+  ["postgres://db?port=s3cret", /^holds a port that is not a number/],
+  ["postgres://db:65536", /^holds a port that is not a number/],
+  ["postgres://a,b,c?port=1,2", /^has unequal numbers of hosts and ports/],
+  ["postgres://a:1,b:2?host=c", /^has unequal numbers of hosts and ports/],
   ["s3cret", /^must be a URL such as/],
   ["mysql://u:s3cret@db", /^must be a URL such as/],
   ["postgres://u:s3cret@db:port/x", /^must be a URL such as .* percent-encoded, such as %40 for @/],

@@ -9,7 +9,10 @@ export type PostgresTls = "off" | "encrypted" | "ca" | "full";
 
 /** A parsed connection URL. Parts that the URL omits are null. */
 export interface PostgresAddress {
-  /** The hosts in the order in which they are tried. If empty, the client's default is used. */
+  /**
+   * The hosts in the order in which they are tried. If the list or a host's name is empty, the
+   * client's default is used.
+   */
   readonly hosts: readonly { readonly host: string; readonly port: number | null }[];
   readonly database: string | null;
   readonly user: string | null;
@@ -22,7 +25,7 @@ export interface PostgresAddress {
   readonly applicationName: string | null;
 }
 
-const HOST = String.raw`(?:[\w.%-]+|\[[\da-f:.%]+\])(?::\d{1,5})?`;
+const HOST = String.raw`(?:(?:[\w.%-]+|\[[\da-f:.%]+\])(?::\d{1,5})?|:\d{1,5})`;
 // The credentials end at the first @ that is followed by a host, because passwords are often not
 // percent-encoded.
 const POSTGRES_URL = new RegExp(
@@ -76,7 +79,7 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
     .split("&")
     .some((parameter) => parameter.includes("@") && !TEXT_PARAMETER.test(parameter));
   if (hasStrayAt && `${userInfo}${authority}`.includes(":")) return err(AMBIGUOUS_PASSWORD);
-  const parameters = new URLSearchParams(query);
+  const parameters = parametersIn(query);
   const given = (name: string): string | null => parameters.get(name) || null;
   const trustsSystem = given("sslrootcert") === "system";
   for (const [name, setting] of Object.entries(FILES))
@@ -87,9 +90,11 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
   const mode = tlsOf(parameters);
   if (mode === undefined)
     return err("holds an unknown sslmode: disable, require, verify-ca and verify-full are known");
+  const hosts = hostsOf(authority, parameters);
+  if (!hosts.ok) return hosts;
   const [, user = "", password = ""] = /^([^:]*):?(.*)$/s.exec(userInfo) ?? [];
   return ok({
-    hosts: given("host") === null ? hostsIn(authority) : hostsFrom(given("host"), given("port")),
+    hosts: hosts.value,
     database: given("dbname") ?? (percentDecoded(path) || null),
     user: given("user") ?? (percentDecoded(user) || null),
     password: given("password") ?? (percentDecoded(password) || null),
@@ -102,7 +107,18 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
 
 /** A connection URL's parameters. Empty if the text is not such a URL. */
 export function postgresParameters(text: string): URLSearchParams {
-  return new URLSearchParams(POSTGRES_URL.exec(text.trim())?.[4]);
+  return parametersIn(POSTGRES_URL.exec(text.trim())?.[4] ?? "");
+}
+
+/**
+ * As in libpq, a plus sign stands for itself. Only in `options` is it a space, because tools that
+ * build URLs separate the options with it.
+ */
+function parametersIn(query: string): URLSearchParams {
+  const escaped = query
+    .split("&")
+    .map((one) => (one.startsWith("options=") ? one : one.replaceAll("+", "%2B")));
+  return new URLSearchParams(escaped.join("&"));
 }
 
 /**
@@ -120,25 +136,36 @@ function tlsOf(parameters: URLSearchParams): PostgresTls | null | undefined {
   return BY_STRICTNESS.indexOf(last) > BY_STRICTNESS.indexOf(first) ? last : first;
 }
 
-function hostsIn(authority: string): PostgresAddress["hosts"] {
-  return authority
-    .split(",")
-    .filter((one) => one !== "")
-    .map((one) => {
-      const [, host = "", port] = /^(.*?)(?::(\d+))?$/.exec(one) ?? [];
-      const bare = host.replace(/^\[(.*)\]$/, "$1");
-      return { host: percentDecoded(bare), port: port === undefined ? null : Number(port) };
-    });
+/**
+ * Pairs the hosts with their ports. The parameters `host` and `port` each replace only their own
+ * part of the authority. There is either one port for all hosts, or one for each.
+ */
+function hostsOf(
+  authority: string,
+  parameters: URLSearchParams,
+): Result<PostgresAddress["hosts"], string> {
+  const listOf = (name: string) => (parameters.get(name) || undefined)?.split(",");
+  const written = authority === "" ? [] : authority.split(",").map(splitHost);
+  const names = listOf("host") ?? written.map(({ host }) => host);
+  const ports = listOf("port") ?? written.map(({ port }) => port);
+  if (ports.every((port) => port === "")) return ok(names.map((host) => ({ host, port: null })));
+  if (!ports.every((port) => port === "" || isPort(port)))
+    return err("holds a port that is not a number from 1 to 65535");
+  const count = Math.max(names.length, listOf("hostaddr")?.length ?? 1);
+  if (ports.length > 1 && ports.length !== count)
+    return err("has unequal numbers of hosts and ports: give one port, or one for each host");
+  return ok(
+    Array.from({ length: count }, (_, at) => ({
+      host: names[at] ?? names.at(-1) ?? "",
+      port: Number(ports[at] ?? ports[0]) || null,
+    })),
+  );
 }
 
-/**
- * Parses the `host` and `port` parameters, which give either one port for all hosts or one port for
- * each.
- */
-function hostsFrom(hosts: string | null, ports: string | null): PostgresAddress["hosts"] {
-  const all = ports?.split(",") ?? [];
-  return (hosts?.split(",") ?? []).map((host, at) => {
-    const port = all.length > 1 ? all[at] : all[0];
-    return { host, port: Number(port ?? 0) || null };
-  });
+const isPort = (text: string): boolean =>
+  /^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535;
+
+function splitHost(text: string): { readonly host: string; readonly port: string } {
+  const [, host = "", port = ""] = /^(.*?)(?::(\d+))?$/.exec(text) ?? [];
+  return { host: percentDecoded(host.replace(/^\[(.*)\]$/, "$1")), port };
 }

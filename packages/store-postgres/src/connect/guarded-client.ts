@@ -64,7 +64,7 @@ export class GuardedClient extends Client {
 
   /** Logs in. If a protection that the URL only prefers fails, it tries again without it. */
   #connect(finish: Done): void {
-    const done: Done = (error) => finish(error && this.#withOptOut(error));
+    const done: Done = (error) => finish(error && this.#withOptOut(this.#withCaAdvice(error)));
     const problem = this.#problemBeforeDialling();
     if (problem !== null) return process.nextTick(done, unsuitable("REFUSED", problem));
     const { isTlsOptional, protections } = this.#plan;
@@ -78,6 +78,15 @@ export class GuardedClient extends Client {
       // If the server insists on TLS, the first error says why that failed.
       this.#logIn((second) => done(second?.message.endsWith("no encryption") ? error : second));
     });
+  }
+
+  /** Names the setting that lets `sslmode=verify-ca` accept a certificate for another name. */
+  #withCaAdvice(error: Error): Error {
+    const isOtherName = "code" in error && error.code === "ERR_TLS_CERT_ALTNAME_INVALID";
+    if (!isOtherName || !this.#plan.lacksCaFile) return error;
+    const text = `its certificate is for another host name, which sslmode=verify-ca accepts only from the authority in postgres.caFile: set postgres.caFile (${error.message})`;
+    const diagnosis = "postgres-ca-file";
+    return new StoreError("REFUSED", text, { retryable: false, server: "postgres", diagnosis });
   }
 
   /** Adds the way to do without TLS to its failure, if TLS was only the default. */

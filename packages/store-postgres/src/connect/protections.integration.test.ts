@@ -344,7 +344,10 @@ describe("a server that misbehaves", () => {
     const url = (host: string) =>
       urlOf("sslmode=verify-ca&hostaddr=127.0.0.1", "quorate", `${host}:${port}`);
     expect(await tlsOf(url("db.invalid"))).toBe("TLSv1.3");
-    await expect(tlsOf(url("another.invalid"))).rejects.toThrow("for another host name");
+    await expect(tlsOf(url("another.invalid"))).rejects.toMatchObject({
+      message: expect.stringMatching(/for another host name.*set postgres\.caFile/),
+      diagnosis: "postgres-ca-file",
+    });
     expect(await tlsOf(url("another.invalid"), ca)).toBe("TLSv1.3");
   });
 });

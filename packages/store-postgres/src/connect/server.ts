@@ -43,6 +43,8 @@ export interface ConnectionPlan {
   readonly isTlsOptional: boolean;
   /** The server's host if it must have verified TLS only because it is remote, or else null. */
   readonly remoteHost: string | null;
+  /** Whether `sslmode=verify-ca` checks the host's name too, because no CA file is configured. */
+  readonly lacksCaFile: boolean;
 }
 
 type TlsLevel = NonNullable<PostgresAddress["tls"]> | "optional";
@@ -69,7 +71,7 @@ export function connectionPlan(server: PostgresServer, place?: Partial<Host>): C
   if (!parsed.ok) throw refused(`the PostgreSQL URL ${parsed.error}`);
   const address = parsed.value;
   const protections = protectionsOf(server.url);
-  const hosts = hostsOf(address, protections.addresses, server.url);
+  const hosts = hostsOf(address, protections.addresses);
   const dialledRemote = remoteHostOf(place ?? hosts[0]);
   const chosen =
     chosenTlsLevel(address, security) ??
@@ -87,7 +89,9 @@ export function connectionPlan(server: PostgresServer, place?: Partial<Host>): C
     ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
     ...(address.directTls ? { sslnegotiation: "direct" } : {}),
   };
-  return { hosts, config, protections, isTlsOptional: level === "optional", remoteHost };
+  const isTlsOptional = level === "optional";
+  const lacksCaFile = level === "ca" && security.rootCertificate === undefined;
+  return { hosts, config, protections, isTlsOptional, remoteHost, lacksCaFile };
 }
 
 /** A server's host, unless it is on this machine or in QUORATE_PLAIN_HOSTS. */
@@ -102,15 +106,11 @@ function remoteHostOf({ host, address }: Partial<Host> = {}): string | null {
 function hostsOf(
   { hosts }: PostgresAddress,
   addresses: readonly string[],
-  url: string,
 ): readonly Host[] {
-  const ports = postgresParameters(url).get("port")?.split(",") ?? [];
   return Array.from({ length: Math.max(hosts.length, addresses.length, 1) }, (_, at): Host => {
     const address = addresses[at] || undefined;
     const named = hosts[at] ?? hosts.at(-1);
-    if (named !== undefined) return { host: named.host, port: named.port ?? undefined, address };
-    const port = address === undefined ? undefined : Number(ports[at] ?? ports[0]) || undefined;
-    return { host: address, port, address };
+    return { host: named?.host || address, port: named?.port ?? undefined, address };
   });
 }
 
