@@ -1,5 +1,6 @@
 export { parseSavedJson, readJson } from "./json.ts";
 export { whyCharterIsNewer } from "./layouts.ts";
 export { FILE_BYTES_MAX } from "./limits.ts";
+export { NewFiles, type Owner, ownerOfNewFiles } from "./owners.ts";
 export { decodeText, type FileProblem, readBytes, readText } from "./read-file.ts";
 export { loadCard, loadCertificate, loadCharter, loadEvidence } from "./signed-files.ts";

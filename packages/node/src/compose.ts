@@ -18,6 +18,7 @@ import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import { NewFiles } from "@quorate/files";
 import {
   createFeedFile,
   createReviewFile,
@@ -50,6 +51,7 @@ import {
   StartUp,
   weiOfGwei,
 } from "@quorate/settings";
+import { statePathsOf } from "@quorate/settings/internal";
 import {
   createLogger,
   createMetrics,
@@ -280,10 +282,12 @@ export function composeNode(
     else serveNoLedger(app);
     addStaticPage(app, dashboardAssets());
   });
+  const newFiles = new NewFiles(statePathsOf(settings));
   return {
     logger,
     fatal: fatal.promise,
     start: async (options = {}) => {
+      using _started = newFiles;
       await tracing.start();
       await prepareKeptFiles(settings, logger);
       // Start the server first, so that it can report what the node is waiting for.
@@ -304,6 +308,7 @@ export function composeNode(
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });
     },
     stop: async (options = {}) => {
+      using _stopped = newFiles;
       const ended = tasks.stop(new Error("the node is stopping"));
       // Stop the node before the server, so that a vote request in flight is answered while the
       // pipeline still works.

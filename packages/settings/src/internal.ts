@@ -9,3 +9,4 @@ export { rotatingSecurityOf } from "./server-security.ts";
 export { settleTree } from "./load-settings.ts";
 export { beginJournal } from "./charter/begin-journal.ts";
 export { logNodeWarnings } from "./node-warnings.ts";
+export { statePathsOf } from "./writable-state.ts";

@@ -1,11 +1,12 @@
 import { open, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { explainFullDisk } from "@quorate/core";
+import { ownerOfNewFiles } from "@quorate/files";
 
 /**
  * Replaces a file atomically, keeping its owner and permissions. A new file is accessible only to
- * its owner. A crash leaves either the old or the new content, and the new content is durable once
- * the promise resolves.
+ * its owner, who is the directory's owner if root creates it. A crash leaves either the old or the
+ * new content, and the new content is durable once the promise resolves.
  */
 export async function replaceFile(path: string, text: string | Iterable<string>): Promise<void> {
   try {
@@ -22,10 +23,15 @@ export async function replaceFile(path: string, text: string | Iterable<string>)
 
 async function writeDraft(path: string, text: string | Iterable<string>): Promise<void> {
   const present = await stat(path).catch(() => null);
-  await using fresh = await open(`${path}.new`, "w", 0o600);
+  // A leftover draft may be another user's, or a link.
+  await rm(`${path}.new`, { force: true });
+  await using fresh = await open(`${path}.new`, "wx", 0o600);
   await fresh.chmod(present?.mode ?? 0o600);
   // Keep the owner when root edits a file of the user that the processes run as.
   if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);
+  const heir = present === null ? ownerOfNewFiles(dirname(path)) : null;
+  // Some file systems let root change no owner. `doctor` then reports the file.
+  if (heir !== null) await fresh.chown(heir.uid, heir.gid).catch(() => {});
   await writeFile(fresh, text);
   await fresh.sync();
 }

@@ -21,6 +21,11 @@ export function adviseOnState(
   return `this process can't write its state in ${directories}. Make it writable. Or mount a persistent volume, such as /data, move all state of earlier runs there, and set ${variables.join(" ")}`;
 }
 
+/** The files and folders in which a process keeps its state. */
+export function statePathsOf(settings: NodeSettings | SubmitterSettings): readonly string[] {
+  return placesOf(settings).map(({ path }) => path);
+}
+
 interface Place {
   readonly setting: string;
   readonly path: string;

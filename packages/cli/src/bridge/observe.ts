@@ -1,3 +1,4 @@
+import { NewFiles } from "@quorate/files";
 import { composeConnections, dryRun, type Finding, type RunOptions } from "@quorate/observer";
 import { refuseTwins, runRoutes, verifyRoute } from "@quorate/observer/internal";
 import { describeProblems } from "@quorate/settings";
@@ -76,6 +77,7 @@ or if a route contradicts the cluster or its consumer. A consumer that is not de
       flag: flagForOneRoute(fromBlock, liftEnd),
     });
     const [{ settings }] = routes;
+    using _newFiles = new NewFiles(routes.map((one) => one.settings.stateFile));
     if (isDry) useRpcHeaders(settings);
     const pretty = !out.json && (isDry ?? settings.log.pretty);
     const logger = createLogger({ level: settings.log.level, pretty, destination: "stderr" });

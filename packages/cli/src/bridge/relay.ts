@@ -1,3 +1,4 @@
+import { NewFiles } from "@quorate/files";
 import type { Hex, Logger } from "@quorate/ports";
 import { composeRelay, type LogReport, relayTransaction, runRelay } from "@quorate/relay/internal";
 import { describeProblems, loadSettings } from "@quorate/settings";
@@ -91,6 +92,7 @@ At an adapter, paid means attested: quorate deposit says whether the bridge has 
     const loaded = loadSettings({ schema: relaySchema, file, env: process.env, set });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
     const settings = loaded.value;
+    using _newFiles = new NewFiles([settings.stateFile]);
     if (hash !== null) useRpcHeaders(settings);
     const logger = createLogger({
       level: hash !== null && settings.log.level === "info" ? "warn" : settings.log.level,

@@ -16,7 +16,7 @@ import {
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
-import { peekEtcdSize, rpcHeadersSchema } from "@quorate/settings/internal";
+import { peekEtcdSize, rpcHeadersSchema, statePathsOf } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../shell/config/process-config.ts";
@@ -27,6 +27,7 @@ import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts
 import { checkEtcdMembers, findMemberFaults } from "./etcd-look.ts";
 import { checkHeads } from "./rpc/heads.ts";
 import { lookAtNode } from "./node-look.ts";
+import { checkOwners } from "./owners.ts";
 import { checkPlainText } from "./tls/plain-text.ts";
 import { checkProviders } from "./rpc/providers.ts";
 import { askRpcCalls } from "./rpc/rpc-calls.ts";
@@ -79,6 +80,7 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
     return [
       check("config", "ok", `${who} (${originOf(schema, given)})`),
       ...ignored,
+      ...checkOwners({ configFile: given.file, settings, statePaths: statePathsOf(settings) }),
       ...(await withRpcChecks(settings, settings.chain.rpcUrls, clock, () =>
         lookAtProcess(settings, clock),
       )),

@@ -5,6 +5,7 @@ import { loadRoutes, relaySchema } from "@quorate/settings/internal";
 import { type DoctorCheck, verdicts } from "../../doctor/check.ts";
 import { type Given, originOf, withRpcChecks } from "../../doctor/diagnose.ts";
 import { checkFreeSpace } from "../../doctor/free-space.ts";
+import { checkOwners } from "../../doctor/owners.ts";
 import { isObserverConfig, lookAtObserver } from "./observer-look.ts";
 import { isRelayConfig, lookAtRelay } from "./relay-look.ts";
 
@@ -32,10 +33,12 @@ async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly Do
   ]);
   const all = routes.map(({ settings }) => settings);
   const lookAt = () => lookAtObserver(routes, clock);
+  const statePaths = all.map(({ stateFile }) => stateFile);
   return [
     ok(`observer (${originOf(observerSchema, given)})`),
+    ...checkOwners({ configFile: given.file, settings: all, statePaths }),
     ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, lookAt, all)),
-    ...(await checkFreeSpace(all.map(({ stateFile }) => dirname(stateFile)))),
+    ...(await checkFreeSpace(statePaths.map(dirname))),
   ];
 }
 
@@ -50,6 +53,7 @@ async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly Docto
   const rpcUrls = [...settings.source.rpcUrls, ...settings.destination.rpcUrls];
   return [
     ok(`relay (${originOf(relaySchema, given)})`),
+    ...checkOwners({ configFile: given.file, settings, statePaths: [settings.stateFile] }),
     ...(await withRpcChecks(settings, rpcUrls, clock, () => lookAtRelay(settings, clock))),
     ...(await checkFreeSpace([dirname(settings.stateFile)])),
   ];

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
 import { withChecksum } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
+import { NewFiles } from "@quorate/files";
 import { makeEvmKey } from "@quorate/provision";
 import { argument, command } from "../../shell/command.ts";
 import { CliError, codeOf, usageError } from "../../shell/failure.ts";
@@ -47,6 +48,7 @@ export async function addressOfKey(file: string): Promise<EvmAddress> {
  * @returns false if another process created the file first
  */
 async function createKeyFile(file: string): Promise<boolean> {
+  using _newFiles = new NewFiles([file]);
   const draft = `${file}.new-${process.pid}`;
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });

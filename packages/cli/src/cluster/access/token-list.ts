@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { open, realpath, rm, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { NewFiles } from "@quorate/files";
 import { type ApiToken, formatTokenList, parseTokenList } from "@quorate/http/api-tokens";
 import { CliError, codeOf, messageOf } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
@@ -63,6 +64,7 @@ async function takeLock(lockFile: string): Promise<void> {
 }
 
 async function create(path: string, text: string): Promise<void> {
+  using _newFiles = new NewFiles([path]);
   try {
     await writeFile(path, text, { mode: 0o600, flush: true });
   } catch (error) {

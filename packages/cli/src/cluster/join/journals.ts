@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { PeerId } from "@quorate/core";
+import { NewFiles } from "@quorate/files";
 import {
   hasStarted,
   journalsMarker,
@@ -15,7 +16,7 @@ import {
 import { hasRunBefore, OutcomeReader } from "@quorate/files/journals";
 import { NEW_LOG } from "@quorate/provision/internal";
 import { type NodeSettings, replaceFile } from "@quorate/settings";
-import { beginJournal } from "@quorate/settings/internal";
+import { beginJournal, statePathsOf } from "@quorate/settings/internal";
 import { messageOf } from "../../shell/failure.ts";
 import { refusal } from "./verify.ts";
 
@@ -65,6 +66,7 @@ export async function findKeyUse(
 export async function beginJournals(settings: NodeSettings, use: KeyUse): Promise<void> {
   if (use === "unused") {
     const { consensus, outcomesFile, charter } = settings;
+    using _newFiles = new NewFiles([...statePathsOf(settings), journalsMarker(settings).path]);
     if (settings.order === "trustees") {
       await mkdir(consensus.directory, { recursive: true });
       await replaceFile(join(consensus.directory, basename(NEW_LOG.path)), NEW_LOG.content);
