@@ -1,12 +1,4 @@
-import {
-  cpSync,
-  globSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, cpSync, globSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
@@ -147,6 +139,16 @@ test("a damaged tile is named, and the ledger is fetched again under the old ple
   await certify("after-tiles");
 });
 
+test("beside a running node, doctor does not read the outcome journal's lines", async () => {
+  await using _folder = await savedFolder(node);
+  await node.start();
+  const file = pathOf(node, "outcomes.journal");
+  appendFileSync(file, "not an entry\nnor is this\n");
+  expect(await failuresOfDoctor(node)).not.toContain("outcomes.journal");
+  await node.stop();
+  expect(await failuresOfDoctor(node)).toContain("outcomes.journal");
+});
+
 test("removing damaged files never gives a node a blank outcome journal", async () => {
   await using _folder = await savedFolder(node);
   for (const name of ["charters.json", "outcomes.journal", "outcomes.journal.index"])
@@ -174,4 +176,23 @@ test("doctor refuses the key that the node refuses", async () => {
   await using _folder = await savedFolder(node);
   writeFileSync(pathOf(node, "evm.key"), "hello\n");
   await expectRefusal(node, /evm\.key: .*32 bytes in hexadecimal/);
+});
+
+// This comes last, because its vote makes every saved folder an older copy.
+test("a node on an older copy of its directory reports that, also after a restart", async () => {
+  await using _folder = await savedFolder(node);
+  const older = join(world.directory, "older");
+  cpSync(pathOf(node), older, { recursive: true });
+  await node.start();
+  await createNodeClient(node).vote("after-the-copy", "7");
+  await node.stop();
+  rmSync(pathOf(node), { recursive: true });
+  renameSync(older, pathOf(node));
+  const said = /this key has voted on after-the-copy.*replace its keys/;
+  await node.start();
+  await soon(() => failuresOfDoctor(node)).toMatch(said);
+  await node.stop();
+  expect(await failuresOfDoctor(node)).toMatch(said);
+  await node.start();
+  expect(await failuresOfDoctor(node)).toMatch(said);
 });

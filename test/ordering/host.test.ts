@@ -50,6 +50,18 @@ test("a node with a lost disk rejoins before it votes, and a seed repeats the bl
   expect(await blocksOf(2)).not.toEqual(first);
 });
 
+test("a node whose key has signed more than its journal shows reports stale journals", async () => {
+  const { order, clock, cast, start, stop, staleProofs } = await openWorld(trusteesOrder);
+  await cast("a", 7);
+  const older = order.disks[3].blocks.loadJournal();
+  await cast("b", 7);
+  await stop(3);
+  order.disks[3].blocks.note("journal", "", older);
+  await start(3);
+  await clock.advance(10_000);
+  expect(staleProofs.splice(0)).toEqual([expect.stringContaining("has signed more of the log")]);
+});
+
 test("a node that has rejoined votes only once f + 1 others have proposed since", async () => {
   const { order, clock, cast, start, stop } = await openWorld(trusteesOrder);
   await cast("before", 7);

@@ -104,6 +104,13 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
   };
 }
 
+/** No node keeps its vote journal across a restart here. As in production, it then knows that. */
+function newVoteJournal(hasRunBefore: boolean) {
+  const journal = memoryVoteJournal();
+  if (hasRunBefore) journal.noteGaps();
+  return journal;
+}
+
 /**
  * Real nodes over one ordering, under a simulated clock. They stop with the test.
  * @param cluster may have further nodes after the founders, which `start` starts
@@ -128,6 +135,8 @@ export async function openWorld(
   chain.stop = async () => {};
   const seats = [];
   const fatal = [];
+  /** Proofs of stale journals. A test that expects one takes it out. */
+  const staleProofs = [];
 
   /** Lets time pass until the promise has settled. */
   async function finish<T>(promise: Promise<T>): Promise<T> {
@@ -176,10 +185,11 @@ export async function openWorld(
         certifier,
         feed: feedOf(ports.store, index),
         gossip: new MemoryGossip(cluster.nodes[index], network),
-        journal: memoryVoteJournal(),
+        journal: newVoteJournal(seats[index] !== undefined),
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),
         bans: memoryAccusationJournal(),
+        staleMark: { read: () => null, set: (proof) => staleProofs.push(proof) },
         onFatal: (error) => fatal.push(error),
       },
     );
@@ -208,7 +218,7 @@ export async function openWorld(
 
   onTestFinished(async () => {
     for (const index of seats.keys()) if (seats[index]) await stop(index);
-    expect(fatal).toEqual([]);
+    expect([...fatal, ...staleProofs]).toEqual([]);
   });
   for (const index of founders) await start(index);
   await clock.advance(500);
@@ -217,6 +227,7 @@ export async function openWorld(
     chain,
     order,
     seats,
+    staleProofs,
     finish,
     start,
     stop,

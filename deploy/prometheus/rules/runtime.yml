@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ProcessUnhealthy
         expr: |
-          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|ledger|account|chain endpoint|.*records"} == 0
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|stale journal|ledger|account|chain endpoint|.*records"} == 0
         for: 2m
         labels:
           severity: warning
@@ -52,6 +52,14 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} refuses every token"
           description: "Its token file is unusable, so no client can vote or read there. Its /ready says why. Repair the file, or its mode. It is read again without a restart. To remove a token, use: quorate token revoke NAME"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TokenFileUnusable"
+      - alert: JournalStale
+        expr: node_check{check="stale journal"} == 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has keys that signed more than its journals show"
+          description: "Its files are an older copy, or a second process has used its keys. It could sign a second outcome for an id. Stop the node, and replace its keys. Never copy one set of journals over another. The runbook names the one exception."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#JournalStale"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
         expr: disk_free_bytes / disk_size_bytes < 0.1 and disk_free_bytes < 5 * 1024 * 1024 * 1024

@@ -26,6 +26,19 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="DiskNearlyFull", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
+  - name: 'stale journals fire at once, and under their own name only'
+    interval: 15s
+    input_series:
+      - { series: 'node_check{instance="a",check="stale journal"}', values: '_x4 0x20' }
+      - { series: 'node_check{instance="b",check="disk"}', values: '1x24' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="JournalStale", alertstate="firing"})
+        eval_time: 30s
+        exp_samples: []
+      - expr: min by (alertname, severity) (ALERTS{alertname=~"JournalStale|ProcessUnhealthy", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="JournalStale", severity="critical"}', value: 1 }
   - name: 'a token file is unusable, and then repaired'
     interval: 15s
     input_series:

@@ -46,6 +46,8 @@ export const REMEDIES = {
   GuardLowBalance: "Fund the guard, unless its holds are forged. See: quorate guard status",
   GuardPaused:
     "Ask why the guard was paused. Its owner must rule out a theft before it resumes. See: quorate guard status",
+  JournalStale:
+    "Stop the node, and replace its keys. Never copy one set of journals over another. The runbook names the one exception.",
   LedgerDegraded:
     "Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result.",
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
@@ -141,8 +143,8 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
 ]);
 
 /**
- * The alerts for a node's checks of the contract's records. They are kept out of `ALERT_OF_CHECK`,
- * so that a submitter can't raise them at a node.
+ * The alerts for a node's checks of its journals and of the contract's records. They are kept out of
+ * `ALERT_OF_CHECK`, so that a submitter can't raise them at a node.
  */
 const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["records", "UnexplainedRecord"],
@@ -150,9 +152,13 @@ const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["outcome feed", "OutcomeFeedStalled"],
   ["forged outcomes", "OutcomeForged"],
   ["finality", "FinalityLost"],
+  ["stale journal", "JournalStale"],
 ]);
 
 const THEFTS: readonly string[] = ["UnexplainedRecord", "OutcomeForged", "PaymentRefuted"];
+
+/** Alerts that put results in doubt. They are critical, even though the node stays ready. */
+const ALWAYS_CRITICAL: readonly string[] = [...THEFTS, "FinalityLost", "JournalStale"];
 
 /**
  * Converts the failing checks of `/ready` to problems.
@@ -164,9 +170,7 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
     const alert = ALERT_OF_CHECK.get(name) ?? ALERT_OF_NODE_CHECK.get(name) ?? "ProcessUnhealthy";
     const cause = `${owner}, ${name}: ${detail}`;
     if (ok) return [];
-    // A contract record that the trustees never decided suggests stolen keys. It is therefore
-    // critical, even though the node stays ready. So is a record that the chain has lost.
-    const isCritical = !advisory || THEFTS.includes(alert) || alert === "FinalityLost";
+    const isCritical = !advisory || ALWAYS_CRITICAL.includes(alert);
     const found = problemOf(isCritical ? "critical" : "warning", alert, cause);
     if (remedyFor(diagnosis) !== undefined) return diagnosed(found, diagnosis);
     const logRemedy = hasLog ? LOG_REMEDY_OF_CHECK.get(name) : undefined;

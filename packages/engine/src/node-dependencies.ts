@@ -7,6 +7,7 @@ import type {
   VoteJournal,
   VoteSigner,
 } from "@quorate/ports";
+import type { StaleMark } from "@quorate/ports/internal";
 import type { Problems } from "@quorate/runtime";
 import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import type { FeedPorts } from "./trustee/feed/outcome-feed.ts";
@@ -46,6 +47,8 @@ interface CommonDependencies
   readonly onFatal: (error: unknown) => void;
   /** Where the whole process's jobs report failures. By default this node has its own list. */
   readonly problems?: Problems | undefined;
+  /** If omitted, this node reports no stale journals. */
+  readonly staleMark?: StaleMark | undefined;
   readonly diskProblem?: () => string | null;
   /** If omitted, this node does not request abort certificates that it has missed. */
   readonly requestAborts?: RequestAborts | undefined;

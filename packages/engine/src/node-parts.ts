@@ -113,9 +113,9 @@ export function createNodeParts(
   const absences = new Absences({ clock, sets, store, verify, view });
   const board = new TrusteeBoard(deps.metrics, (id) => absences.sinceMs(id));
   const authors = new Authors(gossip);
-  const announcer = new Announcer(
+  const announcer: Announcer = new Announcer(
     { ...options, peerId, startedAtMs: Math.floor(clock.nowMs()) },
-    { store, signer, verify, clock },
+    { store, signer, verify, clock, onDouble: () => earlier.rescan() },
   );
   const response = new ByzantineResponse({ ...common, gossip, committed, bans: deps.bans });
 
@@ -131,6 +131,7 @@ export function createNodeParts(
     absences,
     muted,
     journal: deps.journal,
+    staleMark: deps.staleMark,
     isOwnTally: wired.isOwnTally,
     onAborted: requestCertificate,
     onListed: (page) => {

@@ -30,6 +30,7 @@ import {
 } from "./testing/fixtures.ts";
 import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
+import { Announcer } from "./trustee/voting/announcer.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
 function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, morePorts } = {}) {
@@ -481,6 +482,49 @@ describe("ids from before the start", () => {
     await tally.pass(6_000);
     expect(slow.mock.calls[0][1]).toContain("open");
     expect([journal.get(tx("open"))?.value, journal.hasGaps]).toEqual([SEVEN, hasGaps]);
+  });
+
+  const markedStage = () => {
+    const proofs = [];
+    const staleMark = { read: () => proofs[0] ?? null, set: (proof) => proofs.push(proof) };
+    const parts = stage(undefined, { morePorts: () => ({ staleMark }) });
+    const stale = () => parts.node.checks().filter(({ name }) => name === "stale journal");
+    return { ...parts, stale };
+  };
+  const FORGOTTEN = { ok: false, detail: "this key has voted on old, which its vote journal lacks" };
+
+  test.each([
+    ["a whole journal proves stale files", false, [FORGOTTEN]],
+    ["a lost journal proves nothing", true, []],
+  ])("an own vote that is missing from %s", async (_, isLost, checks) => {
+    const { tally, node, journal, stale } = markedStage();
+    if (isLost) journal.noteGaps();
+    await tally.vote("old", "7");
+    await Promise.all([node.start(), tally.pass(6_000)]);
+    expect(stale()).toMatchObject(checks);
+  });
+
+  test.each([
+    ["has voted", "7", [FORGOTTEN]],
+    ["has signed nothing", ".7", []],
+  ])("a node checks its journal after a clone that %s", async (_, ballot, checks) => {
+    const { tally, node, store, stale } = markedStage();
+    await Promise.all([node.start(), tally.pass(6_000)]);
+    await tally.vote("old", ballot);
+    await tally.pass(1_000);
+    expect(stale()).toEqual([]);
+    const { nodeId, peerId, signer } = nodeAt(CLUSTER, 0);
+    const self = { nodeId, peerId, apiUrl: null, version: "0", startedAtMs: tally.clock.nowMs() };
+    const clone = new Announcer(
+      { clusterId: CLUSTER.set.clusterId, presenceTtlSeconds: 10, ...self },
+      { store, signer, verify: CLUSTER.verify, clock: tally.clock },
+    );
+    const over = new AbortController();
+    const ended = clone.run(["clone"], over).catch(() => {});
+    await tally.pass(100);
+    over.abort();
+    await Promise.all([ended, tally.pass(6_000)]);
+    expect(stale()).toMatchObject(checks);
   });
 
   test("a vote needs a read of its id until the sweep has ended, and none afterwards", async () => {

@@ -14,6 +14,7 @@ export {
   parseClusterFile,
 } from "./cluster-file.ts";
 export { hasStarted } from "./journals/outcome-check.ts";
+export { createStaleMark, readStaleMark, staleMarkPathOf } from "./journals/stale-mark.ts";
 export {
   isOriginalMarker,
   journalsMarker,

@@ -19,13 +19,7 @@ import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/cryp
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { NewFiles } from "@quorate/files";
-import {
-  createFeedFile,
-  createReviewFile,
-  createVoteJournal,
-  feedPathOf,
-  reviewPathOf,
-} from "@quorate/files/internal";
+import { createFeedFile, createReviewFile, createStaleMark, createVoteJournal, feedPathOf, reviewPathOf } from "@quorate/files/internal";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import {
   addEventRoute,
@@ -197,6 +191,7 @@ export function composeNode(
       requestAborts: order.requestAborts,
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
+      staleMark: createStaleMark(settings.outcomesFile, shared),
       review: {
         ...order.review,
         file: createReviewFile(reviewPathOf(settings.journalFile), owner),

@@ -16,6 +16,7 @@ export type {
   SuspectRecord,
   SuspectState,
 } from "./journals/review-file.ts";
+export type { StaleMark } from "./journals/stale-mark.ts";
 export type { BlockTrace, BlockTracing } from "./ordering/block-tracing.ts";
 export type { Payer } from "./ordering/courier.ts";
 export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";

@@ -37,6 +37,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   QuorumLost: "Quorum lost: nothing can be decided",
   StoreTampered: "Stored results contradict the contract",
   LogDiverged: "This node has diverged from the others",
+  JournalStale: "This node's keys have signed more than its journals show",
   WatchBlind: "A theft could go unseen",
   TokenFileUnusable: "A process refuses every token",
   TrusteeBanned: "A trustee is banned",

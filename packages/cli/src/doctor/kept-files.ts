@@ -1,13 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import {
-  FEED_FILE,
-  feedPathOf,
-  refuseCopiedJournals,
-  refuseLostJournals,
-  REVIEW_FILE,
-  reviewPathOf,
-} from "@quorate/files/internal";
+import { REMEDIES } from "@quorate/api";
+import { FEED_FILE, feedPathOf, readStaleMark, refuseCopiedJournals, refuseLostJournals, REVIEW_FILE, reviewPathOf } from "@quorate/files/internal";
 import {
   ACCUSATIONS_REMEDY,
   bansPathOf,
@@ -57,6 +51,8 @@ export async function checkKeptFiles(
       if (hasRunBefore(settings))
         await verifyOutcomeJournal(outcomesFile, charter, isRunning ? "ends" : "whole");
     }),
+    // A running node reports its mark among its problems.
+    ...(isRunning ? [] : checkStaleMark(outcomesFile)),
     await checkAccusations("accusation journal", accusationsFile),
     await checkAccusations("journal of bans", bansPathOf(accusationsFile)),
     await checkCharters(settings.chartersFile),
@@ -65,6 +61,11 @@ export async function checkKeptFiles(
       ? await checkLog(settings, isRunning)
       : await checkLedger(settings)),
   ];
+}
+
+function checkStaleMark(outcomesFile: string): readonly DoctorCheck[] {
+  const proof = readStaleMark(outcomesFile);
+  return proof === null ? [] : [check("JournalStale", "fail", proof, REMEDIES.JournalStale)];
 }
 
 function foldersOf(settings: NodeSettings): readonly string[] {

@@ -150,8 +150,8 @@ export class LogApplication implements Application {
       "the log's journal is missing or out of date, so this node rejoins before it signs",
     );
     if (before.journal !== null)
-      logger.error(
-        "this node has signed more than its files show. If they are from a backup, its outcome journal is out of date too: stop it, and replace its keys",
+      this.#parts.node.noteStaleJournal(
+        `this key has signed more of the log than its journal shows, which ends at block ${before.journal.height}`,
       );
     this.#parts.node.noteGaps();
   }

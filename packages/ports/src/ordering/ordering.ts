@@ -139,6 +139,8 @@ export interface OrderingHost {
    * restored.
    */
   noteGaps(): void;
+  /** Call this with proof that the node's key has signed something that its files lack. */
+  noteStaleJournal(proof: string): void;
 }
 
 /** The changes of the tally, for one node. */

@@ -16,6 +16,7 @@ export const NODE_CHECKS = [
   "standing",
   "load",
   "disk",
+  "stale journal",
   "EVM signer",
   "records",
   "unjudged records",
@@ -35,6 +36,8 @@ export interface NodeState {
   readonly charterProblem: string | null;
   readonly loadProblem: string | null;
   readonly diskProblem: string | null;
+  /** Proof that this trustee's keys have signed something that its journals lack. */
+  readonly staleProof: string | null;
   /** Absent unless the EVM key is in a remote signer. */
   readonly signerProblem?: string | null;
 }
@@ -72,6 +75,10 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
       advisory: true,
     },
     { ...checkOf("disk", node.diskProblem, "the journals have room"), advisory: true },
+    // Advisory, because a load balancer that removed the node would not stop it from signing.
+    ...(node.staleProof
+      ? [{ name: "stale journal", ok: false, detail: node.staleProof, advisory: true } as const]
+      : []),
     // Advisory, because votes do not need the EVM key.
     ...(node.signerProblem === undefined
       ? []

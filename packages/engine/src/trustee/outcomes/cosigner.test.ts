@@ -624,3 +624,14 @@ describe("an abort that a trustee has missed", () => {
     expect(isFinal()).toBe(true);
   });
 });
+
+test("a trustee's own signature on an abort that its journal lacks proves a stale journal", async () => {
+  const staleMark = { read: () => null, set: vi.fn() };
+  await tally.vote("a", SPLIT);
+  await start(0, { staleMark });
+  expect(await tally.ask(aborts("a"))).toEqual([0]);
+  expect(staleMark.set).not.toHaveBeenCalled();
+  await start(0, { staleMark });
+  await tally.pass(100);
+  expect(staleMark.set).toHaveBeenCalledWith(expect.stringContaining("the abort of a,"));
+});

@@ -36,7 +36,7 @@ import {
   type TallyFeed,
   type TrusteeSigner,
 } from "@quorate/ports";
-import type { BatchListener } from "@quorate/ports/internal";
+import type { BatchListener, StaleMark } from "@quorate/ports/internal";
 import { Job } from "@quorate/runtime";
 import { growingLru } from "../../shared/util/lru.ts";
 import type { NodeUses } from "../uses.ts";
@@ -66,6 +66,7 @@ export interface CosignerDependencies
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: TrusteeSigner;
   readonly journal: OutcomeJournal;
+  readonly staleMark?: StaleMark | undefined;
   /** If omitted, the votes that a trustee writes after its ban are not set aside. */
   readonly muted?: Muted | undefined;
   /**
@@ -478,6 +479,14 @@ export class Cosigner implements BatchListener {
     return new Map((await Promise.all(read)).map(({ snapshot }) => [snapshot.txId, snapshot]));
   }
 
+  /** An abort is journaled before it is signed, and stays. Results prove nothing, as they leave. */
+  #checkJournalHas(signedAborts: readonly TxId[]): void {
+    const { journal, staleMark } = this.#deps;
+    const unknown = signedAborts.find((txId) => journal.get(txId) === undefined);
+    if (unknown !== undefined)
+      staleMark?.set(`this key has signed the abort of ${unknown}, which its outcome journal lacks`);
+  }
+
   onSignature(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {
     const { charters, chain, recover, journal, logger } = this.#deps;
     const asked = this.#asked.get(batchId);
@@ -488,6 +497,7 @@ export class Cosigner implements BatchListener {
     const digest = signingDigest(batchIdOf(batch, charter.clusterId), chain.domain);
     if (recover(digest, signature) !== signer) return;
     signers.add(signer);
+    if (signer === this.#deps.signer.address) this.#checkJournalHas(batch.txIds);
     if (signers.size !== signaturesNeeded("aborts", charter)) return;
     // Skip ids for which this trustee has signed a result, because that signature stays binding.
     const free = batch.txIds.filter((txId) => {

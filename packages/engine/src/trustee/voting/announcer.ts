@@ -13,6 +13,8 @@ export interface AnnouncerOptions
 
 export interface AnnouncerDependencies extends NodeUses<"clock" | "verify" | "signer"> {
   readonly store: Pick<TallyStore, "announce" | "readPresence">;
+  /** Called once for each process with this key that started later, and may have signed. */
+  readonly onDouble?: () => void;
 }
 
 /**
@@ -40,11 +42,14 @@ export class Announcer {
   #stored: Presence | null | undefined;
   /** The latest presence of another process with this key since `run` last checked. */
   #other: Presence | undefined;
+  /** When the newest process with this key started, of those that have passed `refuseDouble`. */
+  #newestStartMs: number;
   readonly #news = new News();
 
   constructor(options: AnnouncerOptions, dependencies: AnnouncerDependencies) {
     this.#options = options;
     this.#deps = dependencies;
+    this.#newestStartMs = options.startedAtMs;
   }
 
   /**
@@ -74,7 +79,12 @@ export class Announcer {
   onPresence(presence: Presence | null): void {
     this.#stored = presence;
     this.#news.tell();
-    if (presence !== null && this.#isOther(presence)) this.#other = presence;
+    if (presence === null || !this.#isOther(presence)) return;
+    this.#other = presence;
+    // A process announces no addresses while it still checks for a double.
+    if (presence.addresses.length === 0 || presence.startedAtMs <= this.#newestStartMs) return;
+    this.#newestStartMs = presence.startedAtMs;
+    this.#deps.onDouble?.();
   }
 
   /**
@@ -154,5 +164,5 @@ const isSame = (a: Presence, b: Presence): boolean =>
 
 const doubleError = ({ addresses, startedAtMs }: Presence): Error =>
   new Error(
-    `another process runs with this key, at ${addresses.join(", ")}, since ${new Date(startedAtMs).toISOString()}. Two processes could sign different values, which bans the key for ever. Stop that process first, and move its journals here. If it is not yours, replace the key`,
+    `another process runs with this key, at ${addresses.join(", ")}, since ${new Date(startedAtMs).toISOString()}. Two processes could sign different values, which bans the key for ever. If only that process has signed, stop it first, and move its journals here. If both have signed, as after a disk was cloned, neither has complete journals: stop both, and replace the keys (docs/operate/trustee.md#replace-the-keys). Replace them too if that process is not yours`,
   );

@@ -3,9 +3,10 @@ import {
   type AbortOptions,
   type ListedTransaction,
   type OpenIndex,
+  type OpenTransaction,
   untilAborted,
 } from "@quorate/ports";
-import type { OrderedTally } from "@quorate/ports/internal";
+import type { OrderedTally, StaleMark } from "@quorate/ports/internal";
 import { eachAlone } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../../shared/evidence/muted.ts";
@@ -27,6 +28,7 @@ interface Dependencies
   readonly repairs: OpenIndex | null;
   /** True if only this node writes the tally (BFT mode). Its index then has every open id. */
   readonly isOwnTally: boolean;
+  readonly staleMark?: StaleMark | undefined;
   readonly absences: Absences;
   readonly muted: Muted;
   /** Called for each aborted id that the background scan of stored ids finds. */
@@ -66,6 +68,8 @@ export class EarlierIds {
   readonly #nodeId: NodeId;
   readonly #deps: Dependencies;
   #isJournalComplete = false;
+  /** Whether the vote journal claimed to hold every vote when this node started. */
+  #wasJournalWhole: boolean | undefined;
   /** False if `load` may have left a part of the index unread. */
   #hasLoadedAll = true;
   /** Where the change stream continued after it last skipped revisions. */
@@ -90,8 +94,9 @@ export class EarlierIds {
 
   /** Loads the ids that are still being voted on into the in-memory tally cache. */
   async load(options: AbortOptions): Promise<void> {
+    this.#wasJournalWhole ??= !this.#deps.journal.hasGaps;
     for await (const page of pagesAtStart(this.#deps.store, options)) {
-      await completeJournal(this.#nodeId, page, this.#deps, options);
+      await this.#completeJournal(page, options);
       const voting = page.filter(({ status }) => !isSettled(status));
       await this.#putInView(voting, options);
       this.#hasLoadedAll = page.length < PAGE_AT_START;
@@ -120,8 +125,24 @@ export class EarlierIds {
   async reload(revision: bigint, options: AbortOptions): Promise<void> {
     this.#skippedThrough = revision;
     this.#hasLoadedAll = false;
-    this.#scan.abort(new Error("the scan of stored ids starts over"));
+    this.rescan();
     await this.load(options);
+  }
+
+  /** Starts the scan of stored ids over, as after another process has run with this node's key. */
+  rescan(): void {
+    this.#scan.abort(new Error("the scan of stored ids starts over"));
+  }
+
+  /**
+   * A lost vote journal is expected to lack votes. If a whole one lacks any, the directory is an
+   * older copy, or another process has used the key.
+   */
+  #completeJournal(page: readonly OpenTransaction[], options: AbortOptions): Promise<void> {
+    return completeJournal(this.#nodeId, page, this.#deps, options, ({ txId }) => {
+      if (this.#wasJournalWhole)
+        this.#deps.staleMark?.set(`this key has voted on ${txId}, which its vote journal lacks`);
+    });
   }
 
   async #sweepFrom(
@@ -142,7 +163,7 @@ export class EarlierIds {
     const plan: SweepPlan = {
       onPage: async (page) => {
         this.#deps.onListed(page);
-        await completeJournal(this.#nodeId, page, this.#deps, options);
+        await this.#completeJournal(page, options);
         for (const tx of page) absences.noteStored(tx);
         for (const { txId, status } of page)
           if (status === "ABORTED_BYZANTINE") this.#deps.onAborted(txId);
@@ -171,7 +192,7 @@ export class EarlierIds {
     let entries = 0;
     for await (const page of pagesOf(this.#deps.store, "listOpen", options)) {
       const collecting = page.filter(({ status }) => status === "COLLECTING");
-      await completeJournal(this.#nodeId, collecting, this.#deps, options);
+      await this.#completeJournal(collecting, options);
       await takeUp(collecting);
       entries += page.length;
       if (entries >= SEARCHED_ENTRIES_MAX) return;

@@ -31,12 +31,14 @@ function isInJournal({ txId, value, epoch }: Vote, journal: VoteJournal): boolea
 /**
  * Adds this trustee's stored votes on these ids to the journal, in case it was lost or restored
  * from an older copy. Idempotent.
+ * @param onMissing called with a vote that the journal lacks, before the journal has it
  */
 export async function completeJournal(
   nodeId: NodeId,
   transactions: readonly OpenTransaction[],
   dependencies: OwnVoteDependencies,
   options: AbortOptions,
+  onMissing?: (vote: Vote) => void,
 ): Promise<void> {
   const { journal, store, logger } = dependencies;
   const unknown = transactions.filter(({ txId }) => journal.get(txId) === undefined);
@@ -55,6 +57,7 @@ export async function completeJournal(
       (record.unanimous || record.absent?.includes(nodeId) === false),
   );
   if (found.length === 0 && !hasVoted) return;
+  if (found[0] !== undefined) onMissing?.(found[0]);
   journal.noteGaps();
   await journal.append(found);
   if (found.length > 0)
