@@ -1,4 +1,4 @@
-import { appendFileSync, cpSync, globSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { appendFileSync, chownSync, cpSync, globSync, readdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
@@ -148,6 +148,23 @@ test("beside a running node, doctor does not read the outcome journal's lines", 
   await node.stop();
   expect(await failuresOfDoctor(node)).toContain("outcomes.journal");
 });
+
+test.runIf(process.getuid() === 0)(
+  "a node that root starts in another user's directory leaves its files to that user",
+  async () => {
+    await using _folder = await savedFolder(orderer);
+    const entries = () => readdirSync(pathOf(orderer), { recursive: true });
+    for (const name of ["accusations.journal", "outcomes.journal.index"])
+      rmSync(pathOf(orderer, name));
+    for (const name of ["", ...entries()]) chownSync(pathOf(orderer, name), 4_321, 4_321);
+    await orderer.start();
+    await orderer.stop();
+    expect(entries()).toContain("accusations.journal");
+    expect(entries().filter((name) => statSync(pathOf(orderer, name)).uid === 0)).toEqual([]);
+    chownSync(pathOf(orderer, "node.key"), 0, 0);
+    expect(await failuresOfDoctor(orderer)).toMatch(/can't use \S+node\.key run: chown/);
+  },
+);
 
 test("removing damaged files never gives a node a blank outcome journal", async () => {
   await using _folder = await savedFolder(node);
