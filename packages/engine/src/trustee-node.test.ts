@@ -491,7 +491,10 @@ describe("ids from before the start", () => {
     const stale = () => parts.node.checks().filter(({ name }) => name === "stale journal");
     return { ...parts, stale };
   };
-  const FORGOTTEN = { ok: false, detail: "this key has voted on old, which its vote journal lacks" };
+  const FORGOTTEN = {
+    ok: false,
+    detail: "this key has voted on old, which its vote journal lacks",
+  };
 
   test.each([
     ["a whole journal proves stale files", false, [FORGOTTEN]],

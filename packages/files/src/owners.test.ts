@@ -19,7 +19,7 @@ function stage() {
   fs.chownSync(at("home"), USER, USER);
   const roots = () =>
     fs
-      .readdirSync(top, { recursive: true })
+      .readdirSync(top, { recursive: true, encoding: "utf8" })
       .filter((path) => fs.lstatSync(at(path)).uid === 0)
       .toSorted();
   return { at, write, roots };

@@ -19,7 +19,14 @@ import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/cryp
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { NewFiles } from "@quorate/files";
-import { createFeedFile, createReviewFile, createStaleMark, createVoteJournal, feedPathOf, reviewPathOf } from "@quorate/files/internal";
+import {
+  createFeedFile,
+  createReviewFile,
+  createStaleMark,
+  createVoteJournal,
+  feedPathOf,
+  reviewPathOf,
+} from "@quorate/files/internal";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import {
   addEventRoute,

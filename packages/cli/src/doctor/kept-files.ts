@@ -1,7 +1,15 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { REMEDIES } from "@quorate/api";
-import { FEED_FILE, feedPathOf, readStaleMark, refuseCopiedJournals, refuseLostJournals, REVIEW_FILE, reviewPathOf } from "@quorate/files/internal";
+import {
+  FEED_FILE,
+  feedPathOf,
+  readStaleMark,
+  refuseCopiedJournals,
+  refuseLostJournals,
+  REVIEW_FILE,
+  reviewPathOf,
+} from "@quorate/files/internal";
 import {
   ACCUSATIONS_REMEDY,
   bansPathOf,

@@ -103,10 +103,7 @@ function remoteHostOf({ host, address }: Partial<Host> = {}): string | null {
 }
 
 /** Pairs each host with its entry of `hostaddr`, which also stands in for a missing host. */
-function hostsOf(
-  { hosts }: PostgresAddress,
-  addresses: readonly string[],
-): readonly Host[] {
+function hostsOf({ hosts }: PostgresAddress, addresses: readonly string[]): readonly Host[] {
   return Array.from({ length: Math.max(hosts.length, addresses.length, 1) }, (_, at): Host => {
     const address = addresses[at] || undefined;
     const named = hosts[at] ?? hosts.at(-1);
