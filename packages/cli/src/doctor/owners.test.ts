@@ -56,7 +56,8 @@ describe.runIf(process.getuid() === 0)("root in another user's directory", () =>
 
   test("leaves a new token list to that user", async () => {
     const { at, roots } = stage();
-    const made = await quorate("token", "create", "a", "--role", "read", "--file", at("t.json"));
+    const flags = ["--name", "ada", "--role", "read", "--file", at("t.json")];
+    const made = await quorate("token", "create", ...flags);
     expect(made).toMatchObject({ code: 0 });
     expect([fs.existsSync(at("t.json")), roots()]).toEqual([true, []]);
   });
