@@ -62,6 +62,8 @@ describe.each([
     await world.start(0);
     await world.clock.advance(5_000);
     expect(statusAt(world, 0).aborts).toMatchObject({ count: 1, complete: true, newest: [listed] });
+    // The restart has lost the outcome journal, and etcd still shows the node's signature.
+    expect(world.staleProofs.splice(0)).toHaveLength(order === etcdOrder ? 1 : 0);
   });
 
   test("a banned node names its ban once, and no partition", async () => {

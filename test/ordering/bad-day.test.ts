@@ -285,9 +285,9 @@ describe("a node that may be a copy", () => {
     await until("it signs", () => seats[0].store.tally.tx("b").snapshot.status !== null);
   });
 
-  test("signs no result while it rejoins from an older journal, and warns of the outcome journal", async () => {
-    const { cast, stop, start, order, clock, seats, sentBy, cluster, logged, working, peerOf } =
-      await begin();
+  test("signs no result while it rejoins from an older journal, and reports stale journals", async () => {
+    const world = await begin();
+    const { cast, stop, start, order, clock, seats, sentBy, cluster, working, peerOf } = world;
     await cast("paid", 7);
     const older = order.disks[3].blocks.loadJournal();
     await cast("since", 7);
@@ -302,7 +302,7 @@ describe("a node that may be a copy", () => {
     const ask = () => seats[0].ordering.exchange.request(batch, () => {});
     ask();
     await clock.advance(3_000);
-    expect([sent("answer").length, logged(3, "outcome journal").length]).toEqual([0, 1]);
+    expect([sent("answer").length, world.staleProofs.splice(0).length]).toEqual([0, 1]);
     order.links.isLost = () => false;
     await working(1, [3]);
     ask();

@@ -133,7 +133,7 @@ test("an installation that is stopped leaves the old state, and needs no second 
 });
 
 test("an old journal is found out by the node's own blocks within a snapshot", async () => {
-  const { prune, loseDisk, order, start, working, logged } = await begin();
+  const { prune, loseDisk, order, start, working, logged, staleProofs } = await begin();
   await prune();
   await loseDisk();
   await prune();
@@ -143,6 +143,7 @@ test("an old journal is found out by the node's own blocks within a snapshot", a
   await start(3);
   await working(1, [3]);
   expect(logged(3, "rejoins before it signs")).toHaveLength(1);
+  expect(staleProofs.splice(0)).toHaveLength(1);
 });
 
 test("pruned blocks can't rebuild a lost state, and the node says what to do", async () => {
