@@ -35,10 +35,13 @@ tests:
       - expr: count(ALERTS{alertname="JournalStale", alertstate="firing"})
         eval_time: 30s
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname=~"JournalStale|ProcessUnhealthy", alertstate="firing"})
-        eval_time: 5m
+      - expr: min by (alertname, severity) (ALERTS{alertname="JournalStale", alertstate="firing"})
+        eval_time: 90s
         exp_samples:
           - { labels: '{alertname="JournalStale", severity="critical"}', value: 1 }
+      - expr: count(ALERTS{alertname="ProcessUnhealthy", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
   - name: 'a token file is unusable, and then repaired'
     interval: 15s
     input_series:
