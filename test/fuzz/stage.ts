@@ -7,7 +7,7 @@ import {
   type Verify,
 } from "@quorate/core";
 import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
 import { offlineRouter } from "../../packages/network-libp2p/src/testing/offline-router.ts";
 import type {
   ChangeSet,
@@ -229,7 +229,6 @@ export class Stage {
         clusterId: CLUSTER,
         nodeId,
         chain: { finality: FINALITY, endpoints: 2 },
-        pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
         publisher: { windowMs: 4, intervalMs: 25, frameVotesMax: 256 },
         presenceTtlSeconds: 3_600,
         apiUrl: null,
@@ -237,6 +236,7 @@ export class Stage {
       },
       {
         ...common,
+        wireOrdering: wireEtcd({ store }),
         charters,
         gossip: this.#network.gossip,
         signer: self.signer,

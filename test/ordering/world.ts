@@ -1,4 +1,4 @@
-import { NodeCourier, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { NodeCourier, TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
 import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryChain,
@@ -59,7 +59,7 @@ export function etcdOrder(clock: SimClock) {
       away.delete(index);
       const fault = () => ({ failBefore: away.has(index) });
       const store = new MemoryTallyStore(shared, { clock }, { name: `${index}`, fault });
-      return { store, repairs: store };
+      return { store, repairs: store, wireOrdering: wireEtcd({ store }) };
     },
   };
 }
@@ -172,7 +172,6 @@ export async function openWorld(
         clusterId,
         nodeId,
         chain: { finality: FINALIZED, endpoints },
-        pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
         publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
         presenceTtlSeconds: 10,
         apiUrl: null,

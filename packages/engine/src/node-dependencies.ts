@@ -11,12 +11,13 @@ import type { StaleMark } from "@quorate/ports/internal";
 import type { Problems } from "@quorate/runtime";
 import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import type { FeedPorts } from "./trustee/feed/outcome-feed.ts";
+import type { OrderingOptions } from "./trustee/ordering-mode.ts";
 import type { RequestAborts } from "./trustee/outcomes/missed-aborts.ts";
 import type { ReviewPorts } from "./trustee/records/record-review.ts";
 import type { NodeUses } from "./trustee/uses.ts";
 import type { OpenOldIds } from "./trustee/voting/old-ids.ts";
 import type { PublisherOptions } from "./trustee/voting/vote-publisher.ts";
-import type { OrderingOptions, OrderingPorts, OwnLogPorts } from "./wire-ordering.ts";
+import type { OrderingPorts, OwnLogPorts } from "./wire-ordering.ts";
 
 export interface TrusteeNodeOptions extends OrderingOptions {
   readonly publisher: Omit<PublisherOptions, "nodeId">;

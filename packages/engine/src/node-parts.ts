@@ -23,7 +23,7 @@ import { CommittedFeed } from "./trustee/tally/committed-feed.ts";
 import { Announcer } from "./trustee/voting/announcer.ts";
 import { Authors } from "./trustee/voting/authors.ts";
 import { EarlierIds } from "./trustee/voting/earlier-ids.ts";
-import { type WiredOrdering, wireOrdering } from "./wire-ordering.ts";
+import { type NodeOrdering, wireOrdering } from "./wire-ordering.ts";
 
 /**
  * The components that a node has from its construction on. The steps of a vote's path need the
@@ -37,7 +37,7 @@ export interface NodeParts {
   /** Undefined if tracing is off, so that callers skip the tracing calls entirely. */
   readonly spans: VoteSpans | undefined;
   readonly verify: Verify;
-  readonly wired: WiredOrdering;
+  readonly wired: NodeOrdering;
   readonly view: TallyView;
   readonly committed: CommittedFeed;
   readonly board: TrusteeBoard;
@@ -87,7 +87,7 @@ export function createNodeParts(
   });
 
   // The ordering mode. Each mode selects the dependencies that it needs.
-  const wired: WiredOrdering = wireOrdering(options, deps, {
+  const wired: NodeOrdering = wireOrdering(options, deps, {
     ...deps,
     view,
     config,

@@ -28,7 +28,7 @@ import {
   SEVEN,
   tx,
 } from "./testing/fixtures.ts";
-import { PIPELINE } from "./testing/node-world.ts";
+import { wireEtcd } from "./etcd/wire-etcd.ts";
 import { Tally } from "./testing/tally.ts";
 import { Announcer } from "./trustee/voting/announcer.ts";
 import { TrusteeNode } from "./trustee-node.ts";
@@ -55,19 +55,19 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, morePorts } = {
     return open();
   };
   const [journal, metrics] = [memoryVoteJournal(), memoryMetrics()];
+  const more = morePorts?.(store);
   const node = new TrusteeNode(
     {
       clusterId: CLUSTER.set.clusterId,
       nodeId,
       chain: { finality: FINALIZED, endpoints: 1 },
-      pipeline: PIPELINE,
       publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
       presenceTtlSeconds: 10,
       apiUrl: null,
       version: "0",
     },
     {
-      store,
+      wireOrdering: wireEtcd({ store, ...more }),
       chain,
       charters: chartersOf(cluster, { clock, store, chain }),
       recover: CLUSTER.recover,
@@ -85,7 +85,7 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, morePorts } = {
       onFatal: () => {},
       tracer,
       openOldIds,
-      ...morePorts?.(store),
+      ...more,
     },
   );
   onTestFinished(async () => {

@@ -1,4 +1,5 @@
 import { createAnchorReader } from "@quorate/chain-evm";
+import { BATCHING, wireEtcd } from "@quorate/engine";
 import { ledgerIds } from "@quorate/engine/internal";
 import { spentIndexPathOf } from "@quorate/files/journals";
 import { createLedgerDirectory, ledgerAt, writerCheck } from "@quorate/ledger-io";
@@ -36,8 +37,12 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   });
   const own = { store, accusations: parts.accusations };
   const wrapped = parts.wrap?.(own) ?? own;
+  const wireOrdering = wireEtcd(
+    { store: wrapped.store, ledger, spent: { index, mark: store } },
+    { ...BATCHING, ...settings.pipeline },
+  );
   return {
-    ports: { ...wrapped, ledger, spent: { index, mark: store } },
+    ports: { ...wrapped, wireOrdering },
     charterRepairs: wrapped.store,
     review: { listDecided: (page, options) => store.listDecided(page, options), etcd: store },
     ledgerIds: ledger && ledgerIds(ledger.files, sources),

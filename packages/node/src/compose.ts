@@ -82,11 +82,7 @@ import { ObserverDesk } from "./observers/observer-desk.ts";
 import { linkOf } from "./submitter-link.ts";
 import { watchSigner } from "./watch-signer.ts";
 
-/**
- * Defaults for batching votes. The engine lengthens the waits under load. Up to `batchMax` ids
- * share one etcd Txn, which is limited to 128 operations.
- */
-const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
+/** Defaults for batching own votes. The engine lengthens the waits under load. */
 const PUBLISHER = { windowMs: 4, intervalMs: 50 };
 /** How long a crashed node still appears online. */
 const PRESENCE_TTL_SECONDS = 10;
@@ -182,7 +178,6 @@ export function composeNode(
         endpoints: distinctEndpoints(rpcUrls).length,
         lacksSecondProvider: lacksSecondProvider(rpcUrls, settings.chain.quorum),
       },
-      pipeline: { ...PIPELINE, ...settings.pipeline },
       publisher: { ...PUBLISHER, ...settings.publisher },
       presenceTtlSeconds: settings.presenceTtlSeconds ?? PRESENCE_TTL_SECONDS,
       apiUrl: api.port === 0 ? null : httpOrigin(api.host, api.port),

@@ -1,4 +1,4 @@
-import { overriding, type TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { overriding, type TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
 import { createMemoryLedgerStore } from "@quorate/ledger";
 import {
   MemoryGossip,
@@ -91,21 +91,25 @@ export class NodeSeat extends Seat<TrusteeNode> {
     const ports = world.mutant?.node?.(honest, world) ?? honest;
     const common = this.common(process, ports);
     world.witness.receipts.begins(this.name, process.clock.nowMs(), process.name);
+    const faulty = {
+      ...ports,
+      ...withNodeFaultPoints(ports, (point) => this.atPoint(process, point)),
+    };
+    const ledger = world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process));
     return new TrusteeNode(
       {
         clusterId: world.cluster.set.clusterId,
         nodeId: this.identity.nodeId,
         chain: { finality: FINALITY, endpoints: 3 },
-        pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
         publisher: { windowMs: 4, intervalMs: 50, frameVotesMax: 256 },
         presenceTtlSeconds: 5,
         apiUrl: null,
         version: "sim",
       },
       {
-        ...ports,
-        ...withNodeFaultPoints(ports, (point) => this.atPoint(process, point)),
+        ...faulty,
         ...common,
+        wireOrdering: wireEtcd({ store: faulty.store, spent: faulty.spent, ledger }),
         logger: overriding(common.logger, {
           warn: (message, fields) => {
             if (process.isAlive && message.startsWith("etcd went back")) this.rollbacksNoticed++;
@@ -118,7 +122,6 @@ export class NodeSeat extends Seat<TrusteeNode> {
         }),
         recover: ports.recover ?? common.recover,
         charters: ports.charters(common.charters),
-        ledger: world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process)),
         feed: this.feed?.portsOf(process, ports.store),
         review: world.plan.chainTrouble && this.feed?.reviewOf(ports.store),
         signer: this.identity.signer,

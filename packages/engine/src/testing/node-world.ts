@@ -30,6 +30,7 @@ import { VoteSpans } from "../trustee/monitoring/vote-spans.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "../trustee/voting/deadline-monitor.ts";
 import { rendezvousRank } from "../trustee/voting/rendezvous.ts";
 import type { PipelineOptions } from "../etcd/pipeline/vote-pipeline-options.ts";
+import { BATCHING } from "../etcd/wire-etcd.ts";
 import { VotePipeline } from "../etcd/pipeline/vote-pipeline.ts";
 import { faultAt, tx, votesOf } from "./fixtures.ts";
 import { Tally, type TallyFaults } from "./tally.ts";
@@ -81,7 +82,7 @@ export class WorldNode {
     this.muted = new Muted({ ...this.#parts(), config: () => config });
     this.pipeline = new VotePipeline(
       config,
-      { nodeId, ...PIPELINE, ...options.pipeline },
+      { nodeId, ...BATCHING, ...options.pipeline },
       {
         ...this.#parts(),
         metrics: nodeMetrics(this.metrics),
@@ -155,8 +156,6 @@ export class WorldNode {
     return (operation === "commit" && this.commitFaults.shift()) || this.fault(operation);
   }
 }
-
-export const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
 
 /** Several pipelines over one tally. They stop with the test. */
 export class World extends Tally {

@@ -1,6 +1,6 @@
 import { NODE_API } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
 import { createApiToken, createOpsServer } from "@quorate/http";
 import { createMetrics } from "@quorate/telemetry";
 import * as kit from "@quorate/testkit";
@@ -32,7 +32,6 @@ async function startNode() {
     {
       ...self,
       chain: { finality, endpoints: 1 },
-      pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
       publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
       presenceTtlSeconds: 10,
       apiUrl: null,
@@ -40,6 +39,7 @@ async function startNode() {
     {
       ...shared,
       ...own,
+      wireOrdering: wireEtcd({ store }),
       charters: new TrustedCharters(
         { clusterId, first, finality },
         {

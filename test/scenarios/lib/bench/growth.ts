@@ -1,5 +1,5 @@
 import { verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
 import { createLogger } from "@quorate/telemetry";
 import {
   MemoryChain,
@@ -131,7 +131,6 @@ async function clusterInMemory(trustees: number) {
         nodeId: identity.nodeId,
         chain: { finality: FINALITY, endpoints: 1 },
         // As in `packages/node/src/compose.ts`.
-        pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
         publisher: { windowMs: 4, intervalMs: 50, frameVotesMax: 256 },
         presenceTtlSeconds: 10,
         apiUrl: null,
@@ -139,6 +138,7 @@ async function clusterInMemory(trustees: number) {
       },
       {
         ...common,
+        wireOrdering: wireEtcd({ store }),
         charters: new TrustedCharters(
           { clusterId, first: fingerprint, finality: FINALITY },
           {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { nodeAt } from "@quorate/testkit";
 import { CLUSTER } from "../../testing/fixtures.ts";
-import { PIPELINE } from "../../testing/node-world.ts";
+import { BATCHING } from "../wire-etcd.ts";
 import { CommitPace } from "./commit-pace.ts";
 
 test.each([
@@ -10,7 +10,7 @@ test.each([
   [1_000, 1_000, [100, 3_100, 4_100]],
   [60_000, 60_000, [100, 5_100, 6_100]],
 ])("when owners take %i ms and own commits %i ms, ranks wait %j", (othersMs, commitMs, waitsMs) => {
-  const pace = new CommitPace({ ...PIPELINE, nodeId: nodeAt(CLUSTER, 0).nodeId });
+  const pace = new CommitPace({ ...BATCHING, nodeId: nodeAt(CLUSTER, 0).nodeId });
   pace.othersMs.value = othersMs;
   pace.commitMs.value = commitMs;
   expect([0, 1, 2].map((rank) => pace.waitMs(rank))).toEqual(waitsMs);
@@ -23,7 +23,7 @@ test.each([
 ])(
   "under load, when commits take %i ms, an owner waits %i ms for more votes",
   (commitMs, waitMs) => {
-    const pace = new CommitPace({ ...PIPELINE, nodeId: nodeAt(CLUSTER, 0).nodeId });
+    const pace = new CommitPace({ ...BATCHING, nodeId: nodeAt(CLUSTER, 0).nodeId });
     pace.commitMs.value = commitMs;
     for (const nowMs of [0, 20]) pace.opened(nowMs, 400);
     expect(pace.waitMs(0)).toBe(waitMs);

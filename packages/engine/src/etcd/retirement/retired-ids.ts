@@ -21,6 +21,7 @@ import {
 import { Job, runTogether } from "@quorate/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { Check } from "../../shared/monitoring/readiness.ts";
+import type { RemovedIds } from "../../trustee/ordering-mode.ts";
 import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
 import {
@@ -53,7 +54,7 @@ const LOCK_OUT_POLL_MS = 5_000;
  * The contract is always read before etcd. A claim is written before its result reaches the
  * contract, so if etcd then lacks the claim, it must have been removed.
  */
-export class RetiredIds {
+export class RetiredIds implements RemovedIds {
   readonly #options: RetiredIdsOptions;
   readonly #deps: RetiredIdsDependencies;
   readonly #spent: SpentKeys;

@@ -58,7 +58,7 @@ export interface ReviewDependencies
 }
 
 /** The node's detector of rollbacks of etcd, as the review sees it. */
-interface Rollbacks {
+export interface Rollbacks {
   /** Leads to a call of `noteRollback` if etcd has gone back. */
   refresh(options: AbortOptions): Promise<void>;
   /** Sets `suspectedAtMs`, if the node may have missed a rollback. */
