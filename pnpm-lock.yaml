@@ -8,7 +8,7 @@ overrides:
   secp256k1>elliptic: '-'
   secp256k1>node-addon-api: '-'
 
-packageExtensionsChecksum: sha256-eQK+eEO9b9aXwQ4deCzYNOOsr/VIrlOgpJX7aPvg51E=
+packageExtensionsChecksum: sha256-Uwst/IP2pO1PeK19aP/OgFj1Sa2u4Kejf23CDZ0mdBk=
 
 importers:
 
@@ -47,78 +47,51 @@ importers:
       '@quorate/api':
         specifier: workspace:*
         version: link:packages/api
-      '@quorate/backup':
+      '@quorate/bft-mode':
         specifier: workspace:*
-        version: link:packages/backup
-      '@quorate/chain-evm':
+        version: link:packages/bft-mode
+      '@quorate/bridge':
         specifier: workspace:*
-        version: link:packages/chain-evm
+        version: link:packages/bridge
       '@quorate/cli':
         specifier: workspace:*
         version: link:packages/cli
-      '@quorate/consensus':
-        specifier: workspace:*
-        version: link:packages/consensus
       '@quorate/core':
         specifier: workspace:*
         version: link:packages/core
-      '@quorate/crypto-sodium':
+      '@quorate/dashboard':
         specifier: workspace:*
-        version: link:packages/crypto-sodium
-      '@quorate/devkit':
+        version: link:packages/dashboard
+      '@quorate/dev':
         specifier: workspace:*
-        version: link:packages/devkit
+        version: link:packages/dev
       '@quorate/engine':
         specifier: workspace:*
         version: link:packages/engine
-      '@quorate/files':
+      '@quorate/etcd-mode':
         specifier: workspace:*
-        version: link:packages/files
+        version: link:packages/etcd-mode
+      '@quorate/evm':
+        specifier: workspace:*
+        version: link:packages/evm
+      '@quorate/founding':
+        specifier: workspace:*
+        version: link:packages/founding
       '@quorate/ledger':
         specifier: workspace:*
         version: link:packages/ledger
-      '@quorate/ledger-io':
+      '@quorate/legacy':
         specifier: workspace:*
-        version: link:packages/ledger-io
-      '@quorate/localcluster':
-        specifier: workspace:*
-        version: link:packages/localcluster
-      '@quorate/network-libp2p':
-        specifier: workspace:*
-        version: link:packages/network-libp2p
+        version: link:packages/legacy
       '@quorate/node':
         specifier: workspace:*
         version: link:packages/node
-      '@quorate/ordering':
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:packages/ordering
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:packages/ports
-      '@quorate/precharter':
-        specifier: workspace:*
-        version: link:packages/precharter
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:packages/settings
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:packages/store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:packages/store-postgres
-      '@quorate/submitter':
-        specifier: workspace:*
-        version: link:packages/submitter
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:packages/telemetry
+        version: link:packages/platform
       '@quorate/testkit':
         specifier: workspace:*
         version: link:packages/testkit
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:packages/tlog
       '@types/node':
         specifier: 24.19.2
         version: 24.19.2
@@ -187,64 +160,42 @@ importers:
         specifier: 2.64.0
         version: 2.64.0
 
-  packages/backup:
+  packages/bft-mode:
     dependencies:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/ports':
+      '@quorate/ledger':
         specifier: workspace:*
-        version: link:../ports
-      '@quorate/store-etcd':
+        version: link:../ledger
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../store-postgres
-    devDependencies:
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/chain-evm:
-    dependencies:
-      '@noble/curves':
-        specifier: 2.4.0
-        version: 2.4.0
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/files':
-        specifier: workspace:*
-        version: link:../files
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
+        version: link:../platform
       lru-cache:
         specifier: 11.5.3
         version: 11.5.3
-      ox:
-        specifier: 0.14.45
-        version: 0.14.45(typescript@7.0.2)(zod@4.6.7)
-      secp256k1:
-        specifier: 5.0.2
-        version: 5.0.2
+
+  packages/bridge:
+    dependencies:
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/evm':
+        specifier: workspace:*
+        version: link:../evm
+      '@quorate/platform':
+        specifier: workspace:*
+        version: link:../platform
       viem:
         specifier: 2.57.1
         version: 2.57.1(typescript@7.0.2)(zod@4.6.7)
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
     devDependencies:
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
+      ox:
+        specifier: 0.14.45
+        version: 0.14.45(typescript@7.0.2)(zod@4.6.7)
       solc:
         specifier: 0.8.37
         version: 0.8.37
@@ -254,97 +205,42 @@ importers:
       '@quorate/api':
         specifier: workspace:*
         version: link:../api
-      '@quorate/backup':
+      '@quorate/bft-mode':
         specifier: workspace:*
-        version: link:../backup
-      '@quorate/chain-evm':
+        version: link:../bft-mode
+      '@quorate/bridge':
         specifier: workspace:*
-        version: link:../chain-evm
+        version: link:../bridge
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/crypto-sodium':
+      '@quorate/dev':
         specifier: workspace:*
-        version: link:../crypto-sodium
-      '@quorate/deposits':
-        specifier: workspace:*
-        version: link:../deposits
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
+        version: link:../dev
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
-      '@quorate/files':
+      '@quorate/etcd-mode':
         specifier: workspace:*
-        version: link:../files
-      '@quorate/http':
+        version: link:../etcd-mode
+      '@quorate/evm':
         specifier: workspace:*
-        version: link:../http
+        version: link:../evm
+      '@quorate/founding':
+        specifier: workspace:*
+        version: link:../founding
       '@quorate/ledger':
         specifier: workspace:*
         version: link:../ledger
-      '@quorate/ledger-io':
+      '@quorate/legacy':
         specifier: workspace:*
-        version: link:../ledger-io
-      '@quorate/localcluster':
+        version: link:../legacy
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../localcluster
-      '@quorate/node':
-        specifier: workspace:*
-        version: link:../node
-      '@quorate/observer':
-        specifier: workspace:*
-        version: link:../observer
-      '@quorate/ordering':
-        specifier: workspace:*
-        version: link:../ordering
-      '@quorate/pki':
-        specifier: workspace:*
-        version: link:../pki
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/precharter':
-        specifier: workspace:*
-        version: link:../precharter
-      '@quorate/provision':
-        specifier: workspace:*
-        version: link:../provision
-      '@quorate/relay':
-        specifier: workspace:*
-        version: link:../relay
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../store-postgres
-      '@quorate/submitter':
-        specifier: workspace:*
-        version: link:../submitter
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:../tlog
+        version: link:../platform
       commander:
         specifier: 15.1.0
         version: 15.1.0
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/consensus:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
 
   packages/core:
     dependencies:
@@ -357,18 +253,6 @@ importers:
       hash-wasm:
         specifier: 4.13.0
         version: 4.13.0
-
-  packages/crypto-sodium:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      sodium-native:
-        specifier: 5.1.0
-        version: 5.1.0(bare-events@2.9.2)
 
   packages/dashboard:
     devDependencies:
@@ -385,39 +269,23 @@ importers:
         specifier: 11.2.0
         version: 11.2.0
 
-  packages/deposits:
+  packages/dev:
     dependencies:
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/ports':
+      '@quorate/evm':
         specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
+        version: link:../evm
+      '@quorate/founding':
         specifier: workspace:*
-        version: link:../runtime
-      '@quorate/settings':
+        version: link:../founding
+      '@quorate/node':
         specifier: workspace:*
-        version: link:../settings
-      '@quorate/sqlite':
+        version: link:../node
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../sqlite
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/devkit:
-    dependencies:
-      '@quorate/pki':
-        specifier: workspace:*
-        version: link:../pki
+        version: link:../platform
 
   packages/engine:
     dependencies:
@@ -427,96 +295,107 @@ importers:
       '@quorate/ledger':
         specifier: workspace:*
         version: link:../ledger
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:../tlog
       lru-cache:
         specifier: 11.5.3
         version: 11.5.3
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
 
-  packages/files:
+  packages/etcd-mode:
     dependencies:
-      '@humanwhocodes/momoa':
-        specifier: 3.3.15
-        version: 3.3.15
-      '@noble/hashes':
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
+      '@quorate/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@quorate/evm':
+        specifier: workspace:*
+        version: link:../evm
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
+      '@quorate/platform':
+        specifier: workspace:*
+        version: link:../platform
+      cockatiel:
+        specifier: 3.2.1
+        version: 3.2.1
+      etcd3:
+        specifier: 1.1.2
+        version: 1.1.2
+      lru-cache:
+        specifier: 11.5.3
+        version: 11.5.3
+      pg:
+        specifier: 8.23.1
+        version: 8.23.1
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
+    devDependencies:
+      '@types/pg':
+        specifier: 8.23.1
+        version: 8.23.1
+
+  packages/evm:
+    dependencies:
+      '@noble/curves':
         specifier: 2.4.0
         version: 2.4.0
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/ports':
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../ports
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      csv-parse:
-        specifier: 7.0.3
-        version: 7.0.3
+        version: link:../platform
+      lru-cache:
+        specifier: 11.5.3
+        version: 11.5.3
+      ox:
+        specifier: 0.14.45
+        version: 0.14.45(typescript@7.0.2)(zod@4.6.7)
+      secp256k1:
+        specifier: 5.0.2
+        version: 5.0.2
+      viem:
+        specifier: 2.57.1
+        version: 2.57.1(typescript@7.0.2)(zod@4.6.7)
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
+    devDependencies:
+      solc:
+        specifier: 0.8.37
+        version: 0.8.37
 
-  packages/http:
+  packages/founding:
     dependencies:
-      '@fastify/rate-limit':
-        specifier: 11.2.0
-        version: 11.2.0
-      '@fastify/websocket':
-        specifier: 11.3.6
-        version: 11.3.6
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
+      '@peculiar/x509':
+        specifier: 3.1.0
+        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/files':
+      '@quorate/etcd-mode':
         specifier: workspace:*
-        version: link:../files
-      '@quorate/ports':
+        version: link:../etcd-mode
+      '@quorate/evm':
         specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
+        version: link:../evm
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../runtime
-      fastify:
-        specifier: 5.12.10
-        version: 5.12.10
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
+        version: link:../platform
+      reflect-metadata:
+        specifier: 0.2.2
+        version: 0.2.2
 
   packages/ledger:
     dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:../tlog
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/ledger-io:
-    dependencies:
       '@fastify/websocket':
         specifier: 11.3.6
         version: 11.3.6
@@ -526,70 +405,38 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/http':
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../http
-      '@quorate/ledger':
-        specifier: workspace:*
-        version: link:../ledger
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:../tlog
+        version: link:../platform
       fastify:
         specifier: 5.12.10
         version: 5.12.10
       lru-cache:
         specifier: 11.5.3
         version: 11.5.3
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
 
-  packages/localcluster:
+  packages/legacy:
     dependencies:
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/crypto-sodium':
+      '@quorate/etcd-mode':
         specifier: workspace:*
-        version: link:../crypto-sodium
-      '@quorate/devkit':
+        version: link:../etcd-mode
+      '@quorate/evm':
         specifier: workspace:*
-        version: link:../devkit
-      '@quorate/network-libp2p':
+        version: link:../evm
+      '@quorate/founding':
         specifier: workspace:*
-        version: link:../network-libp2p
-      '@quorate/node':
+        version: link:../founding
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../node
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/provision':
-        specifier: workspace:*
-        version: link:../provision
-      '@quorate/submitter':
-        specifier: workspace:*
-        version: link:../submitter
-    devDependencies:
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
+        version: link:../platform
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
-  packages/network-libp2p:
+  packages/node:
     dependencies:
       '@chainsafe/libp2p-gossipsub':
         specifier: npm:@libp2p/gossipsub@17.2.9
@@ -627,422 +474,60 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/bft-mode':
+        specifier: workspace:*
+        version: link:../bft-mode
+      '@quorate/bridge':
+        specifier: workspace:*
+        version: link:../bridge
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/ports':
+      '@quorate/dashboard':
         specifier: workspace:*
-        version: link:../ports
+        version: link:../dashboard
+      '@quorate/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@quorate/etcd-mode':
+        specifier: workspace:*
+        version: link:../etcd-mode
+      '@quorate/evm':
+        specifier: workspace:*
+        version: link:../evm
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
+      '@quorate/legacy':
+        specifier: workspace:*
+        version: link:../legacy
+      '@quorate/platform':
+        specifier: workspace:*
+        version: link:../platform
       libp2p:
         specifier: 3.6.2
         version: 3.6.2
       lru-cache:
         specifier: 11.5.3
         version: 11.5.3
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
 
-  packages/node:
+  packages/platform:
     dependencies:
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/crypto-sodium':
-        specifier: workspace:*
-        version: link:../crypto-sodium
-      '@quorate/dashboard':
-        specifier: workspace:*
-        version: link:../dashboard
-      '@quorate/deposits':
-        specifier: workspace:*
-        version: link:../deposits
-      '@quorate/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@quorate/files':
-        specifier: workspace:*
-        version: link:../files
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ledger-io':
-        specifier: workspace:*
-        version: link:../ledger-io
-      '@quorate/network-libp2p':
-        specifier: workspace:*
-        version: link:../network-libp2p
-      '@quorate/ordering':
-        specifier: workspace:*
-        version: link:../ordering
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/precharter':
-        specifier: workspace:*
-        version: link:../precharter
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/observer:
-    dependencies:
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/deposits':
-        specifier: workspace:*
-        version: link:../deposits
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/ordering:
-    dependencies:
-      '@quorate/consensus':
-        specifier: workspace:*
-        version: link:../consensus
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ledger':
-        specifier: workspace:*
-        version: link:../ledger
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:../tlog
-      lru-cache:
-        specifier: 11.5.3
-        version: 11.5.3
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/pki:
-    dependencies:
-      '@peculiar/x509':
-        specifier: 3.1.0
-        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
-      reflect-metadata:
-        specifier: 0.2.2
-        version: 0.2.2
-
-  packages/ports:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-
-  packages/precharter:
-    dependencies:
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/crypto-sodium':
-        specifier: workspace:*
-        version: link:../crypto-sodium
-      '@quorate/files':
-        specifier: workspace:*
-        version: link:../files
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/provision':
-        specifier: workspace:*
-        version: link:../provision
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../store-postgres
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
-
-  packages/provision:
-    dependencies:
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/crypto-sodium':
-        specifier: workspace:*
-        version: link:../crypto-sodium
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-    devDependencies:
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-
-  packages/relay:
-    dependencies:
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/deposits':
-        specifier: workspace:*
-        version: link:../deposits
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-      '@quorate/sqlite':
-        specifier: workspace:*
-        version: link:../sqlite
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-    devDependencies:
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-      viem:
-        specifier: 2.57.1
-        version: 2.57.1(typescript@7.0.2)(zod@4.6.7)
-
-  packages/runtime:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/settings:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/files':
-        specifier: workspace:*
-        version: link:../files
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      commander:
-        specifier: 15.1.0
-        version: 15.1.0
-      zod:
-        specifier: 4.6.7
-        version: 4.6.7
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/sqlite:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-
-  packages/store-etcd:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      cockatiel:
-        specifier: 3.2.1
-        version: 3.2.1
-      etcd3:
-        specifier: 1.1.2
-        version: 1.1.2
-      protobufjs:
-        specifier: 7.6.6
-        version: 7.6.6
-    devDependencies:
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/store-postgres:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ledger':
-        specifier: workspace:*
-        version: link:../ledger
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/tlog':
-        specifier: workspace:*
-        version: link:../tlog
-      pg:
-        specifier: 8.23.1
-        version: 8.23.1
-    devDependencies:
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-      '@types/pg':
-        specifier: 8.23.1
-        version: 8.23.1
-
-  packages/submitter:
-    dependencies:
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
-      '@quorate/chain-evm':
-        specifier: workspace:*
-        version: link:../chain-evm
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/crypto-sodium':
-        specifier: workspace:*
-        version: link:../crypto-sodium
-      '@quorate/dashboard':
-        specifier: workspace:*
-        version: link:../dashboard
-      '@quorate/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ledger-io':
-        specifier: workspace:*
-        version: link:../ledger-io
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
-      '@quorate/settings':
-        specifier: workspace:*
-        version: link:../settings
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../store-postgres
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/telemetry:
-    dependencies:
+      '@fastify/rate-limit':
+        specifier: 11.2.0
+        version: 11.2.0
+      '@fastify/websocket':
+        specifier: 11.3.6
+        version: 11.3.6
+      '@humanwhocodes/momoa':
+        specifier: 3.3.15
+        version: 3.3.15
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -1052,18 +537,21 @@ importers:
       '@opentelemetry/sdk-node':
         specifier: 0.301.0
         version: 0.301.0(@opentelemetry/api@1.10.0)
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/runtime':
-        specifier: workspace:*
-        version: link:../runtime
+      commander:
+        specifier: 15.1.0
+        version: 15.1.0
+      csv-parse:
+        specifier: 7.0.3
+        version: 7.0.3
+      fastify:
+        specifier: 5.12.10
+        version: 5.12.10
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -1073,28 +561,24 @@ importers:
       prom-client:
         specifier: npm:@prometheus-io/client@0.16.1
         version: '@prometheus-io/client@0.16.1'
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
+      sodium-native:
+        specifier: 5.1.0
+        version: 5.1.0(bare-events@2.9.2)
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/testkit:
     dependencies:
       '@quorate/api':
         specifier: workspace:*
         version: link:../api
-      '@quorate/consensus':
+      '@quorate/bft-mode':
         specifier: workspace:*
-        version: link:../consensus
+        version: link:../bft-mode
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/ordering':
-        specifier: workspace:*
-        version: link:../ordering
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -1102,56 +586,41 @@ importers:
         specifier: 5.1.1
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
 
-  packages/tlog:
-    dependencies:
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-
-  test/observability:
+  test/deploy/observability:
     dependencies:
       '@quorate/api':
         specifier: workspace:*
-        version: link:../../packages/api
-      '@quorate/chain-evm':
+        version: link:../../../packages/api
+      '@quorate/bridge':
         specifier: workspace:*
-        version: link:../../packages/chain-evm
+        version: link:../../../packages/bridge
       '@quorate/core':
         specifier: workspace:*
-        version: link:../../packages/core
+        version: link:../../../packages/core
       '@quorate/dashboard':
         specifier: workspace:*
-        version: link:../../packages/dashboard
-      '@quorate/devkit':
+        version: link:../../../packages/dashboard
+      '@quorate/dev':
         specifier: workspace:*
-        version: link:../../packages/devkit
+        version: link:../../../packages/dev
       '@quorate/engine':
         specifier: workspace:*
-        version: link:../../packages/engine
-      '@quorate/localcluster':
+        version: link:../../../packages/engine
+      '@quorate/etcd-mode':
         specifier: workspace:*
-        version: link:../../packages/localcluster
-      '@quorate/network-libp2p':
+        version: link:../../../packages/etcd-mode
+      '@quorate/evm':
         specifier: workspace:*
-        version: link:../../packages/network-libp2p
-      '@quorate/observer':
+        version: link:../../../packages/evm
+      '@quorate/ledger':
         specifier: workspace:*
-        version: link:../../packages/observer
-      '@quorate/ports':
+        version: link:../../../packages/ledger
+      '@quorate/node':
         specifier: workspace:*
-        version: link:../../packages/ports
-      '@quorate/relay':
+        version: link:../../../packages/node
+      '@quorate/platform':
         specifier: workspace:*
-        version: link:../../packages/relay
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../../packages/store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../../packages/store-postgres
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../../packages/telemetry
+        version: link:../../../packages/platform
       yaml:
         specifier: 2.9.1
         version: 2.9.1

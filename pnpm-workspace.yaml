@@ -1,6 +1,6 @@
 packages:
   - packages/*
-  - test/observability
+  - test/deploy/observability
 # Only this install script runs. It places Node 24, which a newcomer's machine may lack.
 onlyBuiltDependencies:
   - node
@@ -30,30 +30,21 @@ packageExtensions:
       "@noble/hashes": 2.4.0
       "@openzeppelin/contracts": 5.7.0
       "@quorate/api": workspace:*
-      "@quorate/backup": workspace:*
-      "@quorate/chain-evm": workspace:*
+      "@quorate/bft-mode": workspace:*
+      "@quorate/bridge": workspace:*
       "@quorate/cli": workspace:*
-      "@quorate/consensus": workspace:*
       "@quorate/core": workspace:*
-      "@quorate/crypto-sodium": workspace:*
-      "@quorate/devkit": workspace:*
+      "@quorate/dashboard": workspace:*
+      "@quorate/dev": workspace:*
       "@quorate/engine": workspace:*
-      "@quorate/files": workspace:*
+      "@quorate/etcd-mode": workspace:*
+      "@quorate/evm": workspace:*
+      "@quorate/founding": workspace:*
       "@quorate/ledger": workspace:*
-      "@quorate/ledger-io": workspace:*
-      "@quorate/localcluster": workspace:*
-      "@quorate/network-libp2p": workspace:*
+      "@quorate/legacy": workspace:*
       "@quorate/node": workspace:*
-      "@quorate/ordering": workspace:*
-      "@quorate/ports": workspace:*
-      "@quorate/precharter": workspace:*
-      "@quorate/settings": workspace:*
-      "@quorate/store-etcd": workspace:*
-      "@quorate/store-postgres": workspace:*
-      "@quorate/submitter": workspace:*
-      "@quorate/telemetry": workspace:*
+      "@quorate/platform": workspace:*
       "@quorate/testkit": workspace:*
-      "@quorate/tlog": workspace:*
       "@types/node": 24.19.2
       "@types/pg": 8.23.1
       axe-core: 4.14.1

@@ -14,7 +14,7 @@ const MOCKING = { ...NATIVE, experimental: { viteModuleRunner: false, nodeLoader
 
 /** What comes about soon does so later on a busy machine. */
 const POLL = { expect: { poll: { timeout: 20_000 } } };
-const CLEANING = { setupFiles: ["test/lib/after-each-file.ts"] };
+const CLEANING = { setupFiles: ["test/kit/after-each-file.ts"] };
 /** Real servers, real processes: they wait much, so two cores carry three files at a time. */
 const REAL = {
   ...POLL,
@@ -27,31 +27,31 @@ const REAL = {
 };
 const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
-const WORLDS = ["test/{integration,outages}/**/*.test.ts"];
+const WORLDS = ["test/{e2e/integration,sim/outages}/**/*.test.ts"];
 /**
  * The slowest tests without servers. They sweep over many cases, simulate whole processes or run a
  * compiler. They would more than double the time of `npm test`, so `test:all` runs them.
  */
 const SWEEPS = [
-  "test/{delivery,matrix,observability,property,scenarios,watch-simulation}/**/*.test.ts",
-  "test/ordering/{bad-day,handover,host,limits,reports,restart,snapshots,turns}.test.ts",
-  "test/release/{examples,files,formats,rules,surface}.test.ts",
-  "packages/chain-evm/src/**/*-build.test.ts",
-  "packages/chain-evm/src/{calls/senders,logs/readers,bridge/source/receipt-stream}.test.ts",
+  "test/{deploy/observability,e2e/matrix,scenarios,sim/delivery,sim/property,sim/watch}/**/*.test.ts",
+  "test/sim/ordering/{bad-day,handover,host,limits,reports,restart,snapshots,turns}.test.ts",
+  "test/upgrade/{examples,files,formats,rules,surface}.test.ts",
+  "packages/evm/src/**/*-build.test.ts",
+  "packages/{bridge/src/chain/source/receipt-stream,evm/src/calls/senders,evm/src/logs/readers}.test.ts",
   "packages/cli/src/doctor/situations.test.ts",
   "packages/core/src/vote/frame-part.test.ts",
-  "packages/engine/src/{etcd/witness,submitter-outages,trustee-node}.test.ts",
+  "packages/{engine/src/trustee-node,etcd-mode/src/ordering/witness,etcd-mode/src/submitter/submitter-outages}.test.ts",
   "packages/ledger/src/ledger.test.ts",
-  "packages/observer/src/{routes/routes,state,voting/voter}.test.ts",
-  "packages/observer/src/source/{odd-blocks,provider-model,receipts,source}.test.ts",
-  "packages/observer/src/watch/{omissions/omissions,watch}.test.ts",
-  "packages/ordering/src/{replicated/tally,snapshots/snapshots}.test.ts",
-  "packages/settings/src/all-settings.test.ts",
+  "packages/bridge/src/observer/{routes/routes,state,voting/voter}.test.ts",
+  "packages/bridge/src/observer/source/{odd-blocks,provider-model,receipts,source}.test.ts",
+  "packages/bridge/src/observer/watch/{omissions/omissions,watch}.test.ts",
+  "packages/bft-mode/src/ordering/{replicated/tally,snapshots/snapshots}.test.ts",
+  "packages/platform/src/settings/all-settings.test.ts",
 ];
 /** Simulators that run for seconds. */
-const SEEDED = ["test/{consensus,log-simulation}/**/*.test.ts"];
+const SEEDED = ["test/sim/{bft-mode,consensus}/**/*.test.ts"];
 /** Simulator and model checks that run for minutes. The fuzzer counts coverage, so it needs a new process. */
-const MODELS = ["test/{fuzz,simulation,tla,trace}/**/*.test.ts"];
+const MODELS = ["test/{models/tla,models/trace,sim/etcd-mode,sim/fuzz}/**/*.test.ts"];
 /**
  * Those two only compute, and `test:all` runs them at a low priority beside other tests. So none of
  * their tests may wait on the real clock, or set a timeout of its own.
@@ -59,12 +59,12 @@ const MODELS = ["test/{fuzz,simulation,tla,trace}/**/*.test.ts"];
 const COMPUTING = { maxWorkers: "100%", testTimeout: 1_200_000, hookTimeout: 1_200_000 };
 /** Each adapter's contract suite on the real thing, the contract itself, and one cluster end to end. */
 const SERVERS = [
-  "packages/chain-evm/src/recorder/recorder.integration.test.ts",
+  "packages/evm/src/recorder/recorder.integration.test.ts",
   "packages/*/src/**/*.contract.integration.test.ts",
-  "packages/localcluster/src/local-cluster.integration.test.ts",
+  "packages/dev/src/cluster/local-cluster.integration.test.ts",
 ];
 /** Each starts `dev up`, and the package on the usual ports, which other tests expect to be free. */
-const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
+const DEV = ["test/e2e/integration/{clients,dev-keep,package}.test.ts"];
 /** They run when their inputs have changed. */
 const GATED = Object.values(GATES).flatMap(({ test, env }) => (env ? [] : [test]));
 /** Clusters under load have the machine to themselves. */

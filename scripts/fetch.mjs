@@ -4,10 +4,10 @@
 
 import { existsSync, realpathSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { ensureFromNpm } from "../packages/devkit/src/fetch/npm.ts";
-import { ANVIL } from "../packages/devkit/src/fetch/pinned.ts";
-import { ensureServers } from "../packages/devkit/src/fetch/servers.ts";
-import { configureNode } from "../packages/settings/src/process/configure-node.ts";
+import { ensureFromNpm } from "../packages/dev/src/servers/fetch/npm.ts";
+import { ANVIL } from "../packages/dev/src/servers/fetch/pinned.ts";
+import { ensureServers } from "../packages/dev/src/servers/fetch/servers.ts";
+import { configureNode } from "../packages/platform/src/settings/process/configure-node.ts";
 import { say } from "./lib/log.mjs";
 import { ROOT } from "./lib/paths.mjs";
 import { ensurePrometheus } from "./lib/prometheus.mjs";

@@ -2,7 +2,7 @@
 (* Holds what real submitters did with one result against Submission: its   *)
 (* row, the nonces that it had, what was signed, sent and found on the      *)
 (* chain for them. `Traces` is generated from their records; see            *)
-(* test/trace/README.md. Other results of the same batches and nonces       *)
+(* test/models/trace/README.md. Other results of the same batches and nonces       *)
 (* that this one never had are left out; what the chain did is put in where *)
 (* a process says that it saw it. A trace that can't go on is a deadlock.   *)
 EXTENDS Submission

@@ -2,7 +2,7 @@
 (* Holds what real runs did to transactions against Voting. `Traces` is     *)
 (* generated from their records, one trace for each transaction, with       *)
 (* trustees and values renamed and equal traces left out; see               *)
-(* test/trace/README.md. Each step of a trace must be a step of Voting      *)
+(* test/models/trace/README.md. Each step of a trace must be a step of Voting      *)
 (* and leave in etcd exactly what the record says was written. A trace that *)
 (* can't go on is a deadlock.                                               *)
 EXTENDS Voting, Sequences

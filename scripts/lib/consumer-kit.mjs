@@ -3,10 +3,10 @@ import { basename, join } from "node:path";
 
 import { ROOT } from "./paths.mjs";
 
-const SOURCE = join(ROOT, "packages", "chain-evm", "src");
+const SOURCE = join(ROOT, "packages", "bridge", "src");
 const ENTRY = "consumer/kit.ts";
 /** The folder of the modules that the entry exports. Their declarations lie beside the entry's. */
-const MODULES = "bridge/consumer";
+const MODULES = "chain/consumer";
 
 /** Writes "quorate/consumer" into a folder: one ES module without imports, and its declarations. */
 export async function bundleConsumerKit(directory) {

@@ -9,7 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { ROOT } from "./paths.mjs";
 
 /** For each gate, the hash of the inputs that its test last passed with. It is committed. */
-export const PASSED_FILE = "test/suites/gates.json";
+export const PASSED_FILE = "test/repo/suites/gates.json";
 
 /**
  * Each gate's test file, and the files and folders that it checks. A test with `env` has a quicker
@@ -17,11 +17,11 @@ export const PASSED_FILE = "test/suites/gates.json";
  */
 export const GATES = {
   alerts: {
-    test: "test/observability/src/promtool.integration.test.ts",
-    inputs: ["deploy/alertmanager", "deploy/prometheus", "test/observability/src/promtool*"],
+    test: "test/deploy/observability/src/promtool.integration.test.ts",
+    inputs: ["deploy/alertmanager", "deploy/prometheus", "test/deploy/observability/src/promtool*"],
   },
   compose: {
-    test: "test/compose/compose.integration.test.ts",
+    test: "test/deploy/compose/compose.integration.test.ts",
     inputs: [
       ".dockerignore",
       "docker-compose.yml",
@@ -36,24 +36,24 @@ export const GATES = {
       "deploy/prometheus/targets",
       "deploy/trustee",
       "docs/operate/trustee.md",
-      "test/compose",
+      "test/deploy/compose",
     ],
   },
   dashboards: {
-    test: "test/observability/src/tiles.integration.test.ts",
+    test: "test/deploy/observability/src/tiles.integration.test.ts",
     inputs: [
       "deploy/grafana/dashboards",
-      "test/observability/grafana",
-      "test/observability/src/grafana-library.ts",
-      "test/observability/src/tiles*",
+      "test/deploy/observability/grafana",
+      "test/deploy/observability/src/grafana-library.ts",
+      "test/deploy/observability/src/tiles*",
     ],
   },
   helm: {
-    test: "test/helm/chart.integration.test.ts",
-    inputs: ["deploy/entrypoint.sh", "deploy/helm", "test/helm"],
+    test: "test/deploy/helm/chart.integration.test.ts",
+    inputs: ["deploy/entrypoint.sh", "deploy/helm", "test/deploy/helm"],
   },
   install: {
-    test: "test/integration/package.test.ts",
+    test: "test/e2e/integration/package.test.ts",
     env: { INSTALL_BY: "git" },
     inputs: [
       ".gitignore",
@@ -66,16 +66,16 @@ export const GATES = {
       "scripts/lib/packages.mjs",
       "scripts/lib/pnpm.mjs",
       "scripts/lib/setup.mjs",
-      "test/integration/package.test.ts",
+      "test/e2e/integration/package.test.ts",
     ],
   },
   tla: {
-    test: "test/tla/tla.test.ts",
-    inputs: ["tla/*.tla", "tla/*.cfg", "test/tla"],
+    test: "test/models/tla/tla.test.ts",
+    inputs: ["tla/*.tla", "tla/*.cfg", "test/models/tla"],
   },
   tlog: {
-    test: "test/tlog/go.integration.test.ts",
-    inputs: ["packages/tlog/src", "scripts/lib/go.mjs", "test/tlog"],
+    test: "test/e2e/tlog/go.integration.test.ts",
+    inputs: ["packages/ledger/src/tlog", "scripts/lib/go.mjs", "test/e2e/tlog"],
   },
 };
 

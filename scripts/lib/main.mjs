@@ -3,7 +3,7 @@ import { delimiter, join } from "node:path";
 import { mustRun, runAttached } from "./exec.mjs";
 import { dueGates, GATES } from "./gates.mjs";
 import { elapsed, SetupError, say } from "./log.mjs";
-import { CACHE, ETCD_CACHE_BIN, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
+import { CACHE, ETCD_CACHE_BIN, MAINS, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
 import { SERVERS, setup, tryToFetch } from "./setup.mjs";
 import { runChecks, runGates, runTests, summaryLine } from "./tests.mjs";
 
@@ -20,7 +20,7 @@ Commands:
   check     check format, types and lint only
   test      check format, types and lint, run the unit tests, the contract suites on real
             servers, and one cluster end to end; with arguments, only vitest with them:
-            npm test -- packages/settings
+            npm test -- packages/platform/src/settings
   test:all  the same, then the long suites: sweeps, faults, simulator, scenarios, browser
   test:gated
             run the tests of ${Object.keys(GATES).join(", ")} whose inputs have changed, or the
@@ -69,7 +69,7 @@ export const COMMANDS = {
   build: () => runSource("scripts/bundle.mjs", []),
   prepare: runPrepare,
   "pack:client": (args) => runSource("scripts/pack-client.mjs", args),
-  fuzz: (args) => runSource("test/fuzz/main.ts", args),
+  fuzz: (args) => runSource("test/sim/fuzz/main.ts", args),
   scenarios: playScenarios,
   attacks: (args) => playScenarios(["--group", "attacks", ...args]),
   chaos: (args) => playScenarios(["--group", "chaos", ...args]),
@@ -78,25 +78,25 @@ export const COMMANDS = {
   profiles: (args) => playScenarios(["--group", "profiles", ...args]),
   bench: (args) => runSource("test/scenarios/bench.ts", args, SERVERS),
   "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
-  sim: (args) => runSource("test/simulation/main.ts", args),
-  "sim:consensus": (args) => runSource("test/consensus/main.ts", args),
-  "sim:log": (args) => runSource("test/log-simulation/main.ts", args),
-  "check:planted": (args) => runSource("test/planted/main.ts", args),
-  mutate: (args) => runSource("test/mutate/main.ts", args),
-  "check:tla": (args) => runSource("test/tla/main.ts", args),
+  sim: (args) => runSource("test/sim/etcd-mode/main.ts", args),
+  "sim:consensus": (args) => runSource("test/sim/consensus/main.ts", args),
+  "sim:log": (args) => runSource("test/sim/bft-mode/main.ts", args),
+  "check:planted": (args) => runSource("test/mutants/planted/main.ts", args),
+  mutate: (args) => runSource("test/mutants/mutate/main.ts", args),
+  "check:tla": (args) => runSource("test/models/tla/main.ts", args),
   "check:trace": (args) =>
-    runSource("test/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),
-  "test:compose": (args) => runSource("test/compose/main.ts", args),
-  "test:browser": (args) => runSource("test/browser/main.ts", args, SERVERS),
+    runSource("test/models/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),
+  "test:compose": (args) => runSource("test/deploy/compose/main.ts", args),
+  "test:browser": (args) => runSource("test/e2e/browser/main.ts", args, SERVERS),
   "check:observability": (args) =>
-    runSource("test/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
+    runSource("test/deploy/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
   check: runStaticChecks,
   test: (args) => withServers((tools) => runTests({ ...tools, args, all: false })),
   "test:all": (args) => withServers((tools) => runTests({ ...tools, args, all: true })),
   "test:gated": runGated,
-  "test:release": (args) => runSource("test/suites/main.ts", args),
-  "set-version": (args) => runSource("test/release/set-version.ts", args),
-  freeze: (args) => runSource("test/release/freeze.ts", args, SERVERS),
+  "test:release": (args) => runSource("test/repo/suites/main.ts", args),
+  "set-version": (args) => runSource("test/upgrade/set-version.ts", args),
+  freeze: (args) => runSource("test/upgrade/freeze.ts", args, SERVERS),
 };
 
 /** Runs one command; resolves to the exit code. */
@@ -164,7 +164,7 @@ async function bundle(node, names) {
   const script = join(ROOT, "scripts", "bundle.mjs");
   const slow = setTimeout(() => say("bundling the programs…"), BUNDLING_TOLD_MS);
   const outputs = await Promise.all(
-    names.map((name) => mustRun(node, [script, join(ROOT, "packages", name, "src", "main.ts")])),
+    names.map((name) => mustRun(node, [script, MAINS[name]])),
   ).finally(() => clearTimeout(slow));
   return outputs.map((output) => output.trim().split("\n").at(-1));
 }

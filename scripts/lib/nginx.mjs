@@ -1,6 +1,6 @@
 import { join } from "node:path";
 
-import { fetchFromDebian } from "../../packages/devkit/src/fetch/debian.ts";
+import { fetchFromDebian } from "../../packages/dev/src/servers/fetch/debian.ts";
 import { capture, mustRun } from "./exec.mjs";
 import { SetupError } from "./log.mjs";
 import { CACHE } from "./paths.mjs";

@@ -7,6 +7,12 @@ export const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 export const CACHE = join(ROOT, ".cache");
 export const ETCD_CACHE_BIN = join(CACHE, "etcd", "usr", "bin");
 export const PROMETHEUS_CACHE_BIN = join(CACHE, "prometheus", "usr", "bin");
+/** Each program's entry module. */
+export const MAINS = {
+  node: join(ROOT, "packages/node/src/main.ts"),
+  submitter: join(ROOT, "packages/etcd-mode/src/submitter-program/main.ts"),
+  cli: join(ROOT, "packages/cli/src/main.ts"),
+};
 
 /** The exact pnpm this project is locked with. */
 export function pinnedPnpm() {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 
-import { fetchFromDebian } from "../../packages/devkit/src/fetch/debian.ts";
+import { fetchFromDebian } from "../../packages/dev/src/servers/fetch/debian.ts";
 import { mustRun } from "./exec.mjs";
 import { SetupError } from "./log.mjs";
 import { CACHE, PROMETHEUS_CACHE_BIN } from "./paths.mjs";

@@ -13,16 +13,16 @@ const LINT = { name: "lint", command: "oxlint", args: ["--type-aware"] };
 const STATIC_CHECKS = [FORMAT, TYPES, LINT];
 
 /** It counts as one test. */
-const BROWSER = { name: "browser", file: "test/browser/main.ts" };
+const BROWSER = { name: "browser", file: "test/e2e/browser/main.ts" };
 /** A program's exit code when this machine lacks what it needs; it says what. */
 const NOT_RUN = 3;
 /** The entry modules of the programs that most tests start. */
 const PROGRAMS = [
   "packages/cli/src/main.ts",
   "packages/node/src/main.ts",
-  "packages/submitter/src/main.ts",
-  "test/hooks/node-process.ts",
-  "test/hooks/submitter-process.ts",
+  "packages/etcd-mode/src/submitter-program/main.ts",
+  "test/kit/hooks/node-process.ts",
+  "test/kit/hooks/submitter-process.ts",
 ];
 const NOT_SLOW = "--tags-filter=!slow";
 /** Unit tests wait on timers too, so the cores carry one more worker. */

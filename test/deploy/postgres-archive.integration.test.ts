@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { postgresClientEnvironment, startPostgres } from "@quorate/devkit";
+import { postgresClientEnvironment, startPostgres } from "@quorate/dev/servers";
 import pg from "pg";
 import { afterAll, expect, test } from "vitest";
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { askRpc, freePort, locateAnvil, spawnLogged } from "@quorate/devkit";
+import { askRpc, freePort, locateAnvil, spawnLogged } from "@quorate/dev/servers";
 import { expect, onTestFinished, test } from "vitest";
 
 const BLOCK_MS = 20;

@@ -1,6 +1,6 @@
 import { type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
+import type { SpentIndex } from "@quorate/core/ports";
 import type { TrusteeNode } from "@quorate/engine";
-import type { SpentIndex } from "@quorate/ports";
 import {
   type MemoryChain,
   type MemoryEndpoint,

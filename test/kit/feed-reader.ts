@@ -1,7 +1,6 @@
 import { type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
-import type { OutcomeFeed } from "@quorate/engine/internal";
-import type { OutcomeJournal } from "@quorate/ports";
-import type { FeedEntry, FeedPlace } from "@quorate/ports/internal";
+import type { FeedEntry, FeedPlace, OutcomeJournal } from "@quorate/core/ports";
+import type { OutcomeFeed } from "@quorate/engine";
 
 export const FEED_LAW = "a feed lists each final outcome once";
 

@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { access, cp, mkdir, mkdtemp, readFile, rename, writeFile } from "node:fs/promises";
 import { basename, delimiter, dirname, join } from "node:path";
-import { CACHE_DIR, fetchIntoCache, succeeds } from "../../packages/devkit/src/fetch/cache.ts";
-import { packFromNpm } from "../../packages/devkit/src/fetch/npm.ts";
-import { runProgram } from "../../packages/devkit/src/run-program.ts";
+import { CACHE_DIR, fetchIntoCache, succeeds } from "../../packages/dev/src/servers/fetch/cache.ts";
+import { packFromNpm } from "../../packages/dev/src/servers/fetch/npm.ts";
+import { runProgram } from "../../packages/dev/src/servers/run-program.ts";
 
 export interface ForeignPackage {
   readonly name: string;

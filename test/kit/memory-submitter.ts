@@ -1,7 +1,8 @@
 import { LIMITS, signingDigest, type TxId } from "@quorate/core";
-import { SubmitterService, TrustedCharters } from "@quorate/engine";
-import type { Chain, ChainSigner, Clock, FinalityMode } from "@quorate/ports";
-import { StartUp } from "@quorate/settings";
+import type { Chain, ChainSigner, Clock, FinalityMode } from "@quorate/core/ports";
+import { TrustedCharters } from "@quorate/engine";
+import { SubmitterService } from "@quorate/etcd-mode/submitter";
+import { StartUp } from "@quorate/platform/settings";
 import {
   castVotes,
   createMemoryAuditLog,

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePort, spawnLogged, waitReady } from "@quorate/devkit";
+import { freePort, spawnLogged, waitReady } from "@quorate/dev/servers";
 
 /** Starts nginx on a free port of 127.0.0.1. @param locations the content of its `server` block */
 export async function startNginx(directory: string, locations: string) {

@@ -1,15 +1,15 @@
-import { StateStore } from "@quorate/ordering";
+import { StateStore } from "@quorate/bft-mode/ordering";
 import { realClock, testCluster } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { BlockStore } from "../../packages/bft-mode/src/ordering/storage/block-store.ts";
+import { SenderFile } from "../../packages/bft-mode/src/sender-store/sender-file.ts";
 import { createAccusationJournal } from "../../packages/node/src/journals/accusation-journal.ts";
 import {
   beginJournal,
   createOutcomeJournal,
 } from "../../packages/node/src/journals/outcome-journal.ts";
-import { createVoteJournal } from "../../packages/files/src/journals/vote-journal.ts";
-import { SenderFile } from "../../packages/node/src/sender-store/sender-file.ts";
-import { BlockStore } from "../../packages/ordering/src/storage/block-store.ts";
-import { replaceFile } from "../../packages/settings/src/replace-file.ts";
+import { createVoteJournal } from "../../packages/platform/src/journals/vote-journal.ts";
+import { replaceFile } from "../../packages/platform/src/settings/replace-file.ts";
 import { LossyDisk } from "./lossy-disk.ts";
 
 // I3 and I6 rest on these syncs. A killed process loses no write, so only a power cut shows a missing one.

@@ -1,5 +1,5 @@
 import { utf8, verifyEvidenceFile } from "@quorate/core";
-import { exportEvidence } from "@quorate/engine/internal";
+import { exportEvidence } from "@quorate/engine";
 import { audit, headIn, readText } from "@quorate/ledger";
 
 // What an auditor and a court get from a node. Both simulators end their runs with it.

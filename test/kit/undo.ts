@@ -1,4 +1,4 @@
-import { stopAll } from "@quorate/devkit";
+import { stopAll } from "@quorate/dev/servers";
 import { vi } from "vitest";
 
 /** What a test file has started, to be ended after its last test. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Argument, Command, Option } from "commander";
-import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../kit/command-line.ts";
 import { age } from "./lib/age/age.ts";
 import { backlog } from "./lib/backlog/backlog.ts";
 import { catchUp } from "./lib/bench/catch-up.ts";

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError } from "commander";
-import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, USAGE_ERROR } from "../kit/command-line.ts";
 import { ORDER } from "./lib/cluster/cluster.ts";
 import { type FoundScenario, findScenarios } from "./lib/find-scenarios.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";

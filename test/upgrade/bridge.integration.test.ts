@@ -3,12 +3,12 @@
 
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { askRpc, freePort, startAnvil } from "@quorate/devkit";
+import { askRpc, freePort, startAnvil } from "@quorate/dev/servers";
 import { scratchFile } from "@quorate/testkit";
 import { createWalletClient, http, publicActions } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
 import { expect, onTestFinished, test } from "vitest";
-import { buildRelease, commandLine, CURRENT, releaseOf } from "./lib/releases.ts";
+import { buildRelease, CURRENT, commandLine, releaseOf } from "./lib/releases.ts";
 
 /** The guard scales from 18 decimals to 6 as it pays, and has no view that says so. */
 const CONTRACTS = `import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
@@ -37,7 +37,7 @@ test("a correct bridge file of 0.4.0 and its configurations work unchanged", {
   timeout: 900_000,
 }, async () => {
   const release = await buildRelease(releaseOf("0.4.0"), console.log);
-  const { compileWithKit } = await release.load("chain-evm/src/testing/compile-kit.ts");
+  const { compileWithKit } = await release.load("bridge/src/chain/testing/compile-kit.ts");
   const { Dollar, TokenVault, Scaling } = compileWithKit(CONTRACTS);
   const folder = scratchFile("bridge");
   mkdirSync(join(folder, "again"), { recursive: true });

@@ -9,7 +9,7 @@ describe.each(RELEASED)("an operator's directory of $version", (tag) => {
   test.each(["etcd", "trustees"])("gets a cluster.json with --order %s", async (order) => {
     await readFixture(tag, CURRENT, async ({ load }, path) => {
       const { publishClusterFile } = await load("cli/src/cluster/join/publish.ts");
-      const { loadClusterFile } = await load("files/src/cluster-file.ts");
+      const { loadClusterFile } = await load("platform/src/files/cluster-file.ts");
       const founders = jsonOf(path(`${order}/charter.json`)).document.trustees.map(
         ({ nodeId }) => nodeId,
       );

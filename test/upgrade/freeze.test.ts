@@ -31,15 +31,15 @@ function repository() {
   write("README.md", `npm install "git+file://$PWD#${OLD}"\n`);
   write("page.md", "Since 1.9.0, run quorate:1.9.0-dev.\n");
   for (const file of ["surface.txt", "product.json.gz", "data.tar.gz"])
-    write(`test/release/fixtures/1.8.0/${file}`, "of 1.8.0\n");
+    write(`test/upgrade/fixtures/1.8.0/${file}`, "of 1.8.0\n");
   git("init", "-q");
   const released = { version: "1.8.0", commit: OLD, features: [] };
-  write("test/release/releases.json", json([released, { version: "1.9.0", commit: null }]));
+  write("test/upgrade/releases.json", json([released, { version: "1.9.0", commit: null }]));
   commit();
   setVersion(root, "1.9.0");
   commit();
   const writeFixtures = async () =>
-    write("test/release/fixtures/1.9.0/surface.txt", "command quorate vote\n");
+    write("test/upgrade/fixtures/1.9.0/surface.txt", "command quorate vote\n");
   return { root, read, write, git, commit, writeFixtures };
 }
 
@@ -47,7 +47,7 @@ test("a release is named by its commit, and keeps its version until work goes on
   const { root, read, git, commit, writeFixtures } = repository();
   const head = git("rev-parse", "HEAD");
   const product = productOf(root);
-  const listed = () => JSON.parse(read("test/release/releases.json"));
+  const listed = () => JSON.parse(read("test/upgrade/releases.json"));
   expect(read("CHANGELOG.md")).toBe(`## 1.9.0\n\n- More.\n\n${OLD_SECTION}`);
 
   await freeze(root, planRelease(root, { version: "1.9.0" }), writeFixtures);
@@ -56,7 +56,7 @@ test("a release is named by its commit, and keeps its version until work goes on
   expect(listed()).toMatchObject(released);
   expect(read("CHANGELOG.md")).toBe(sections);
   expect(read("README.md")).toBe(`npm install "git+file://$PWD#${head}"\n`);
-  const fixtures = globSync("*/*", { cwd: join(root, "test/release/fixtures") });
+  const fixtures = globSync("*/*", { cwd: join(root, "test/upgrade/fixtures") });
   expect(fixtures.toSorted()).toEqual(["1.8.0/data.tar.gz", "1.9.0/surface.txt"]);
   expect(changedSince(product, root)).toEqual([]);
   commit();

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { printReport, runCommandLine, say } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say } from "../kit/command-line.ts";
 import { inRunDirectory } from "../scenarios/lib/in-run-directory.ts";
 import { freeze, planRelease } from "./lib/freeze.ts";
 import { generate, PARTS } from "./lib/generators.ts";
@@ -26,7 +26,7 @@ const program = new Command("npm run freeze --")
     process.exitCode = await inRunDirectory(options.dir, async (directory, signal) => {
       await freeze(CURRENT.root, plan, () => generate(plan, PARTS, { directory, signal }));
       printReport(options, plan, [`${commit} is release ${version}.`]);
-      say("Next: npm test -- test/release");
+      say("Next: npm test -- test/upgrade");
       say(`Then: git add -A && git commit -m "Freeze ${version}"`);
       return 0;
     });

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { Command } from "commander";
-import { runCommandLine, say } from "../lib/command-line.ts";
+import { runCommandLine, say } from "../kit/command-line.ts";
 import { inRunDirectory } from "../scenarios/lib/in-run-directory.ts";
 import { PRECHARTER_DATA } from "./lib/precharter-world.ts";
 import { buildPrecharter } from "./lib/releases.ts";

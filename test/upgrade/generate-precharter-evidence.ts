@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { Command } from "commander";
-import { runCommandLine, say } from "../lib/command-line.ts";
+import { runCommandLine, say } from "../kit/command-line.ts";
 import { PRECHARTER_EVIDENCE_FILE } from "./lib/fixtures.ts";
 import { buildPrecharter, type Release } from "./lib/releases.ts";
 

@@ -1,5 +1,5 @@
 import { Argument, Command } from "commander";
-import { runCommandLine } from "../lib/command-line.ts";
+import { runCommandLine } from "../kit/command-line.ts";
 import { inRunDirectory } from "../scenarios/lib/in-run-directory.ts";
 import { generate, PARTS } from "./lib/generators.ts";
 import { LATEST, RELEASED, releaseOf } from "./lib/releases.ts";

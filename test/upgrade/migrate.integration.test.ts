@@ -21,17 +21,18 @@ import {
   recordKeyOf,
   unwrap,
 } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import { startAnvil } from "@quorate/devkit";
-import { readEtcdPrefix, toolDependencies } from "@quorate/localcluster";
-import { SILENT } from "@quorate/ports";
-import { loadSettings, nodeSchema, readSeed } from "@quorate/settings";
-import { withEtcdSnapshot } from "@quorate/store-etcd";
-import { migrate } from "@quorate/store-postgres";
+import { SILENT } from "@quorate/core/ports";
+import { readEtcdPrefix } from "@quorate/dev/cluster";
+import { startAnvil } from "@quorate/dev/servers";
+import { withEtcdSnapshot } from "@quorate/etcd-mode/etcd-store";
+import { migrate } from "@quorate/etcd-mode/postgres-store";
+import { toolDependencies } from "@quorate/founding";
+import { createVoteSigner } from "@quorate/platform/crypto";
+import { loadSettings, nodeSchema, readSeed } from "@quorate/platform/settings";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { findResumable } from "../../packages/cli/src/local/dev/last-run.ts";
+import { writesInSnapshot } from "../../packages/legacy/src/source/etcd-snapshot.ts";
 import { prepareKeptFiles } from "../../packages/node/src/kept-files.ts";
-import { writesInSnapshot } from "../../packages/precharter/src/source/etcd-snapshot.ts";
 import {
   attempt,
   editJson,

@@ -12,14 +12,14 @@ import {
   renewCharter,
   unwrap,
 } from "@quorate/core";
-import { loadCharter } from "@quorate/files";
-import { OldIdList } from "@quorate/precharter/old-ids";
+import { OldIdList } from "@quorate/legacy/old-ids";
+import { loadCharter } from "@quorate/platform/files";
 import { addressOf, testCluster } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";
 import { checkFollows } from "../../packages/core/src/chain/certificate.ts";
-import { writeList } from "../../packages/precharter/src/list/write-list.ts";
-import { reviewIds } from "../../packages/precharter/src/migration/review.ts";
-import { readJournals } from "../../packages/precharter/src/source/journals.ts";
+import { writeList } from "../../packages/legacy/src/list/write-list.ts";
+import { reviewIds } from "../../packages/legacy/src/migration/review.ts";
+import { readJournals } from "../../packages/legacy/src/source/journals.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "quorate-old-ids-"));
 afterAll(() => folder.remove());

@@ -1,12 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { utf8 } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import {
-  readTrusteeSet,
-  verifyEvidenceFile,
-  verifyStoredEvidence,
-} from "@quorate/precharter/evidence";
+import { readTrusteeSet, verifyEvidenceFile, verifyStoredEvidence } from "@quorate/legacy/evidence";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { JSON_SAVINGS, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { PRECHARTER_EVIDENCE_FILE } from "./lib/fixtures.ts";

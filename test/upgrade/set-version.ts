@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { runCommandLine, say } from "../lib/command-line.ts";
+import { runCommandLine, say } from "../kit/command-line.ts";
 import { CURRENT } from "./lib/releases.ts";
 import { setVersion } from "./lib/versions.ts";
 

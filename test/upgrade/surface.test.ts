@@ -104,8 +104,8 @@ test("a step for a command covers its flags and fields only if the command is go
 });
 
 test.each([
-  "recorder packages/chain-evm/contracts/QuorateRecorder.sol ",
-  "recorder packages/chain-evm/contracts/QuorateRecorder256.sol ",
+  "recorder QuorateRecorder.sol ",
+  "recorder QuorateRecorder256.sol ",
   "sql sql/migrations/",
   "tag quorate/vote/v2",
 ])("no step excuses a change of %s", (start) => {

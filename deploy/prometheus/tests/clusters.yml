@@ -1,5 +1,5 @@
 # Targets that appear, disappear or get new labels. The tests in the other files describe one cluster,
-# and test/observability repeats each of them beside a healthy second cluster.
+# and test/deploy/observability repeats each of them beside a healthy second cluster.
 rule_files: [../rules/*.yml]
 evaluation_interval: 1m
 tests:

@@ -5,7 +5,7 @@ export type Json<Schema extends z.ZodType> = DeepReadonly<z.output<Schema>>;
 type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
 
 // This package is installed without core, so it duplicates core's enums and limits.
-// test/architecture/api-words.test.ts checks that they match.
+// test/repo/architecture/api-words.test.ts checks that they match.
 export const API_LIMITS = { votesPerFrameMax: 256, operatorCharsMax: 100, reasonCharsMax: 500 };
 
 /** The maximum time that a request may wait for a transaction to reach a status, in ms. */

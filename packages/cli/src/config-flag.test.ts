@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { createApiToken } from "@quorate/http/api-tokens";
+import { createApiToken } from "@quorate/platform/http/api-tokens";
 import type { Command } from "commander";
 import { expect, onTestFinished, test } from "vitest";
 import { buildProgram } from "./program.ts";

@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
-import { systemClock } from "@quorate/telemetry";
-import { command, flag, repeated, type ValuesOf } from "./shell/command.ts";
+import { systemClock } from "@quorate/platform/telemetry";
+import { diagnoseBridge } from "./bridge/doctor/diagnose-bridge.ts";
 import { diagnose } from "./doctor/diagnose.ts";
 import { reportChecks } from "./doctor/report.ts";
+import { command, flag, repeated, type ValuesOf } from "./shell/command.ts";
 import { CliError, usageError } from "./shell/failure.ts";
 import { findConfigFile, isBridgeFile } from "./shell/find-tokens.ts";
 import type { ApiKind } from "./shell/options.ts";
 import type { Output } from "./shell/terminal.ts";
-import { diagnoseBridge } from "./bridge/doctor/diagnose-bridge.ts";
 
 const USUAL_FILES = ["node.json", "submitter.json", "observer.json", "relay.json"];
 

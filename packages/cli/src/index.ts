@@ -1,4 +1,3 @@
 export { runDemo } from "./local/demo/run-demo.ts";
-
 export { run } from "./program.ts";
-export { processTerminal, type Terminal } from "./shell/terminal.ts";
+export { processTerminal } from "./shell/terminal.ts";

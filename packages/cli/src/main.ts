@@ -1,4 +1,4 @@
-import { configureNode } from "@quorate/settings/internal/configure-node";
+import { configureNode } from "@quorate/platform/settings/configure-node";
 import { run } from "./program.ts";
 import { processTerminal } from "./shell/terminal.ts";
 

@@ -1,4 +1,4 @@
-import { VERSION } from "@quorate/settings/version";
+import { VERSION } from "@quorate/platform/settings/version";
 import { type Command, InvalidArgumentError } from "commander";
 import { describe, expect, it } from "vitest";
 import { buildProgram } from "./program.ts";

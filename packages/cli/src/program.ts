@@ -1,9 +1,9 @@
-import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
-import { VERSION } from "@quorate/settings/version";
+import { tidyEnvironment, withoutValues } from "@quorate/platform/settings/shell";
+import { VERSION } from "@quorate/platform/settings/version";
 import { Command, CommanderError } from "commander";
+import { appInvocation } from "./shell/app.ts";
 import type { Commands } from "./shell/command.ts";
 import type { CommandContext, Host } from "./shell/context.ts";
-import { appInvocation } from "./shell/app.ts";
 import { CliError, describeError, EXIT, usageError } from "./shell/failure.ts";
 import { nameConfig, nameTokenFile } from "./shell/find-tokens.ts";
 import { addHeadersFlags, readHeadersFlag } from "./shell/rpc-headers/flag.ts";

@@ -1,8 +1,8 @@
 // On Node 20 to 23, an installed program's launcher runs this module, which restarts the same
 // command line on Node 24. This module must therefore use only features of Node 20.
 
-import { ensureFromNpm, NODE_RUNTIME } from "@quorate/devkit";
-import { configureNode } from "@quorate/settings/internal/configure-node";
+import { ensureFromNpm, NODE_RUNTIME } from "@quorate/dev/servers";
+import { configureNode } from "@quorate/platform/settings/configure-node";
 import { runOwnProgram } from "./shell/app.ts";
 import { EXIT, messageOf } from "./shell/failure.ts";
 import { interruptible } from "./shell/signals.ts";

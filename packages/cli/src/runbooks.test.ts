@@ -1,11 +1,11 @@
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { nodeSchema, settingsOf, submitterSchema } from "@quorate/settings";
+import { nodeSchema, settingsOf, submitterSchema } from "@quorate/platform/settings";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
-import { appInvocation } from "./shell/app.ts";
 import { buildProgram } from "./program.ts";
+import { appInvocation } from "./shell/app.ts";
 import { recordingTerminal } from "./testing/test-terminal.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
@@ -146,7 +146,10 @@ describe("messages, help and pages", () => {
     (top) => `${top}/**/*.{ts,md,yml,sh,service}`,
   );
   const files = globSync(patterns, { cwd: ROOT }).filter((name) => !name.endsWith(".test.ts"));
-  const pages = globSync(["*.md", "{packages,test}/*/*.md", "tla/*.md"], { cwd: ROOT });
+  const pages = globSync(
+    ["*.md", "{packages,test}/*/*.md", "packages/*/src/*/*.md", "test/*/*/*.md", "tla/*.md"],
+    { cwd: ROOT },
+  );
   const namedIn = (text: string): readonly string[] =>
     Array.from(
       text
@@ -160,7 +163,8 @@ describe("messages, help and pages", () => {
   const named = [...files, ...pages].flatMap((name) => {
     const whole = readFileSync(join(ROOT, name), "utf8");
     // An upgrade step begins with the last release's names, which may be gone.
-    const text = name === "CHANGELOG.md" ? whole.replaceAll(/^- `(?:[^:\n]|\n {2})+`: /gm, "- ") : whole;
+    const text =
+      name === "CHANGELOG.md" ? whole.replaceAll(/^- `(?:[^:\n]|\n {2})+`: /gm, "- ") : whole;
     const lines = name.endsWith(".md") ? namedInPage(text) : namedIn(text);
     return lines.map((line) => ({ name, line }));
   });

@@ -1,19 +1,19 @@
 import { execFileSync, spawn } from "node:child_process";
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
-import { loadKeyFile } from "@quorate/chain-evm";
-import { loadCertificate, parseSavedJson, readText } from "@quorate/files";
-import { readTokensFile } from "@quorate/http/api-tokens";
+import { loadKeyFile } from "@quorate/evm";
+import { loadCertificate, parseSavedJson, readText } from "@quorate/platform/files";
+import { readTokensFile } from "@quorate/platform/http/api-tokens";
 import {
   describeProblems,
   loadSettings,
   nodeSchema,
   readSeed,
   submitterSchema,
-} from "@quorate/settings";
+} from "@quorate/platform/settings";
 import { JSON_SAVINGS, TEXT_SAVINGS } from "@quorate/testkit";
 import { beforeAll, describe, expect, test } from "vitest";
-import { accessTo } from "./shell/clients.ts";
 import { readCard } from "./cluster/access/card-file.ts";
+import { accessTo } from "./shell/clients.ts";
 // Commands load on demand. These load here, so that no hook spends its time limit on that.
 import "./cluster/cluster.ts";
 import "./cluster/trustee/trustee.ts";

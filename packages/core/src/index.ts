@@ -5,6 +5,7 @@ export {
   equalBytes,
   fromBase64,
   hash,
+  hashesCompiled,
   hexToBytes,
   keccak256,
   lengthPrefixed,
@@ -13,6 +14,7 @@ export {
   u64,
   utf8,
 } from "./bytes.ts";
+export { BlockSpan } from "./chain/block-span.ts";
 export {
   anchorIdOf,
   type Batch,
@@ -33,21 +35,18 @@ export {
   txIdsOf,
 } from "./chain/certificate.ts";
 export {
-  anchorDocument,
-  batchDocument,
-  charterDocument,
-  PROBE_DOCUMENT,
-  type TypedDocument,
-  typedDataJson,
-} from "./chain/typed-document.ts";
-export {
-  bumpFees,
-  capFees,
-  type FeeOffer,
-  highestOffer,
-  mayRaise,
-  ordinaryCap,
-} from "./chain/fees.ts";
+  type BlockRange,
+  cover,
+  type Coverage,
+  describeHoles,
+  holesWithin,
+  lacksBlock,
+  reachesDeployment,
+  type Rewind,
+  rewound,
+} from "./chain/coverage.ts";
+export { bumpFees, capFees, type FeeOffer, highestOffer, ordinaryCap } from "./chain/fees.ts";
+export { chooseReplacement, type Reaction, REACTIONS } from "./chain/replacement.ts";
 export {
   ATTEMPT_KINDS,
   type AttemptKind,
@@ -63,6 +62,14 @@ export {
   type SubmissionState,
   WAITING_STATES,
 } from "./chain/submission-fsm.ts";
+export {
+  anchorDocument,
+  batchDocument,
+  charterDocument,
+  PROBE_DOCUMENT,
+  typedDataJson,
+  type TypedDocument,
+} from "./chain/typed-document.ts";
 export {
   charterToJson,
   parseCharterFile,
@@ -82,6 +89,15 @@ export {
   thresholdProblems,
   type Trustee,
 } from "./charter/charter.ts";
+export { newerCharterError } from "./charter/newer-charter.ts";
+export type { LogRestart } from "./charter/restart.ts";
+export {
+  DEFAULT_RULES,
+  type DissentPolicy,
+  type Rules,
+  RULES_VERSION,
+  rulesProblems,
+} from "./charter/rules.ts";
 export {
   type Committee,
   committeeOf,
@@ -89,14 +105,7 @@ export {
   thresholdAfter,
   thresholdDanger,
 } from "./charter/threshold.ts";
-export type { LogRestart } from "./charter/restart.ts";
-export {
-  DEFAULT_RULES,
-  type DissentPolicy,
-  RULES_VERSION,
-  type Rules,
-  rulesProblems,
-} from "./charter/rules.ts";
+export { clipText } from "./clip-text.ts";
 export { type EvidenceFile, evidenceOf } from "./evidence-file/evidence-file-shape.ts";
 export {
   type EvidenceFileInput,
@@ -107,6 +116,7 @@ export {
   parseEvidenceId,
   verifyEvidenceFile,
 } from "./evidence-file/evidence-file.ts";
+export { type Absence, absenceAfterSilence, absenceAfterVote } from "./evidence/absence.ts";
 export {
   convictsMinority,
   doubleVotingEvidence,
@@ -127,7 +137,6 @@ export {
   signReceipt,
   verifyReceipt,
 } from "./evidence/receipt.ts";
-export { type Absence, absenceAfterSilence, absenceAfterVote } from "./evidence/absence.ts";
 export {
   REPUTATION,
   reputationAfter,
@@ -145,8 +154,18 @@ export {
   VIOLATION_TYPES,
   type ViolationType,
 } from "./evidence/violation.ts";
-export { type FormatName, formatMark, markedVersion, whyNewer } from "./format-mark.ts";
-export { type Card, makeCard, parseCardFile } from "./governance/card.ts";
+export { formatMark, type FormatName, markedVersion, whyNewer } from "./format-mark.ts";
+export {
+  DATA_VERSIONS,
+  FORMATS,
+  isUpgraded,
+  NewerFormatError,
+  newerFormatMessage,
+  precharterMessage,
+  readFormatVersion,
+} from "./formats.ts";
+export { explainFullDisk, FULL_DISK_ADVICE, hasNoRoom, isFullDisk } from "./full-disk.ts";
+export { beginCard, type Card, makeCard, parseCardFile } from "./governance/card.ts";
 export {
   addTrustee,
   changeRules,
@@ -184,10 +203,11 @@ export {
   type TxId,
   type Value,
 } from "./ids.ts";
-export { explainFullDisk, FULL_DISK_ADVICE, hasNoRoom, isFullDisk } from "./full-disk.ts";
 export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
+export { messageOf } from "./message-of.ts";
+export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";
 export {
@@ -206,6 +226,7 @@ export {
   wholeNumber,
   wordOf,
 } from "./strict-json.ts";
+export { epochOfBan, hasEnded, provenOffence } from "./tally/bans.ts";
 export {
   type Backing,
   backing,
@@ -216,6 +237,7 @@ export {
   votedUnder,
 } from "./tally/claim.ts";
 export { clockVoters, hasClock, votersForClock } from "./tally/clock.ts";
+export { conflictOf } from "./tally/conflict.ts";
 export {
   decide,
   type DecideContext,
@@ -224,6 +246,7 @@ export {
   type Decision,
   type RefusedByRules,
 } from "./tally/decide.ts";
+export { awaitsVotes, indexChangeOf } from "./tally/open-index.ts";
 export { recordFromJson, recordToJson } from "./tally/record-json.ts";
 export {
   compactionTarget,
@@ -232,6 +255,7 @@ export {
   isArchived,
   type RetentionOptions,
 } from "./tally/retention.ts";
+export { isExcusedSilence } from "./tally/silence.ts";
 export {
   ABORT_REASONS,
   type AbortReason,
@@ -251,7 +275,6 @@ export {
   type Violation,
   withClaim,
 } from "./tally/tally.ts";
-export { epochOfBan, hasEnded, provenOffence } from "./tally/bans.ts";
 export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
 export { bytes32Of, signingDigest, type SigningDomain } from "./typed-data.ts";
 export {
@@ -262,20 +285,17 @@ export {
   parseValueInput,
   type ValueBits,
   valueBitsOf,
-} from "./vote/value.ts";
+} from "./value.ts";
 export {
+  adoptVerifiedPart,
   type FramePart,
   framePartsOf,
   isGenuinePart,
+  partsOfVerified,
   verifyByFrame,
   verifyPart,
-  partsOfVerified,
   votesOfPart,
 } from "./vote/frame-part.ts";
-export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
-export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
-export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-json.ts";
-export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export {
   decodeFrame,
   encodeFrame,
@@ -288,23 +308,17 @@ export {
   signFrame,
   type VoteFrame,
 } from "./vote/frame.ts";
+export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
+export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-json.ts";
+export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
 export {
+  isVerifiedBy,
   signOwnVotes,
   type VerifiedVote,
   type Verify,
   verifyFrame,
   verifyOpenedFrame,
-  isVerifiedBy,
   verifyVote,
 } from "./vote/verify.ts";
+export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export { decodeVote, encodeVote, type SignedVote, type Vote } from "./vote/vote.ts";
-export { awaitsVotes, indexChangeOf } from "./tally/open-index.ts";
-export {
-  DATA_VERSIONS,
-  isUpgraded,
-  FORMATS,
-  NewerFormatError,
-  newerFormatMessage,
-  precharterMessage,
-  readFormatVersion,
-} from "./formats.ts";

@@ -1,6 +1,6 @@
-import { type ParseError, parseWideValue, shown, type Value } from "../ids.ts";
-import { LIMITS } from "../limits.ts";
-import { err, type Result } from "../result.ts";
+import { type ParseError, parseWideValue, shown, type Value } from "./ids.ts";
+import { LIMITS } from "./limits.ts";
+import { err, type Result } from "./result.ts";
 
 /**
  * The width of a cluster's values. The first charter fixes it, and it determines which recorder

@@ -1,6 +1,5 @@
 import { LIMITS, type VerifiedVote } from "@quorate/core";
-import type { Tracer } from "@quorate/ports";
-import type { BlockTrace, BlockTracing } from "@quorate/ports/internal";
+import type { BlockTrace, BlockTracing, Tracer } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
 import type { SubmissionSpans } from "./delivery/submission-spans.ts";
 import type { VoteSpans } from "./trustee/monitoring/vote-spans.ts";

@@ -1,39 +1,92 @@
+export { BatchSize } from "./delivery/certifying/batch-size.ts";
+export {
+  BatchCertifier,
+  type CertifierDependencies,
+  type CertifierOptions,
+} from "./delivery/certifying/certifier.ts";
+export { deliveryMetrics } from "./delivery/delivery-metrics.ts";
+export { type CourierPorts, NodeCourier } from "./delivery/node-courier.ts";
+export { leadAccount, refreshAccount } from "./delivery/sending/account.ts";
+export { Finality } from "./delivery/sending/finality.ts";
+export {
+  type SenderDependencies,
+  type SenderOptions,
+  SubmissionSender,
+} from "./delivery/sending/submission-sender.ts";
+export { SubmissionSpans, withSpans } from "./delivery/submission-spans.ts";
+export type { SubmitterUses } from "./delivery/uses.ts";
+export { readChangedConfig } from "./shared/contract/changed-config.ts";
+export { drainTrustee } from "./shared/contract/drain-trustee.ts";
+export { agreedHead, readSpent } from "./shared/contract/read-spent.ts";
+export { recentBlock, RecentRecords } from "./shared/contract/recent-records.ts";
+export { TrustedCharters } from "./shared/contract/trusted-charters.ts";
+export { type ExportDependencies, exportEvidence } from "./shared/evidence/export-evidence.ts";
+export { Muted } from "./shared/evidence/muted.ts";
+export { SeenVotes } from "./shared/evidence/seen-votes.ts";
+export { withVerifiedViolations } from "./shared/evidence/verified-violations.ts";
 export {
   bansInForce,
+  epochOfBan,
   everyCharter,
+  verifyViolation,
+  violationBehind,
 } from "./shared/evidence/verify-violation.ts";
-export { nodeMetrics, submitterMetrics } from "./shared/monitoring/metrics.ts";
-export type { Standing } from "./trustee/outcomes/confirmations.ts";
-export { drainTrustee } from "./shared/contract/drain-trustee.ts";
 export {
-  type CollectorDependencies,
-  GarbageCollector,
-} from "./submitter/history/garbage-collector.ts";
-export { garbageMetrics } from "./submitter/history/garbage-metrics.ts";
+  isVotedOn,
+  openCharters,
+  recordOf,
+  type VotesSay,
+  votesSay,
+  type VotesSayDependencies,
+} from "./shared/evidence/votes-say.ts";
+export {
+  ClaimFeed,
+  type FeedDependencies,
+  isLost,
+  type OrderSource,
+  type OwnClaim,
+} from "./shared/ledger/claim-feed.ts";
+export { Sources } from "./shared/ledger/sources.ts";
+export { MemberProbe } from "./shared/monitoring/member-probe.ts";
+export {
+  historyStallGauge,
+  nodeMetrics,
+  type SubmitterMetrics,
+  submitterMetrics,
+} from "./shared/monitoring/metrics.ts";
+export { type Check, checkOf } from "./shared/monitoring/readiness.ts";
+export { rollbackChecks } from "./shared/monitoring/rollback-checks.ts";
+export { StoreProbe } from "./shared/monitoring/store-probe.ts";
+export { signFormats, verifiedFormats } from "./shared/tally/announced-formats.ts";
+export { currentSnapshot } from "./shared/tally/current-snapshot.ts";
+export { followTally, type TallyFollower } from "./shared/tally/follow-tally.ts";
+export { fillOpenIndex, isIndexFilled, pagesAtStart, pagesOf } from "./shared/tally/open-index.ts";
+export { Sweep, type SweepPlan } from "./shared/tally/sweep.ts";
+export { TallyView } from "./shared/tally/tally-view.ts";
+export type { Options, Uses } from "./shared/uses.ts";
+export { LeastCost, type LeastCostDependencies } from "./shared/util/least-cost.ts";
+export { forgetOldest } from "./shared/util/lru.ts";
+export { MovingAverage } from "./shared/util/moving-average.ts";
 export { overriding } from "./shared/util/port-overrides.ts";
-export { Projector } from "./submitter/history/projector.ts";
+export { Rest } from "./shared/util/rest.ts";
+export { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
+export { TrusteeNode } from "./trustee-node.ts";
+export { finalityChecks } from "./trustee/feed/finality-checks.ts";
+export { type IdSource, ledgerIds } from "./trustee/feed/id-sources.ts";
+export { type FeedPorts, OutcomeFeed } from "./trustee/feed/outcome-feed.ts";
+export { logMetrics } from "./trustee/monitoring/log-metrics.ts";
+export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
+export { VoteTurn } from "./trustee/monitoring/vote-turn.ts";
+export type { RemovedIds, WireOrdering } from "./trustee/ordering-mode.ts";
+export type { Standing } from "./trustee/outcomes/confirmations.ts";
+export type { FinalEvents } from "./trustee/outcomes/final-events.ts";
 export { ReceiptBook, receiptMetrics } from "./trustee/receipts/receipt-book.ts";
 export type { CastOutcome } from "./trustee/receipts/refusal.ts";
-export { rendezvousRank } from "./trustee/voting/rendezvous.ts";
-export { SubmitterGauges, submitterWatchMetrics } from "./submitter/submitter-gauges.ts";
-export { type SubmitterDependencies, SubmitterService } from "./submitter-service.ts";
-export { fillOpenIndex, isIndexFilled } from "./shared/tally/open-index.ts";
-export { TallyView } from "./shared/tally/tally-view.ts";
-export { TrustedCharters } from "./shared/contract/trusted-charters.ts";
-export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
-export type { OrderingPorts } from "./wire-ordering.ts";
-export { BATCHING, type NodeStore, wireEtcd } from "./etcd/wire-etcd.ts";
-export { TrusteeNode } from "./trustee-node.ts";
-export { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
-export { signFormats, verifiedFormats } from "./shared/tally/announced-formats.ts";
-export { Retirer } from "./submitter/history/retirer.ts";
-export { deliveryMetrics } from "./delivery/delivery-metrics.ts";
-export { logMetrics } from "./trustee/monitoring/log-metrics.ts";
-export { NodeCourier } from "./delivery/node-courier.ts";
-
-// Re-exported because release 0.1.0 exported them here. New code imports them from their own
-// packages.
-export { checkOf, Job, News, Problems, runTogether } from "@quorate/runtime";
-export { type HealthDependencies, LedgerHealth, ledgerMetrics, Round } from "@quorate/ledger";
-export { hasEnded, provenOffence } from "@quorate/core";
-export type { Check } from "@quorate/ports";
+export { checksumJob } from "./trustee/records/checksum-job.ts";
+export { CURRENT_MS, type PollOutcome, RecordFollower } from "./trustee/records/record-follower.ts";
+export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
+export type { RecordedSpan, RecordSink } from "./trustee/records/record-sink.ts";
+export type { NodeUses } from "./trustee/uses.ts";
+export { charterFor, type CharterForDependencies } from "./trustee/voting/charter-for.ts";
+export { liveTrustees, rendezvousRank } from "./trustee/voting/rendezvous.ts";
+export type { OrderingPorts, OwnLogPorts } from "./wire-ordering.ts";

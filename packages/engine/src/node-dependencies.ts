@@ -2,13 +2,13 @@ import type {
   AccusationJournal,
   MetricsFactory,
   OutcomeJournal,
+  StaleMark,
   Tracer,
   TrusteeSigner,
   VoteJournal,
   VoteSigner,
-} from "@quorate/ports";
-import type { StaleMark } from "@quorate/ports/internal";
-import type { Problems } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import type { FeedPorts } from "./trustee/feed/outcome-feed.ts";
 import type { OrderingOptions } from "./trustee/ordering-mode.ts";

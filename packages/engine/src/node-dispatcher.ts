@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
-import type { Change, ChangeSet, Check, ClusterConfig } from "@quorate/ports";
-import type { Options } from "@quorate/runtime";
+import type { Change, ChangeSet, Check, ClusterConfig } from "@quorate/core/ports";
+import type { Options } from "@quorate/core/runtime";
 import type { TrusteeNodeDependencies } from "./node-dependencies.ts";
 import type { NodeParts } from "./node-parts.ts";
 import { readChangedConfig } from "./shared/contract/changed-config.ts";

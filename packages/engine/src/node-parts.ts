@@ -1,7 +1,6 @@
 import type { Charters, TxId, Value, Verify } from "@quorate/core";
-import type { ClusterConfig } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
-import { Tasks } from "@quorate/runtime/internal";
+import type { ClusterConfig } from "@quorate/core/ports";
+import { Problems, Tasks } from "@quorate/core/runtime";
 import type { TrusteeNodeDependencies, TrusteeNodeOptions } from "./node-dependencies.ts";
 import { NodeState } from "./node-state.ts";
 import { Muted } from "./shared/evidence/muted.ts";

@@ -1,7 +1,6 @@
 import type { Epoch, TxId, TxSnapshot, Value } from "@quorate/core";
-import type { AbortOptions, Check, ClusterConfig } from "@quorate/ports";
-import type { Payer } from "@quorate/ports/internal";
-import type { Options } from "@quorate/runtime";
+import type { AbortOptions, Check, ClusterConfig, Payer } from "@quorate/core/ports";
+import type { Options } from "@quorate/core/runtime";
 import { type Standing, unverifiedStanding } from "./trustee/outcomes/confirmations.ts";
 import type { CastOutcome } from "./trustee/receipts/refusal.ts";
 import type { Intake } from "./trustee/voting/intake.ts";

@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
-import type { AbortOptions, Check } from "@quorate/ports";
-import type { Options } from "@quorate/runtime";
+import type { AbortOptions, Check } from "@quorate/core/ports";
+import type { Options } from "@quorate/core/runtime";
 import type { TrusteeNodeDependencies, TrusteeNodeOptions } from "./node-dependencies.ts";
 import { Dispatcher } from "./node-dispatcher.ts";
 import type { NodeParts } from "./node-parts.ts";

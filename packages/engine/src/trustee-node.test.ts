@@ -1,13 +1,13 @@
 import { batchIdOf, encodeFrame, LIMITS, makeCharter, unwrap } from "@quorate/core";
+import { noTracer, type Tracer } from "@quorate/core/ports";
 import { createMemoryLedgerStore } from "@quorate/ledger";
-import { noTracer, type Tracer } from "@quorate/ports";
 import {
-  memoryAccusationJournal,
   MemoryChain,
   MemoryGossip,
+  MemoryNetwork,
+  memoryAccusationJournal,
   memoryLogger,
   memoryMetrics,
-  MemoryNetwork,
   memoryOutcomeJournal,
   memorySpentIndex,
   memoryVoteJournal,
@@ -18,9 +18,10 @@ import {
   signedFrame,
 } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { wireEtcd } from "../../etcd-mode/src/ordering/wire-etcd.ts";
 import {
-  chartersOf,
   CLUSTER,
+  chartersOf,
   FINALIZED,
   names,
   nextOf,
@@ -28,7 +29,6 @@ import {
   SEVEN,
   tx,
 } from "./testing/fixtures.ts";
-import { wireEtcd } from "./etcd/wire-etcd.ts";
 import { Tally } from "./testing/tally.ts";
 import { Announcer } from "./trustee/voting/announcer.ts";
 import { TrusteeNode } from "./trustee-node.ts";

@@ -1,5 +1,4 @@
-import type { Courier } from "@quorate/ports";
-import type { LogPorts, OrderedTally } from "@quorate/ports/internal";
+import type { Courier, LogPorts, OrderedTally } from "@quorate/core/ports";
 import type { CourierPorts } from "./delivery/node-courier.ts";
 import { withVerifiedReads } from "./shared/evidence/verified-violations.ts";
 import type {

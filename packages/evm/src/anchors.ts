@@ -1,11 +1,11 @@
 import { type EvmAddress, parseBytes32, unwrap } from "@quorate/core";
-import type { Anchor, AnchorReader, ReadAnchorAt, SendAnchor } from "@quorate/ports";
+import type { Anchor, AnchorReader, ReadAnchorAt, SendAnchor } from "@quorate/core/ports";
 import { decodeFunctionResult, encodeFunctionData } from "viem";
+import { type PayerOptions, sendCall } from "./calls/payer.ts";
 import { readCurrent } from "./calls/payer-reads.ts";
 import { readAgreed } from "./client/agreement.ts";
 import { callContract } from "./client/chain-reads.ts";
-import { EndpointPool, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
-import { type PayerOptions, sendCall } from "./calls/payer.ts";
+import { EndpointPool, type PoolDependencies, passing } from "./client/endpoint-pool.ts";
 import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
 import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
 import { addressHex } from "./rpc/hex.ts";

@@ -1,13 +1,13 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
-import { askRpc, startAnvil } from "@quorate/devkit";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
 import { signedCharter } from "@quorate/testkit";
 import { keccak256 } from "viem";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { lookAtChain } from "./records/look-at-chain.ts";
-import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 import { type PayerOptions, sendCall } from "./calls/payer.ts";
+import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 import { recorderRuntimeBytecode } from "./recorder/recorder.generated.ts";
+import { lookAtChain } from "./records/look-at-chain.ts";
 import { evmCluster, useAnvilWorld } from "./testing/anvil-world.ts";
 import { failure } from "./testing/scripted-chain.ts";
 import { serve } from "./testing/scripted-rpc.ts";

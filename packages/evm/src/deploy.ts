@@ -8,16 +8,16 @@ import {
   unwrap,
   valueBitsOf,
 } from "@quorate/core";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
 import { concatHex, getContractAddress } from "viem";
+import type { Quote } from "./calls/call-sender.ts";
+import { chainOf, type PayerOptions, pay, quoteCall } from "./calls/payer.ts";
 import { codeAt } from "./client/chain-reads.ts";
 import { type EndpointPool, lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { checkNotSyncing } from "./client/sync-status.ts";
-import type { Quote } from "./calls/call-sender.ts";
-import { chainOf, pay, quoteCall, type PayerOptions } from "./calls/payer.ts";
+import { recorderCreationCode } from "./recorder/creation-code.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
 import { probeRecorderSupport } from "./records/recorder-support.ts";
-import { recorderCreationCode } from "./recorder/creation-code.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { quantity } from "./rpc/rpc-shapes.ts";
 

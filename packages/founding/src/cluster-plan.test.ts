@@ -1,4 +1,3 @@
-import { createCertificateSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
 import {
   DEFAULT_RULES,
   err,
@@ -11,8 +10,9 @@ import {
   peerIdOf,
   unwrap,
 } from "@quorate/core";
-import { verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
-import { nodeSchema, submitterSchema } from "@quorate/settings";
+import { createCertificateSigner, recorderAddressOf, recoverSigner } from "@quorate/evm";
+import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
+import { nodeSchema, submitterSchema } from "@quorate/platform/settings";
 import { describe, expect, it } from "vitest";
 import { containerAddresses, portsFrom } from "./addresses.ts";
 import { type ClusterRequest, planCluster, planJoin } from "./cluster-plan.ts";

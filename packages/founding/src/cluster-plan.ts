@@ -1,13 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { recorderAddressOf } from "@quorate/chain-evm";
 import {
   type Bytes32,
   bytesToHex,
   type Charter,
-  charterToJson,
   type ClusterId,
-  err,
+  charterToJson,
   type EvmAddress,
+  err,
   makeCharter,
   type NodeId,
   ok,
@@ -16,12 +15,13 @@ import {
   parseNodeId,
   type Result,
   type Rules,
-  thresholdProblems,
   type Trustee,
+  thresholdProblems,
   unwrap,
   type ValueBits,
 } from "@quorate/core";
-import { createApiToken, TRUSTEE_TOKEN_PREFIX } from "@quorate/http/api-tokens";
+import { recorderAddressOf } from "@quorate/evm";
+import { createApiToken, TRUSTEE_TOKEN_PREFIX } from "@quorate/platform/http/api-tokens";
 import type { AddressPlan, NodeAddresses } from "./addresses.ts";
 import { type Member, makeEvmKey, makeMember } from "./member.ts";
 import { configFile, jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";

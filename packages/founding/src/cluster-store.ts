@@ -1,7 +1,7 @@
 import type { Charter, ClusterId } from "@quorate/core";
-import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
-import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/store-etcd";
-import { createLogger, systemClock } from "@quorate/telemetry";
+import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/core/ports";
+import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { createLogger, systemClock } from "@quorate/platform/telemetry";
 
 const TIMEOUT_MS = 5_000;
 

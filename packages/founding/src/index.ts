@@ -1,4 +1,3 @@
-export { initCluster, toolDependencies, withClusterStore } from "./cluster-store.ts";
 export {
   type AddressPlan,
   BASE_PORT_DEFAULT,
@@ -11,12 +10,15 @@ export {
   type ClusterPlace,
   type ClusterRequest,
   type Endpoints,
+  NEW_LOG,
   nodeIdsOf,
   OPERATOR_FILE,
   planCluster,
   planJoin,
+  withConfiguration,
 } from "./cluster-plan.ts";
-export { type Member, makeEvmKey, makeMember } from "./member.ts";
-export { writeCluster } from "./write-cluster.ts";
-export { configFile, type PlannedFile, secretFile } from "./planned-file.ts";
+export { initCluster, toolDependencies, withClusterStore } from "./cluster-store.ts";
 export { LocalClusterError } from "./errors.ts";
+export { makeEvmKey, makeMember, makeRemoteMember, type Member } from "./member.ts";
+export { configFile, type PlannedFile, secretFile } from "./planned-file.ts";
+export { writeCluster } from "./write-cluster.ts";

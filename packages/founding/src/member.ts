@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { createCertificateSigner, createLocalSigner } from "@quorate/chain-evm";
 import {
+  beginCard,
   bytesToHex,
   type EvmAddress,
   makeCard,
@@ -9,8 +9,8 @@ import {
   type Signature,
   type Trustee,
 } from "@quorate/core";
-import { beginCard } from "@quorate/core/internal";
-import { createVoteSigner, generateSeed } from "@quorate/crypto-sodium";
+import { createCertificateSigner, createLocalSigner } from "@quorate/evm";
+import { createVoteSigner, generateSeed } from "@quorate/platform/crypto";
 import { jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";
 
 /**

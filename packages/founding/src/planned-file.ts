@@ -1,4 +1,4 @@
-import { type ApiToken, createApiToken, formatTokenList } from "@quorate/http/api-tokens";
+import { type ApiToken, createApiToken, formatTokenList } from "@quorate/platform/http/api-tokens";
 
 /** One file of a cluster's directory, or of a node's. */
 export interface PlannedFile {

@@ -1,10 +1,10 @@
 import { recordKeyOf, type TxId, type Value } from "@quorate/core";
-import type { AbortOptions, ContractEvents } from "@quorate/ports";
-import type { Period } from "./unexplained/gaps.ts";
+import type { AbortOptions, ContractEvents } from "@quorate/core/ports";
 import type { AnchorEntry, AuditIndex } from "./audit-index.ts";
-import { judgeUnexplained, type RecordedEvent } from "./unexplained/records.ts";
 import type { Fold } from "./fold.ts";
 import { LedgerError } from "./shard.ts";
+import type { Period } from "./unexplained/gaps.ts";
+import { judgeUnexplained, type RecordedEvent } from "./unexplained/records.ts";
 
 /** The results of replaying a ledger, which are then compared with the chain. */
 export interface Replayed {

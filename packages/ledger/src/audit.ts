@@ -6,17 +6,15 @@ import {
   type FramePart,
   isGenuinePart,
   isRecord,
+  newerCharterError,
   ok,
   parseJson,
   sha256,
   type TxId,
   toBase64,
 } from "@quorate/core";
-import { newerCharterError } from "@quorate/core/internal";
-import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
-import { type Policy, verifyCheckpoint } from "@quorate/tlog";
+import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/core/ports";
 import { auditChain, RecentRecordError, UnacceptedGapError } from "./audit-chain.ts";
-import { type Period, periodsOfGaps } from "./unexplained/gaps.ts";
 import {
   type AnchorEntry,
   type AuditIndex,
@@ -41,6 +39,9 @@ import {
   type Shard,
   shardsOf,
 } from "./shard.ts";
+import { verifyCheckpoint } from "./tlog/checkpoint.ts";
+import type { Policy } from "./tlog/policy.ts";
+import { type Period, periodsOfGaps } from "./unexplained/gaps.ts";
 
 export interface AuditOptions extends AbortOptions {
   /**

@@ -10,17 +10,17 @@ import {
   type PeerId,
   type Receipt,
   receiptSigningBytes,
-  sha256,
   type SignedVote,
-  toBase64,
+  sha256,
   type TxId,
+  toBase64,
   utf8,
   type Verify,
   type Vote,
-  voteFromJson,
   type VoteJson,
+  voteFromJson,
 } from "@quorate/core";
-import type { Change } from "@quorate/ports";
+import type { Change } from "@quorate/core/ports";
 import { type Claim, DECISIONS_MAX, type Decision } from "./entry.ts";
 
 /**

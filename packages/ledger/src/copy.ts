@@ -1,4 +1,4 @@
-import { assert, equalBytes, fromBase64, type Result, toBase64, type TxId } from "@quorate/core";
+import { assert, equalBytes, fromBase64, type Result, type TxId, toBase64 } from "@quorate/core";
 import type {
   AbortOptions,
   LedgerAppend,
@@ -6,20 +6,7 @@ import type {
   LedgerHead,
   LedgerPosition,
   LedgerStore,
-} from "@quorate/ports";
-import {
-  appendEntries,
-  decodeTile,
-  EMPTY_TAIL,
-  formatCheckpoint,
-  formatPolicy,
-  headOf,
-  resumeTail,
-  TILE_WIDTH,
-  tileAt,
-  tilePath,
-  verifyCheckpoint,
-} from "@quorate/tlog";
+} from "@quorate/core/ports";
 import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
 import type { Claim, Place } from "./entry.ts";
 import { type Admitted, type Crypto, Fold } from "./fold.ts";
@@ -36,6 +23,11 @@ import {
   type ShardHead,
   shardsOf,
 } from "./shard.ts";
+import { formatCheckpoint, verifyCheckpoint } from "./tlog/checkpoint.ts";
+import { formatPolicy } from "./tlog/policy.ts";
+import { decodeTile, TILE_WIDTH, tileAt, tilePath } from "./tlog/tiles.ts";
+import { headOf } from "./tlog/tree.ts";
+import { appendEntries, EMPTY_TAIL, resumeTail } from "./tlog/writer.ts";
 
 /** Another process has written to the same store. */
 export class StaleLedgerError extends Error {

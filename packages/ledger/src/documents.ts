@@ -1,7 +1,8 @@
 import { assert, type Charter, fromBase64, quorumOf, type Trustee } from "@quorate/core";
-import { formatKey, type NoteKey, type Policy } from "@quorate/tlog";
 import type { ClaimOf } from "./entry.ts";
 import type { Fold } from "./fold.ts";
+import { formatKey, type NoteKey } from "./tlog/note.ts";
+import type { Policy } from "./tlog/policy.ts";
 
 /**
  * The log's name (origin), which is the first line of a shard's checkpoints. It includes the first

@@ -32,7 +32,7 @@ import {
   wholeNumber,
   wordOf,
 } from "@quorate/core";
-import type { LedgerPosition } from "@quorate/ports";
+import type { LedgerPosition } from "@quorate/core/ports";
 
 const text = textLike(/^/, "text");
 const base64Hash = textLike(/^[A-Za-z0-9+/]{43}=$/, "32 bytes in base64");

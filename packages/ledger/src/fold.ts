@@ -9,23 +9,22 @@ import {
   equalBytes,
   err,
   type FramePart,
+  fieldsOfPart,
   framePartsOf,
   isGenuinePart,
   ok,
-  parseEpoch,
   type PeerId,
+  parseEpoch,
   type Recover,
   type Result,
   type TxId,
   utf8,
   type Value,
-  valueBitsOf,
   type Verify,
+  valueBitsOf,
   votesOfPart,
-  fieldsOfPart,
 } from "@quorate/core";
-import type { LedgerPosition } from "@quorate/ports";
-import { ENTRY_BYTES_MAX } from "@quorate/tlog";
+import type { LedgerPosition } from "@quorate/core/ports";
 import {
   type Claim,
   type ClaimOf,
@@ -46,6 +45,7 @@ import {
   type Known,
   type VoteFact,
 } from "./rules.ts";
+import { ENTRY_BYTES_MAX } from "./tlog/tiles.ts";
 
 /**
  * How many recent votes and decisions are kept in memory for checking new entries. Any other entry

@@ -11,7 +11,7 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import type { BanEntry, ContractEvent, LedgerFiles, LedgerStore } from "@quorate/ports";
+import type { BanEntry, ContractEvent, LedgerFiles, LedgerStore } from "@quorate/core/ports";
 import {
   addressOf,
   minorityOffence,
@@ -24,7 +24,6 @@ import {
   valueOf,
   vote,
 } from "@quorate/testkit";
-import { cosignNote, formatNote, LogReader, signNote, TILE_WIDTH } from "@quorate/tlog";
 import { describe, expect, test, vi } from "vitest";
 import { audit, FINALITY_MS } from "./audit.ts";
 import { claimsOf, voteClaims } from "./claims.ts";
@@ -35,6 +34,9 @@ import { WINDOW } from "./fold.ts";
 import { createMemoryLedgerStore } from "./memory-store.ts";
 import { sampleLedger } from "./sample.ts";
 import { selfTest } from "./self-test.ts";
+import { cosignNote, formatNote, signNote } from "./tlog/note.ts";
+import { LogReader } from "./tlog/reader.ts";
+import { TILE_WIDTH } from "./tlog/tiles.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });
 const { set } = cluster;

@@ -1,6 +1,6 @@
 import { utf8 } from "@quorate/core";
-import type { LedgerAppend, LedgerHead, RewindableLedgerStore } from "@quorate/ports";
-import { cutTile, parseTilePath, TILE_WIDTH, tilePath } from "@quorate/tlog";
+import type { LedgerAppend, LedgerHead, RewindableLedgerStore } from "@quorate/core/ports";
+import { cutTile, parseTilePath, TILE_WIDTH, tilePath } from "./tlog/tiles.ts";
 
 const treeOf = (head: LedgerHead | null): string => `${head?.year} ${head?.size} ${head?.root}`;
 

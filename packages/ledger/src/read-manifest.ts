@@ -1,5 +1,5 @@
 import { FORMATS, isRecord, NewerFormatError, ok, parseJson } from "@quorate/core";
-import type { AbortOptions, LedgerFiles } from "@quorate/ports";
+import type { AbortOptions, LedgerFiles } from "@quorate/core/ports";
 import { MANIFEST } from "./documents.ts";
 import { readText } from "./shard.ts";
 

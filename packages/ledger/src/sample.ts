@@ -18,14 +18,14 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import type { LedgerStore, VoteSigner } from "@quorate/ports";
-import { cosignNote, formatNote, signNote } from "@quorate/tlog";
+import type { LedgerStore, VoteSigner } from "@quorate/core/ports";
 import { voteClaims } from "./claims.ts";
 import { LedgerCopy } from "./copy.ts";
 import { cosignerKey, originOf } from "./documents.ts";
 import type { Claim } from "./entry.ts";
 import type { Crypto } from "./fold.ts";
 import { createMemoryLedgerStore } from "./memory-store.ts";
+import { cosignNote, formatNote, signNote } from "./tlog/note.ts";
 
 export interface SampleOptions {
   readonly transactions: number;

@@ -1,18 +1,13 @@
 import { assert, isRecord, utf8 } from "@quorate/core";
-import type { AbortOptions, LedgerFiles } from "@quorate/ports";
-import {
-  appendEntries,
-  cosignNote,
-  EMPTY_TAIL,
-  formatCheckpoint,
-  formatNote,
-  headOf,
-  signNote,
-} from "@quorate/tlog";
+import type { AbortOptions, LedgerFiles } from "@quorate/core/ports";
 import { audit, FINALITY_MS, type Finding } from "./audit.ts";
 import { originOf, policyOf } from "./documents.ts";
 import { type Crypto, Fold } from "./fold.ts";
 import { headIn, readText, Shard } from "./shard.ts";
+import { formatCheckpoint } from "./tlog/checkpoint.ts";
+import { cosignNote, formatNote, signNote } from "./tlog/note.ts";
+import { headOf } from "./tlog/tree.ts";
+import { appendEntries, EMPTY_TAIL } from "./tlog/writer.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 

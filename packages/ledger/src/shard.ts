@@ -1,18 +1,12 @@
 import { fromBase64, type Result } from "@quorate/core";
-import type { AbortOptions, LedgerFiles, LedgerHead } from "@quorate/ports";
-import {
-  headOf,
-  LogReader,
-  parseCheckpoint,
-  parseNote,
-  type ReadError,
-  TILE_WIDTH,
-  type TreeHead,
-  tilePath,
-  tilesFor,
-} from "@quorate/tlog";
+import type { AbortOptions, LedgerFiles, LedgerHead } from "@quorate/core/ports";
 import { type Entry, parseEntry, textOf } from "./entry.ts";
 import type { Divergence, Fold, Invariant } from "./fold.ts";
+import { parseCheckpoint } from "./tlog/checkpoint.ts";
+import { parseNote } from "./tlog/note.ts";
+import { LogReader, type ReadError, tilesFor } from "./tlog/reader.ts";
+import { TILE_WIDTH, tilePath } from "./tlog/tiles.ts";
+import { headOf, type TreeHead } from "./tlog/tree.ts";
 
 /**
  * The ledger violates an invariant. Errors of other types are not evidence that the ledger is

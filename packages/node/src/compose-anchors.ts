@@ -1,6 +1,6 @@
-import { createAnchorSender, createAnchorsAtBlocks, readKeyFile } from "@quorate/chain-evm";
-import type { Anchoring } from "@quorate/ordering";
-import { type NodeSettings, weiOfGwei } from "@quorate/settings";
+import type { Anchoring } from "@quorate/bft-mode/ordering";
+import { createAnchorSender, createAnchorsAtBlocks, readKeyFile } from "@quorate/evm";
+import { type NodeSettings, weiOfGwei } from "@quorate/platform/settings";
 import type { OrderParts } from "./composed-order.ts";
 
 /**

@@ -1,11 +1,22 @@
 import { join } from "node:path";
-import { openKey } from "@quorate/chain-evm";
+import { openSenderStore } from "@quorate/bft-mode/sender-store";
 import type { Recover } from "@quorate/core";
-import { NodeCourier } from "@quorate/engine";
-import type { CourierPorts } from "@quorate/engine/internal";
-import type { Chain, ChainSigner, Clock, Courier, Logger, MetricsFactory } from "@quorate/ports";
-import { type NodeSettings, nodeSenderOf, payerKeySourceOf, weiOfGwei } from "@quorate/settings";
-import { openSenderStore } from "./sender-store/sqlite-sender-store.ts";
+import type {
+  Chain,
+  ChainSigner,
+  Clock,
+  Courier,
+  Logger,
+  MetricsFactory,
+} from "@quorate/core/ports";
+import { type CourierPorts, NodeCourier } from "@quorate/engine";
+import { openKey } from "@quorate/evm";
+import {
+  type NodeSettings,
+  nodeSenderOf,
+  payerKeySourceOf,
+  weiOfGwei,
+} from "@quorate/platform/settings";
 
 export interface CourierParts {
   readonly clock: Clock;

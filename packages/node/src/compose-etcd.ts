@@ -1,11 +1,10 @@
-import { createAnchorReader } from "@quorate/chain-evm";
-import { BATCHING, wireEtcd } from "@quorate/engine";
-import { ledgerIds } from "@quorate/engine/internal";
-import { spentIndexPathOf } from "@quorate/files/journals";
-import { createLedgerDirectory, ledgerAt, writerCheck } from "@quorate/ledger-io";
-import type { NodeSettings } from "@quorate/settings";
-import { keepingEtcdSize, rotatingSecurityOf } from "@quorate/settings/internal";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
+import { ledgerIds } from "@quorate/engine";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { BATCHING, wireEtcd } from "@quorate/etcd-mode/ordering";
+import { createAnchorReader } from "@quorate/evm";
+import { createLedgerDirectory, ledgerAt, writerCheck } from "@quorate/ledger/io";
+import { spentIndexPathOf } from "@quorate/platform/journals";
+import { keepingEtcdSize, type NodeSettings, rotatingSecurityOf } from "@quorate/platform/settings";
 import type { ComposedOrder, OrderParts } from "./composed-order.ts";
 import { createSpentIndex } from "./journals/spent-index.ts";
 

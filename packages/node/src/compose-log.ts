@@ -1,10 +1,9 @@
-import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
+import { LogOrdering } from "@quorate/bft-mode/ordering";
 import { type PeerId, parsePeerId } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import { logMetrics, recoverOnce } from "@quorate/engine";
-import { ledgerIds } from "@quorate/engine/internal";
-import { LogOrdering } from "@quorate/ordering/internal";
-import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
+import { ledgerIds, logMetrics, recoverOnce } from "@quorate/engine";
+import { createRecordFinder, recoverSigner } from "@quorate/evm";
+import { createVoteSigner } from "@quorate/platform/crypto";
+import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/platform/settings";
 import { composeAnchoring } from "./compose-anchors.ts";
 import { composeCourier } from "./compose-courier.ts";
 import type { ComposedOrder, OrderParts } from "./composed-order.ts";

@@ -1,47 +1,50 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { NODE_API } from "@quorate/api";
+import { ObserverDesk } from "@quorate/bridge/reports";
+import type { TxStatus } from "@quorate/core";
 import {
+  type AccusationJournal,
+  distinctEndpoints,
+  httpOrigin,
+  isRemoteSigner,
+  lacksSecondProvider,
+} from "@quorate/core/ports";
+import { Problems, Tasks } from "@quorate/core/runtime";
+import { dashboardAssets } from "@quorate/dashboard";
+import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import {
+  countRpcCalls,
   createEvmChain,
+  hasRpcHeaders,
   openTrusteeKey,
   recorderAddressOf,
   recoverSigner,
-} from "@quorate/chain-evm";
-import {
-  countRpcCalls,
-  hasRpcHeaders,
   requireHeadersFile,
-  stallGauges,
   StallMonitor,
-} from "@quorate/chain-evm/internal";
-import type { TxStatus } from "@quorate/core";
-import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
-import { dashboardAssets } from "@quorate/dashboard";
-import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
-import { NewFiles } from "@quorate/files";
-import {
-  createFeedFile,
-  createReviewFile,
-  createStaleMark,
-  createVoteJournal,
-  feedPathOf,
-  reviewPathOf,
-} from "@quorate/files/internal";
-import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
+  stallGauges,
+} from "@quorate/evm";
+import { addLedgerRoutes, serveNoLedger } from "@quorate/ledger/io";
+import { OldIdList } from "@quorate/legacy/old-ids";
+import { chaCha20Poly1305, createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
+import { NewFiles } from "@quorate/platform/files";
 import {
   addEventRoute,
   addStaticPage,
   createEventFeed,
   createOpsServer,
   tokensOf,
-} from "@quorate/http";
-import { addLedgerRoutes, serveNoLedger } from "@quorate/ledger-io";
-import { createGossip } from "@quorate/network-libp2p";
-import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
-import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
-import { OldIdList } from "@quorate/precharter/old-ids";
-import { Problems } from "@quorate/runtime";
-import { Tasks } from "@quorate/runtime/internal";
+} from "@quorate/platform/http";
+import {
+  ACCUSATIONS_REMEDY,
+  bansPathOf,
+  createFeedFile,
+  createReviewFile,
+  createStaleMark,
+  createVoteJournal,
+  feedPathOf,
+  reviewPathOf,
+} from "@quorate/platform/journals";
 import {
   type App,
   createCharterFile,
@@ -50,9 +53,9 @@ import {
   readSeed,
   refuseExposures,
   StartUp,
+  statePathsOf,
   weiOfGwei,
-} from "@quorate/settings";
-import { statePathsOf } from "@quorate/settings/internal";
+} from "@quorate/platform/settings";
 import {
   createLogger,
   createMetrics,
@@ -62,23 +65,23 @@ import {
   tokenMetrics,
   watchDisks,
   watchStorageGrowth,
-} from "@quorate/telemetry";
+} from "@quorate/platform/telemetry";
 import { composeEtcd } from "./compose-etcd.ts";
 import { composeLog } from "./compose-log.ts";
 import type { NodePorts } from "./composed-order.ts";
-import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
-import { createOutcomeJournal } from "./journals/outcome-journal.ts";
 import { addOutcomeRoute } from "./http/outcome-route.ts";
 import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { recentEvents } from "./http/recent-events.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, submitterIds } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
+import { createAccusationJournal } from "./journals/accusation-journal.ts";
+import { createOutcomeJournal } from "./journals/outcome-journal.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
-import { ObserverDesk } from "./observers/observer-desk.ts";
+import { createGossip } from "./network/libp2p-gossip.ts";
 import { linkOf } from "./submitter-link.ts";
 import { watchSigner } from "./watch-signer.ts";
 

@@ -1,7 +1,4 @@
 import type { Certificate, TxId, Verify } from "@quorate/core";
-import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
-import type { IdSource, OwnLogPorts, ReviewPorts } from "@quorate/engine/internal";
-import type { addLedgerRoutes, CheckWriter } from "@quorate/ledger-io";
 import type {
   AccusationJournal,
   Chain,
@@ -12,14 +9,23 @@ import type {
   Clock,
   FindRecords,
   Gossip,
+  LedgerStore,
   Logger,
   LogStatus,
   MetricsFactory,
   PeerLink,
   TrusteeSigner,
   VoteSigner,
-  LedgerStore,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import type {
+  IdSource,
+  OrderingPorts,
+  OwnLogPorts,
+  ReviewPorts,
+  TrusteeNode,
+} from "@quorate/engine";
+import type { NodeStore } from "@quorate/etcd-mode/ordering";
+import type { addLedgerRoutes, CheckWriter } from "@quorate/ledger/io";
 import type { SubmitterLink } from "./http/submitter-routes.ts";
 
 type Options = { readonly signal: AbortSignal };

@@ -1,22 +1,20 @@
 import { NewerFormatError } from "@quorate/core";
-import {
-  isOriginalMarker,
-  journalsMarker,
-  keysMarkerPath,
-  refuseCopiedJournals,
-  refuseLostJournals,
-  removeMarker,
-} from "@quorate/files/internal";
+import type { Logger } from "@quorate/core/ports";
+import { findLedgerDamage } from "@quorate/ledger/io";
 import {
   bansPathOf,
   hasRunBefore,
+  isOriginalMarker,
+  journalsMarker,
+  keysMarkerPath,
   OutcomeReader,
   readAccusations,
+  refuseCopiedJournals,
+  refuseLostJournals,
   refusePrecharterJournal,
-} from "@quorate/files/journals";
-import { findLedgerDamage } from "@quorate/ledger-io";
-import type { Logger } from "@quorate/ports";
-import { createCharterFile, type NodeSettings } from "@quorate/settings";
+  removeMarker,
+} from "@quorate/platform/journals";
+import { createCharterFile, type NodeSettings } from "@quorate/platform/settings";
 import { beginJournal } from "./journals/outcome-journal.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { adviseOnState, nodeSchema, runMain, VERSION } from "@quorate/settings";
+import { adviseOnState, nodeSchema, runMain, VERSION } from "@quorate/platform/settings";
 import { composeNode } from "./compose.ts";
 
 void runMain(

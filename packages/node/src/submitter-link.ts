@@ -1,5 +1,10 @@
-import { roleOfToken } from "@quorate/http";
-import { type NodeSettings, readSecret, securityOf, SettingFileError } from "@quorate/settings";
+import { roleOfToken } from "@quorate/platform/http";
+import {
+  type NodeSettings,
+  readSecret,
+  SettingFileError,
+  securityOf,
+} from "@quorate/platform/settings";
 import type { SubmitterLink } from "./http/submitter-routes.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Clock, Logger, RemoteCertificateSigner } from "@quorate/ports";
+import type { Clock, Logger, RemoteCertificateSigner } from "@quorate/core/ports";
 
 const PROBE_MS = 30_000;
 

@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
+import type { AbortOptions, Clock } from "@quorate/core/ports";
 
 interface Timer {
   readonly dueMs: number;

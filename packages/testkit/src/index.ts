@@ -55,7 +55,7 @@ export {
   Watched,
 } from "./contracts/tally-fixture.ts";
 export { tallyStoreContract } from "./contracts/tally-store.contract.ts";
-export { auditRows } from "./database/audit-rows.ts";
+export { auditRows } from "./contracts/audit-rows.ts";
 export {
   type AuditRecords,
   createMemoryAuditLog,

@@ -17,7 +17,7 @@ import type {
   GossipStatus,
   GossipValidator,
   GossipVerdict,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { TestNode } from "./builders.ts";
 import { Changes } from "./stand-in.ts";
 

@@ -8,7 +8,7 @@ import type {
   Outcome,
   OutcomeJournal,
   VoteJournal,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 
 // Each of these outlives `close` and a crash, as a disk does, as long as the test holds on to it.
 

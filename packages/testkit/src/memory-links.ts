@@ -1,5 +1,5 @@
 import type { PeerId } from "@quorate/core";
-import type { Clock, PeerLink } from "@quorate/ports";
+import type { Clock, PeerLink } from "@quorate/core/ports";
 
 const LATENCY_MS = 5;
 

@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from "@quorate/ports";
+import type { LogFields, Logger } from "@quorate/core/ports";
 
 export interface LogRecord {
   readonly level: "error" | "warn" | "info" | "debug";

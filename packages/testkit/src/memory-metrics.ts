@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { Labels, MetricOptions, MetricsFactory } from "@quorate/ports";
+import type { Labels, MetricOptions, MetricsFactory } from "@quorate/core/ports";
 
 export interface MemoryMetrics extends MetricsFactory {
   /** A counter's sum or a gauge's value (through `collect`, if it has one); null while the series does not exist. */

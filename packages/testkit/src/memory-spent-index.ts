@@ -1,6 +1,5 @@
 import type { Value } from "@quorate/core";
-import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
-import type { SeenEtcd } from "@quorate/ports/internal";
+import type { Hex, SeenEtcd, SpentCoverage, SpentIndex } from "@quorate/core/ports";
 
 /** Outlives `close` and a crash, as a file does. */
 export function memorySpentIndex(): SpentIndex {

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { assert, hexToBytes, type Verify } from "@quorate/core";
-import type { VoteSigner } from "@quorate/ports";
+import type { VoteSigner } from "@quorate/core/ports";
 
 // The DER that goes before the raw 32 bytes (RFC 8410).
 const PKCS8_PREFIX = hexToBytes("302e020100300506032b657004220420");

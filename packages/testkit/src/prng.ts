@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { Random } from "@quorate/ports";
+import type { Random } from "@quorate/core/ports";
 
 /** A seeded source of randomness, with the draws that tests and simulations need. */
 export interface SeededRandom extends Random {

@@ -9,7 +9,7 @@ import {
   type SigningDomain,
   signingDigest,
 } from "@quorate/core";
-import type { Delivery } from "@quorate/ports";
+import type { Delivery } from "@quorate/core/ports";
 import { nodeAt, type TestCluster } from "./builders.ts";
 
 /**

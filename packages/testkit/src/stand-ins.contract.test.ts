@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { expect, onTestFinished, test } from "vitest";
 import { addressOf, testCluster } from "./builders.ts";
 import { MemoryChain } from "./chain/memory-chain.ts";

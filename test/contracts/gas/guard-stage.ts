@@ -1,10 +1,12 @@
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
+import { attemptIdOf, guardCalls, logHashOf, logKeyOf, NATIVE_ASSET } from "@quorate/bridge/chain";
 import { encodeDeployData, encodeFunctionData, type Hex, pad, toEventSelector, toHex } from "viem";
-import { BASIC_PAYOUTS, compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
-import { accountOf, OWNER } from "../matrix/chain/bridge.ts";
-import { CHAIN_ID, type Fork, VmChain } from "./vm-chain.ts";
+import {
+  BASIC_PAYOUTS,
+  compileWithKit,
+} from "../../../packages/bridge/src/chain/testing/compile-kit.ts";
+import { accountOf, OWNER } from "../../e2e/matrix/chain/bridge.ts";
 import { openRecorder } from "./recorder-stage.ts";
+import { CHAIN_ID, type Fork, VmChain } from "./vm-chain.ts";
 
 export const GUARDS = [
   "ApprovalPayout",

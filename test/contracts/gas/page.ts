@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect } from "vitest";
 
-const PAGE = new URL("../../docs/reference/benchmarks.md", import.meta.url);
+const PAGE = new URL("../../../docs/reference/benchmarks.md", import.meta.url);
 
 /** Prints a row of figures, rounded to three digits, and expects the page of benchmarks to have it. */
 export function expectPublished(labels: readonly string[], figures: readonly bigint[]): void {

@@ -1,9 +1,13 @@
-import { createCertificateSigner, deployRecorder, recoverSigner } from "@quorate/chain-evm";
-import { encodeDelivery } from "@quorate/chain-evm/internal";
 import { bytesToHex, type ResultItem } from "@quorate/core";
-import type { Delivery } from "@quorate/ports";
+import type { Delivery } from "@quorate/core/ports";
+import {
+  createCertificateSigner,
+  deployRecorder,
+  encodeDelivery,
+  recoverSigner,
+} from "@quorate/evm";
 import { deliveryOf, type TestClusterOptions, testCluster } from "@quorate/testkit";
-import { OWNER } from "../matrix/chain/bridge.ts";
+import { OWNER } from "../../e2e/matrix/chain/bridge.ts";
 import { CHAIN_ID, type VmChain } from "./vm-chain.ts";
 
 /** Deploys a cluster's recorder as `deploy-contract` does. */

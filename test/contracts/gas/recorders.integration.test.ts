@@ -1,11 +1,11 @@
-import { createEvmChain, createLocalSigner } from "@quorate/chain-evm";
+import { createEvmChain, createLocalSigner } from "@quorate/evm";
 import { txIdOf } from "@quorate/testkit";
 import { keccak256, toHex } from "viem";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { OWNER } from "../matrix/chain/bridge.ts";
+import { OWNER } from "../../e2e/matrix/chain/bridge.ts";
 import { expectPublished } from "./page.ts";
 import { openRecorder } from "./recorder-stage.ts";
-import { CHAIN_ID, type Fork, FORKS, VmChain } from "./vm-chain.ts";
+import { CHAIN_ID, FORKS, type Fork, VmChain } from "./vm-chain.ts";
 
 const KINDS = {
   "64-bit": { valueBits: 64, valueOf: (index: number) => BigInt(index + 1) },

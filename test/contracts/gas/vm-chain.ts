@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { memoryLogger, realClock } from "@quorate/testkit";
 import { bytesToHex, type Hex, keccak256, numberToHex as quantity, toHex, zeroAddress } from "viem";
-import type { HttpPost } from "../../packages/chain-evm/src/rpc/http-post.ts";
-import { installLocked } from "../lib/foreign.ts";
-import { readTransaction } from "../matrix/chain/transaction.ts";
+import type { HttpPost } from "../../../packages/evm/src/rpc/http-post.ts";
+import { installLocked } from "../../kit/foreign.ts";
+import { readTransaction } from "../../e2e/matrix/chain/transaction.ts";
 
 export const FORKS = ["Osaka", "Amsterdam"] as const;
 export type Fork = (typeof FORKS)[number];

@@ -1,8 +1,8 @@
 // QUORATE_PROPERTY_RUNS=10 makes ten times the runs, and QUORATE_PROPERTY_SEED chooses other ones.
 
-import { approvalPayoutBytecode } from "@quorate/chain-evm/internal/bridge";
+import { approvalPayoutBytecode } from "@quorate/bridge/chain";
 import { expect, test } from "vitest";
-import { compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
+import { compileWithKit } from "../../../packages/bridge/src/chain/testing/compile-kit.ts";
 import { CALLS_PER_RUN, runInvariants } from "./forge.ts";
 
 const seed = Number(process.env.QUORATE_PROPERTY_SEED || 1);

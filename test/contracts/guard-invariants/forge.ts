@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { mockRecorderBytecode } from "@quorate/chain-evm/internal/bridge";
-import { ensureFromNpm } from "../../packages/devkit/src/fetch/npm.ts";
+import { mockRecorderBytecode } from "@quorate/bridge/chain";
+import { ensureFromNpm } from "../../../packages/dev/src/servers/fetch/npm.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const PROJECT = join(ROOT, ".cache", "guard-invariants");
 
 const FORGE = {
@@ -45,7 +45,7 @@ export async function runInvariants(guardCode: string, campaign: { seed: number;
   for (const folder of ["interfaces", "token", "utils"])
     copy(`node_modules/@openzeppelin/contracts/${folder}`, `openzeppelin/${folder}`);
   for (const file of ["GuardInvariants.t.sol", "Parties.sol"])
-    copy(`test/guard-invariants/${file}`, `test/${file}`);
+    copy(`test/contracts/guard-invariants/${file}`, `test/${file}`);
   writeFileSync(join(PROJECT, "foundry.toml"), configOf(campaign));
   // Forge would first replay the failure of an earlier campaign.
   rmSync(join(PROJECT, "cache", "invariant"), { recursive: true, force: true });

@@ -171,7 +171,7 @@ describe("docker-compose.yml", () => {
   });
 
   it("has a stand-in for every image that is neither ours nor without a package", () => {
-    const standins = read("test/compose/standins/Dockerfile");
+    const standins = read("test/deploy/compose/standins/Dockerfile");
     const stages = [...standins.matchAll(/^FROM \S+ AS (\w+)$/gm)].map(([, stage]) => stage);
     const images = new Set(services.map(([, { image }]) => /\{([A-Z]+)_IMAGE/.exec(image)?.[1]));
     for (const name of ["QUORATE", "ANVIL", "GRAFANA", "JAEGER"]) images.delete(name);

@@ -1,4 +1,4 @@
-import { stopAll } from "@quorate/devkit";
+import { stopAll } from "@quorate/dev/servers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isWell } from "./container-state.ts";
 import { RECIPE_STEPS } from "./recipe-steps.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, readFile, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
-import { spawnLogged, waitUntil } from "@quorate/devkit";
+import { spawnLogged, waitUntil } from "@quorate/dev/servers";
 import { makeContainerGroup } from "./cgroup.ts";
 import { must, type ProgramOptions, run } from "./program.ts";
 

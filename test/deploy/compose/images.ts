@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { copyFile, cp, rename } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { locateEtcd } from "@quorate/devkit";
+import { locateEtcd } from "@quorate/dev/servers";
 import type { Engine } from "./engine.ts";
 import { must, ROOT, run } from "./program.ts";
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { stopAll } from "@quorate/devkit";
+import { stopAll } from "@quorate/dev/servers";
 import { Command, Option } from "commander";
-import { printReport, runCommandLine, say } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say } from "../../kit/command-line.ts";
 import { type ComposeOptions, runCompose } from "./run-compose.ts";
 import type { Stack } from "./stack.ts";
 

@@ -2,7 +2,7 @@ import { strict as assert } from "node:assert";
 import { chown, copyFile, mkdir, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { freePort } from "@quorate/devkit";
+import { freePort } from "@quorate/dev/servers";
 import type { Engine } from "./engine.ts";
 import { buildFlags } from "./images.ts";
 import { ROOT, run } from "./program.ts";

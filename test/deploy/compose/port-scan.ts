@@ -104,7 +104,7 @@ async function tryThrough(bridge: string, { host, port }: Target): Promise<strin
 }
 
 function routesOf(file: string): readonly string[] {
-  const text = readFileSync(join(import.meta.dirname, "..", "..", "docs", file), "utf8");
+  const text = readFileSync(join(import.meta.dirname, "../../../docs", file), "utf8");
   return Object.entries<object>(JSON.parse(text).paths)
     .filter(([path]) => !OPEN_PATHS.includes(path))
     .flatMap(([path, methods]) =>

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { resolve as resolvePath } from "node:path";
 
-export const ROOT = resolvePath(import.meta.dirname, "..", "..");
+export const ROOT = resolvePath(import.meta.dirname, "../../..");
 
 export interface ProgramOptions {
   readonly cwd?: string;

@@ -1,6 +1,6 @@
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import { parse } from "yaml";
 import { type ContainerState, describeState, isWell, parseInspect } from "./container-state.ts";
 import type { Engine } from "./engine.ts";

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type LoggedProcess, spawnLogged, waitUntil } from "@quorate/devkit";
-import { appCommand } from "@quorate/localcluster";
+import { appCommand } from "@quorate/dev/cluster";
+import { type LoggedProcess, spawnLogged, waitUntil } from "@quorate/dev/servers";
 import { ROOT } from "../compose/program.ts";
 import { type Kubernetes, locate } from "./kubernetes.ts";
 

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { freePort, spawnLogged, startEtcd, stopEach, waitUntil } from "@quorate/devkit";
+import { freePort, spawnLogged, startEtcd, stopEach, waitUntil } from "@quorate/dev/servers";
 import { must, ROOT, run } from "../compose/program.ts";
 
 export const CHART = join(ROOT, "deploy/helm/quorate-trustee");

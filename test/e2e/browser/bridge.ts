@@ -2,10 +2,10 @@
 import { strict as assert } from "node:assert";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+import { guardCalls } from "@quorate/bridge/chain";
 import { parseClusterId, unwrap } from "@quorate/core";
-import { startAnvil } from "@quorate/devkit";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster, startLocalServers } from "@quorate/dev/cluster";
+import { startAnvil } from "@quorate/dev/servers";
 import { ALL_VIEWS, type Harness, say } from "./harness.ts";
 import { deployBridges } from "./token-bridges.ts";
 

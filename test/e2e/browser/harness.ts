@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import axe from "axe-core";
 import { chromium, type Page } from "playwright-core";
-import { CHROMIUM } from "../lib/chromium.ts";
+import { CHROMIUM } from "../../kit/chromium.ts";
 
 const ARTIFACTS = join(import.meta.dirname, "artifacts");
 /** What a step may take at most, in ms: machines are slow, and nothing waits longer than it must. */

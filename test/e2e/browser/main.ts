@@ -1,6 +1,6 @@
 // Drives the system's Chromium over the operator's page of real clusters. Each step throws when what a person should
-// see is not there in time. Pictures go to test/browser/artifacts. An argument chooses one part: votes or bridge.
-import { CHROMIUM } from "../lib/chromium.ts";
+// see is not there in time. Pictures go to test/e2e/browser/artifacts. An argument chooses one part: votes or bridge.
+import { CHROMIUM } from "../../kit/chromium.ts";
 import { playBridge } from "./bridge.ts";
 import { inBrowser, say } from "./harness.ts";
 import { playVotes } from "./votes.ts";

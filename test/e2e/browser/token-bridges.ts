@@ -1,13 +1,12 @@
 // Two named token bridges from the examples, with each trustee's observer and watch, and a relay.
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DEPOSIT_EVENT } from "@quorate/chain-evm";
-import { openWallet } from "@quorate/chain-evm/internal/bridge";
-import { type AnvilServer, askRpc } from "@quorate/devkit";
-import { appCommand, type LocalCluster, startApp } from "@quorate/localcluster";
+import { DEPOSIT_EVENT, openWallet } from "@quorate/bridge/chain";
+import { appCommand, type LocalCluster, startApp } from "@quorate/dev/cluster";
+import { type AnvilServer, askRpc } from "@quorate/dev/servers";
 import { encodeDeployData, encodeFunctionData, toHex } from "viem";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
-import { compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
+import { compileWithKit } from "../../../packages/bridge/src/chain/testing/compile-kit.ts";
 
 const SOURCE = `
   import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";

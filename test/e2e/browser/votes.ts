@@ -2,9 +2,9 @@
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { recorderAddressOf } from "@quorate/chain-evm";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
-import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/localcluster";
+import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/dev/cluster";
+import { recorderAddressOf } from "@quorate/evm";
 import { type Harness, say } from "./harness.ts";
 
 /** The longest value that a table shows whole. */

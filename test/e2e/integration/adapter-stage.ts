@@ -1,7 +1,12 @@
 // A shipped adapter on the relay's two test chains, with stand-ins for the bridge's own contracts.
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { JOB_EVENT, mockRecorderAbi } from "@quorate/chain-evm/internal/bridge";
-import { waitUntil } from "@quorate/devkit";
+import {
+  attemptIdOf,
+  JOB_EVENT,
+  logHashOf,
+  logKeyOf,
+  mockRecorderAbi,
+} from "@quorate/bridge/chain";
+import { waitUntil } from "@quorate/dev/servers";
 import {
   concat,
   encodeAbiParameters,
@@ -14,7 +19,7 @@ import {
 } from "viem";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
 import { expect } from "vitest";
-import { compileAdapters } from "../../packages/chain-evm/src/testing/compile-adapters.ts";
+import { compileAdapters } from "../../../packages/bridge/src/chain/testing/compile-adapters.ts";
 
 const built = compileAdapters();
 

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { startCluster } from "@quorate/localcluster";
+import { startCluster } from "@quorate/dev/cluster";
 import { testClusterId } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { tallyStore } from "../scenarios/lib/cluster/trustees.ts";
+import { tallyStore } from "../../scenarios/lib/cluster/trustees.ts";
 import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 /** What a client can learn from a node about the cluster and about these ids. */

@@ -4,12 +4,12 @@ import { glob, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { promisify } from "node:util";
-import { appCommand } from "@quorate/localcluster";
+import { appCommand } from "@quorate/dev/cluster";
 import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newDirectory, soon } from "./world.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const page = await readFile(join(ROOT, "docs/build/clients.md"), "utf8");
 const directory = await newDirectory();
 const project = join(directory, "project");

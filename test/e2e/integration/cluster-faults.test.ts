@@ -1,8 +1,8 @@
 import { request } from "node:http";
 import { ApiError, createNodeClient } from "@quorate/api";
-import { type ProcessExit, waitUntil } from "@quorate/devkit";
-import { leaderIndex } from "@quorate/devkit/testing";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { type ProcessExit, waitUntil } from "@quorate/dev/servers";
+import { leaderIndex } from "@quorate/dev/servers/testing";
 import { expect, test } from "vitest";
 import { startWorld } from "./world.ts";
 

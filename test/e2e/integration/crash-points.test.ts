@@ -1,11 +1,11 @@
 import { rendezvousRank } from "@quorate/engine";
 import { txIdOf } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { hookedProgram } from "../hooks/program.ts";
-import { envelop } from "../lib/envelope.ts";
-import { frameBytes, spoilSignature, stolenIdentity } from "../scenarios/lib/attack/identity.ts";
-import { RawPeer } from "../scenarios/lib/attack/raw-peer.ts";
-import { trusteesUpTo } from "../scenarios/lib/cluster/cluster.ts";
+import { hookedProgram } from "../../kit/hooks/program.ts";
+import { envelop } from "../../kit/envelope.ts";
+import { frameBytes, spoilSignature, stolenIdentity } from "../../scenarios/lib/attack/identity.ts";
+import { RawPeer } from "../../scenarios/lib/attack/raw-peer.ts";
+import { trusteesUpTo } from "../../scenarios/lib/cluster/cluster.ts";
 import { soon, startWorld } from "./world.ts";
 
 // Two of them run: the one that is killed and one that knows of nothing but what etcd says.

@@ -1,19 +1,18 @@
 // One table of what can become of a deposit, on real chains. `quorate deposit`, the relay and the
 // tracker each read every row, and must agree, although each has its own names for the stages.
 import { writeFileSync } from "node:fs";
-import { logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { SILENT } from "@quorate/ports";
-import { observerSchema } from "@quorate/settings";
-import { createMetrics, systemClock } from "@quorate/telemetry";
+import { guardCalls, logHashOf, logKeyOf } from "@quorate/bridge/chain";
+import { SILENT } from "@quorate/core/ports";
+import { observerSchema } from "@quorate/platform/settings";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { scratchFile } from "@quorate/testkit";
 import { toHex } from "viem";
 import { expect, test } from "vitest";
-import { quorate } from "../../packages/cli/src/testing/fixtures.ts";
-import { composeChains } from "../../packages/observer/src/tracker/chains.ts";
-import { composeRelay } from "../../packages/relay/src/compose.ts";
-import { relayTransaction } from "../../packages/relay/src/relay-transaction.ts";
-import { REVERTS, useChains } from "../../packages/relay/src/testing/stage.ts";
+import { composeChains } from "../../../packages/bridge/src/observer/tracker/chains.ts";
+import { composeRelay } from "../../../packages/bridge/src/relay/compose.ts";
+import { relayTransaction } from "../../../packages/bridge/src/relay/relay-transaction.ts";
+import { REVERTS, useChains } from "../../../packages/bridge/src/relay/testing/stage.ts";
+import { quorate } from "../../../packages/cli/src/testing/fixtures.ts";
 import { ADAPTERS, setAdapterStage } from "./adapter-stage.ts";
 
 const chains = await useChains();

@@ -1,29 +1,28 @@
 // The deposit tracker on real chains. The test stores the voter's events, and steps the tracker.
 import { writeFileSync } from "node:fs";
 import { createNodeClient, NODE_API } from "@quorate/api";
-import { logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { createApiToken, createOpsServer } from "../../packages/http/src/index.ts";
-import { SILENT } from "@quorate/ports";
-import { observerSchema } from "@quorate/settings";
-import { createMetrics, systemClock } from "@quorate/telemetry";
+import { guardCalls, logHashOf, logKeyOf } from "@quorate/bridge/chain";
+import { SILENT } from "@quorate/core/ports";
+import { createApiToken, createOpsServer } from "@quorate/platform/http";
+import { observerSchema } from "@quorate/platform/settings";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { memoryMetrics, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { BridgeBoard } from "../../packages/node/src/observers/bridge-board.ts";
-import { problemsOfBridges } from "../../packages/node/src/observers/bridge-problems.ts";
-import { addDepositRoutes } from "../../packages/node/src/observers/deposit-routes.ts";
-import { bridgeReporter } from "../../packages/observer/src/report/bridge-reporter.ts";
-import { bridgeReportOf } from "../../packages/observer/src/report/deposit-report.ts";
-import { ObserverState } from "../../packages/observer/src/state.ts";
-import { depositFileOf } from "../../packages/observer/src/tracker/deposit-book.ts";
-import { Inbox } from "../../packages/observer/src/tracker/inbox.ts";
-import { TrackerRunner } from "../../packages/observer/src/tracker/tracker-runner.ts";
+import { bridgeReporter } from "../../../packages/bridge/src/observer/report/bridge-reporter.ts";
+import { bridgeReportOf } from "../../../packages/bridge/src/observer/report/deposit-report.ts";
+import { ObserverState } from "../../../packages/bridge/src/observer/state.ts";
+import { depositFileOf } from "../../../packages/bridge/src/observer/tracker/deposit-book.ts";
+import { Inbox } from "../../../packages/bridge/src/observer/tracker/inbox.ts";
+import { TrackerRunner } from "../../../packages/bridge/src/observer/tracker/tracker-runner.ts";
 import {
   BURNS_ON_CHAIN,
   provider,
   REVERTS,
   useChains,
-} from "../../packages/relay/src/testing/stage.ts";
+} from "../../../packages/bridge/src/relay/testing/stage.ts";
+import { BridgeBoard } from "../../../packages/bridge/src/reports/bridge-board.ts";
+import { problemsOfBridges } from "../../../packages/bridge/src/reports/bridge-problems.ts";
+import { addDepositRoutes } from "../../../packages/bridge/src/reports/deposit-routes.ts";
 
 const chains = await useChains();
 const MINUTE = 60_000;

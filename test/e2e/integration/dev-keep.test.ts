@@ -5,8 +5,8 @@ import { readdir, readFile, rename } from "node:fs/promises";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { askRpc } from "@quorate/devkit";
-import { appCommand } from "@quorate/localcluster";
+import { appCommand } from "@quorate/dev/cluster";
+import { askRpc } from "@quorate/dev/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { newDirectory } from "./world.ts";
 
@@ -102,7 +102,7 @@ test("dev up sets the rules, and refuses impossible ones at once", SLOW, async (
 
 test("a checkout's command counts relative paths from the user's directory", SLOW, async () => {
   const cwd = await newDirectory();
-  const alias = ["run", "-s", "--prefix", join(import.meta.dirname, "../.."), "quorate", "--"];
+  const alias = ["run", "-s", "--prefix", join(import.meta.dirname, "../../.."), "quorate", "--"];
   await expect(run("npm", [...alias, "dev", "status", "--dir=here"], { cwd })).rejects.toThrow(
     `no cluster runs in ${cwd}/here; start one with: npm run -s --prefix `,
   );

@@ -1,11 +1,11 @@
 import { createNodeClient } from "@quorate/api";
-import { lookAtChain } from "@quorate/chain-evm";
-import { ledgerAt } from "@quorate/ledger-io";
-import { SILENT } from "@quorate/ports";
-import { configureNode } from "@quorate/settings/internal/configure-node";
-import { createTracing, systemClock } from "@quorate/telemetry";
-import { describeError } from "../../packages/cli/src/shell/failure.ts";
-import { problemsOfSubmitter } from "../../packages/node/src/http/submitter-routes.ts";
+import { SILENT } from "@quorate/core/ports";
+import { lookAtChain } from "@quorate/evm";
+import { ledgerAt } from "@quorate/ledger/io";
+import { configureNode } from "@quorate/platform/settings/configure-node";
+import { createTracing, systemClock } from "@quorate/platform/telemetry";
+import { describeError } from "../../../packages/cli/src/shell/failure.ts";
+import { problemsOfSubmitter } from "../../../packages/node/src/http/submitter-routes.ts";
 
 // Makes one request with each outgoing HTTP client to each server in the arguments, and prints what the
 // clients report. It is a process of its own, because Node reads its proxy settings when it starts.

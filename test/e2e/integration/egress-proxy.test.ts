@@ -6,7 +6,7 @@ import https from "node:https";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { openAuthority } from "@quorate/devkit";
+import { openAuthority } from "@quorate/founding/pki";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { newDirectory } from "./world.ts";
 

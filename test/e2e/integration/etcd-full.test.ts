@@ -1,6 +1,6 @@
 import { decide, isArchived, type TxId } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
-import { systemClock } from "@quorate/telemetry";
+import { StoreError } from "@quorate/core/ports";
+import { systemClock } from "@quorate/platform/telemetry";
 import {
   castVotes,
   MemoryRetentionStore,

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster, startLocalServers } from "@quorate/dev/cluster";
 import { expect, onTestFinished, test } from "vitest";
-import { writeJson } from "../hooks/faults/failing-jobs.ts";
-import { hookedProgram } from "../hooks/program.ts";
+import { writeJson } from "../../kit/hooks/faults/failing-jobs.ts";
+import { hookedProgram } from "../../kit/hooks/program.ts";
 
 const OF_A_NODE = ["signing outcomes", "signing a batch", "judging deadlines", "writing receipts"];
 /** Some of each part, so that the test can't pass on a process whose jobs it does not see. */

@@ -1,16 +1,21 @@
 // The owner's printed calls, with a real observer and relay, and with Safe's own contracts.
 
 import { existsSync, readFileSync } from "node:fs";
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { observerSchema } from "@quorate/settings";
+import {
+  attemptIdOf,
+  deployGuardedBridge,
+  guardCalls,
+  logHashOf,
+  logKeyOf,
+} from "@quorate/bridge/chain";
+import { observerSchema } from "@quorate/platform/settings";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { startBridgeChains } from "../../packages/cli/src/testing/bridge-stage.ts";
-import { done, failure } from "../../packages/cli/src/testing/fixtures.ts";
-import { runObserver } from "../../packages/observer/src/run-observer.ts";
-import { ScriptedNode } from "../../packages/observer/src/testing/scripted-node.ts";
-import { deploySafe } from "../lib/safe.ts";
+import { runObserver } from "../../../packages/bridge/src/observer/run-observer.ts";
+import { ScriptedNode } from "../../../packages/bridge/src/observer/testing/scripted-node.ts";
+import { startBridgeChains } from "../../../packages/cli/src/testing/bridge-stage.ts";
+import { done, failure } from "../../../packages/cli/src/testing/fixtures.ts";
+import { deploySafe } from "../../kit/safe.ts";
 
 const { scratch, destination, heir, guardians, save, skipDelay, deployCluster, stage } =
   await startBridgeChains();

@@ -2,13 +2,13 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { freePort } from "@quorate/devkit";
-import { appCommand, readReadiness, startApp, startLocalServers } from "@quorate/localcluster";
+import { appCommand, readReadiness, startApp, startLocalServers } from "@quorate/dev/cluster";
+import { freePort } from "@quorate/dev/servers";
 import { tcpStandIn } from "@quorate/testkit";
 import { chromium } from "playwright-core";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { CHROMIUM } from "../lib/chromium.ts";
-import { startNginx } from "../lib/nginx.ts";
+import { CHROMIUM } from "../../kit/chromium.ts";
+import { startNginx } from "../../kit/nginx.ts";
 import { newDirectory, quorate, soon, started } from "./world.ts";
 
 const NAMES = ["anna", "ben"];
@@ -69,7 +69,7 @@ const urls = {
 const clientOf = (name: string, url = urls[name]) =>
   createNodeClient({ url, token: read(name, "vote.token") });
 
-const manual = readFileSync(join(import.meta.dirname, "../../docs/operate/hosting.md"), "utf8");
+const manual = readFileSync(join(import.meta.dirname, "../../../docs/operate/hosting.md"), "utf8");
 const locations = `${/```nginx\n(.*?)```/s.exec(manual)[1].replace("http://127.0.0.1:7701", urls.anna)}
   location /moved/ { return 301 /quorate/; }
   location /password/ { return 401; }

@@ -14,10 +14,10 @@ import {
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
-import { startCluster } from "@quorate/localcluster";
+import { startCluster } from "@quorate/dev/cluster";
 import { testClusterId } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
+import { certifiedEntries } from "../../scenarios/lib/check/ledger.ts";
 import { quorate, soon, started, startServers, startWorld } from "./world.ts";
 
 // Each file that a node keeps, under each damage. docs/operate/recovery.md has the same table for operators.

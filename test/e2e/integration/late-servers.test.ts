@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { createNodeClient, fetchApi } from "@quorate/api";
-import { startAnvil, startEtcd, startPostgres } from "@quorate/devkit";
-import { type LocalApp, readReadiness, startCluster } from "@quorate/localcluster";
+import { type LocalApp, readReadiness, startCluster } from "@quorate/dev/cluster";
+import { startAnvil, startEtcd, startPostgres } from "@quorate/dev/servers";
 import { testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { newDirectory, soon, started } from "./world.ts";

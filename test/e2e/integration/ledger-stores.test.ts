@@ -1,8 +1,9 @@
 import { join } from "node:path";
-import { recoverSigner } from "@quorate/chain-evm";
 import { toBase64, utf8 } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { startPostgres } from "@quorate/devkit";
+import type { LedgerStore } from "@quorate/core/ports";
+import { startPostgres } from "@quorate/dev/servers";
+import { createLedgerDatabase, migrate } from "@quorate/etcd-mode/postgres-store";
+import { recoverSigner } from "@quorate/evm";
 import {
   createMemoryLedgerStore,
   LedgerCopy,
@@ -10,9 +11,8 @@ import {
   Shard,
   type ShardHead,
 } from "@quorate/ledger";
-import { createLedgerDirectory } from "@quorate/ledger-io";
-import type { LedgerStore } from "@quorate/ports";
-import { createLedgerDatabase, migrate } from "@quorate/store-postgres";
+import { createLedgerDirectory } from "@quorate/ledger/io";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { addressOf, memoryLogger, testCluster } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { newDirectory, openPool, started } from "./world.ts";

@@ -4,15 +4,15 @@ import { rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { createNodeClient, LEDGER_API } from "@quorate/api";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { unwrap } from "@quorate/core";
-import { askJson, freePort } from "@quorate/devkit";
+import { startMisbehavingPeer } from "@quorate/dev/cluster";
+import { askJson, freePort } from "@quorate/dev/servers";
 import type { AuditReport } from "@quorate/ledger";
-import { startMisbehavingPeer } from "@quorate/localcluster";
+import { parsePolicy, parseProofFile, verifyProofFile } from "@quorate/ledger/tlog";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { txIdOf, valueOf } from "@quorate/testkit";
-import { parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
 import { afterEach, expect, test } from "vitest";
-import { fetchAt, certifiedEntries } from "../scenarios/lib/check/ledger.ts";
+import { certifiedEntries, fetchAt } from "../../scenarios/lib/check/ledger.ts";
 import { quorate, soon, startWorld } from "./world.ts";
 
 const world = await startWorld("ledger", {

@@ -4,10 +4,10 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { delimiter, dirname, join, relative } from "node:path";
-import { ensureFromNpm } from "@quorate/devkit";
+import { ensureFromNpm } from "@quorate/dev/servers";
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { ROOT } from "../../scripts/lib/paths.mjs";
+import { ROOT } from "../../../scripts/lib/paths.mjs";
 
 const NEWEST_NODE = {
   name: "node",
@@ -28,18 +28,18 @@ const NEWEST_NODE = {
 
 const SUITES = {
   "the HTTP server": [
-    "packages/http/src/http-server.test.ts",
-    "packages/http/src/https.test.ts",
-    "packages/http/src/ops-server.test.ts",
+    "packages/platform/src/http/http-server.test.ts",
+    "packages/platform/src/http/https.test.ts",
+    "packages/platform/src/http/ops-server.test.ts",
   ],
-  "TLS to a signer": ["packages/chain-evm/src/signer/tls-files.test.ts"],
+  "TLS to a signer": ["packages/evm/src/signer/tls-files.test.ts"],
   "TLS to etcd": [
     "packages/cli/src/doctor/versions/known-faults.test.ts",
-    "packages/store-etcd/src/client/given-servers.integration.test.ts",
+    "packages/etcd-mode/src/etcd-store/client/given-servers.integration.test.ts",
   ],
   "TLS to PostgreSQL": [
-    "packages/store-postgres/src/connect/given-servers.integration.test.ts",
-    "packages/store-postgres/src/connect/protections.integration.test.ts",
+    "packages/etcd-mode/src/postgres-store/connect/given-servers.integration.test.ts",
+    "packages/etcd-mode/src/postgres-store/connect/protections.integration.test.ts",
   ],
 };
 

@@ -1,4 +1,4 @@
-import { serve } from "../lib/serve.ts";
+import { serve } from "../../kit/serve.ts";
 
 export type ReceivedSpan = ReturnType<typeof spanOf>;
 

@@ -4,17 +4,17 @@ import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { deployBridge } from "@quorate/chain-evm";
-import { DevNode } from "@quorate/chain-evm/internal";
-import { askRpc, stopAll } from "@quorate/devkit";
-import { appCommand } from "@quorate/localcluster";
-import { systemClock } from "@quorate/telemetry";
+import { deployBridge } from "@quorate/bridge/chain";
+import { appCommand } from "@quorate/dev/cluster";
+import { askRpc, stopAll } from "@quorate/dev/servers";
+import { DevNode } from "@quorate/evm";
+import { makeEvmKey } from "@quorate/founding";
+import { systemClock } from "@quorate/platform/telemetry";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import {
   SOURCE_CONFIRMATIONS,
   startObserver,
-} from "../../packages/cli/src/local/demo/observers.ts";
-import { makeEvmKey } from "../../packages/provision/src/index.ts";
+} from "../../../packages/cli/src/local/demo/observers.ts";
 import { installChains, startChain } from "./chains/start.ts";
 import { newDirectory, soon } from "./world.ts";
 

@@ -1,14 +1,19 @@
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import { expect, test } from "vitest";
-import { composeNode } from "../../packages/node/src/compose.ts";
-import { runObserver } from "../../packages/observer/src/run-observer.ts";
-import { runRelay } from "../../packages/relay/src/run-relay.ts";
-import { loadSettings } from "../../packages/settings/src/load-settings.ts";
-import { observerSchema } from "../../packages/settings/src/observer/schema.ts";
-import { relaySchema } from "../../packages/settings/src/relay/schema.ts";
-import { nodeSchema, submitterSchema } from "../../packages/settings/src/schemas.ts";
-import { ADDRESS, fileOf, KEYLESS, NODE } from "../../packages/settings/src/testing/fixtures.ts";
-import { composeThreadedSubmitter } from "../../packages/submitter/src/compose.ts";
+import { runObserver } from "../../../packages/bridge/src/observer/run-observer.ts";
+import { runRelay } from "../../../packages/bridge/src/relay/run-relay.ts";
+import { composeThreadedSubmitter } from "../../../packages/etcd-mode/src/submitter-program/compose.ts";
+import { composeNode } from "../../../packages/node/src/compose.ts";
+import { loadSettings } from "../../../packages/platform/src/settings/load-settings.ts";
+import { observerSchema } from "../../../packages/platform/src/settings/observer/schema.ts";
+import { relaySchema } from "../../../packages/platform/src/settings/relay/schema.ts";
+import { nodeSchema, submitterSchema } from "../../../packages/platform/src/settings/schemas.ts";
+import {
+  ADDRESS,
+  fileOf,
+  KEYLESS,
+  NODE,
+} from "../../../packages/platform/src/settings/testing/fixtures.ts";
 
 // No key or token file exists, so even a process without the check would end before it dials.
 

@@ -1,9 +1,9 @@
 import { doubleVotingEvidence, signReceipt, toBase64 } from "@quorate/core";
-import { createAuditLog } from "@quorate/store-postgres";
+import { createAuditLog } from "@quorate/etcd-mode/postgres-store";
 import { castVotes, nodeAt, type TestNode, testCluster, txIdOf, vote } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { expect, test } from "vitest";
-import { withProjectorFaultPoints } from "../hooks/faults/faulty-ports.ts";
+import { withProjectorFaultPoints } from "../../kit/hooks/faults/faulty-ports.ts";
 import { startDatabase, startTally } from "./stores.ts";
 import { soon } from "./world.ts";
 

@@ -10,7 +10,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 
 /** The code block of a page that contains this text. */
 function recipeIn(page: string, text: string): string {
-  const markdown = readFileSync(join(import.meta.dirname, "../../docs/build", page), "utf8");
+  const markdown = readFileSync(join(import.meta.dirname, "../../../docs/build", page), "utf8");
   const blocks = Array.from(markdown.matchAll(/^```\w+\n([^]*?)^```/gm), ([, code]) => code!);
   return blocks.find((code) => code.includes(text)) ?? expect.fail(text);
 }

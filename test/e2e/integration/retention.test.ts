@@ -12,7 +12,7 @@ import {
   createAuditLog,
   createRetentionStore,
   createSubmissionStore,
-} from "@quorate/store-postgres";
+} from "@quorate/etcd-mode/postgres-store";
 import { castVotes, TallyFixture, testClusterId, txIdOf, valueOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { startDatabase, startTally } from "./stores.ts";

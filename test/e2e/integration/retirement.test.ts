@@ -1,9 +1,9 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { schemaOf } from "@quorate/store-postgres";
+import { schemaOf } from "@quorate/etcd-mode/postgres-store";
 import { expect, test } from "vitest";
-import { auditAt, certifiedEntries } from "../scenarios/lib/check/ledger.ts";
+import { auditAt, certifiedEntries } from "../../scenarios/lib/check/ledger.ts";
 import { quorate, soon, startWorld } from "./world.ts";
 
 const retention = { intervalMs: 1_000, earlyAfterMs: 5_000, votesMs: 8_000, recordsMs: 8_000 };

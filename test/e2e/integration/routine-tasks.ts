@@ -3,12 +3,12 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { askRpc } from "@quorate/devkit";
+import { askRpc } from "@quorate/dev/servers";
 import { expect } from "vitest";
 
 const POLLING = { timeout: 240_000, interval: 2_000 };
 const RECIPIENT = `0x${"cd".repeat(20)}`;
-const page = readFileSync(join(import.meta.dirname, "../../docs/bridge/tasks.md"), "utf8");
+const page = readFileSync(join(import.meta.dirname, "../../../docs/bridge/tasks.md"), "utf8");
 
 const blockIn = (text, language) =>
   new RegExp(`\`\`\`${language}\\n([^]*?)\\n *\`\`\``).exec(text)?.[1];

@@ -16,17 +16,17 @@ import {
 } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { askRpc, freePort, startAnvil } from "@quorate/devkit";
+import { askRpc, freePort, startAnvil } from "@quorate/dev/servers";
 import { createWalletClient, http, publicActions } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
 import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { bundleRelease } from "../../scripts/lib/bundler.mjs";
-import { deploySafe } from "../lib/safe.ts";
+import { bundleRelease } from "../../../scripts/lib/bundler.mjs";
+import { deploySafe } from "../../kit/safe.ts";
 import { followRoutineTasks } from "./routine-tasks.ts";
 import { newDirectory, started } from "./world.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const NAMES = ["anna", "ben", "cleo", "dora"];
 const RECIPIENT = `0x${"ab".repeat(20)}`;
 const CONTRACTS = `import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
@@ -97,7 +97,9 @@ test("four organisations that share only public files get a deposit paid, and do
   timeout: 1_500_000,
 }, async () => {
   // The compiler takes seconds to load, which a run without slow tests must not pay.
-  const { compileWithKit } = await import("../../packages/chain-evm/src/testing/compile-kit.ts");
+  const { compileWithKit } = await import(
+    "../../../packages/bridge/src/chain/testing/compile-kit.ts"
+  );
   const { Dollar, TokenVault, ApprovalTokenPayout } = compileWithKit(CONTRACTS);
   const scratch = await newDirectory();
   const bin = await install(join(scratch, "installed"));

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { askRpc, freePort } from "@quorate/devkit";
-import { appCommand, startApp, startCluster } from "@quorate/localcluster";
+import { appCommand, startApp, startCluster } from "@quorate/dev/cluster";
+import { askRpc, freePort } from "@quorate/dev/servers";
 import { testClusterId } from "@quorate/testkit";
 import { generatePrivateKey } from "viem/accounts";
 import { expect, onTestFinished, test } from "vitest";
-import { readQuantity } from "../scenarios/lib/json-rpc.ts";
-import { startSigningService } from "../scenarios/lib/submitter/remote-signer.ts";
+import { readQuantity } from "../../scenarios/lib/json-rpc.ts";
+import { startSigningService } from "../../scenarios/lib/submitter/remote-signer.ts";
 import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 // The EVM key exists only in a stand-in for Web3Signer. The threshold is all trustees, so no result

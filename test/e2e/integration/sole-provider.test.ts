@@ -1,5 +1,5 @@
 import { createNodeClient } from "@quorate/api";
-import { startCluster } from "@quorate/localcluster";
+import { startCluster } from "@quorate/dev/cluster";
 import { expect, test } from "vitest";
 import { newDirectory, soon, started, startServers } from "./world.ts";
 

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 // A supervisor restarts a process only once it has exited, whatever has become of its log.
 
-const PACKAGES = join(import.meta.dirname, "../../packages");
+const PACKAGES = join(import.meta.dirname, "../../../packages");
 const ADDRESS = `0x${"c0".repeat(20)}`;
 const KEY = `0x${"11".repeat(32)}`;
 
@@ -20,7 +20,7 @@ function programs(url: string) {
   return {
     // A node runs by the same `runMain`.
     submitter: {
-      command: ["submitter/src/main.ts"],
+      command: ["etcd-mode/src/submitter-program/main.ts"],
       settings: {
         clusterId: "stalled",
         charter: `0x${"1c".repeat(32)}`,

@@ -7,12 +7,14 @@ import {
   type TxId,
   type Verify,
 } from "@quorate/core";
-import { startEtcd, startPostgres } from "@quorate/devkit";
-import { GarbageCollector, Problems, Projector, submitterMetrics } from "@quorate/engine";
-import type { AuditLog, RetentionStore } from "@quorate/ports";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { migrate } from "@quorate/store-postgres";
-import { systemClock } from "@quorate/telemetry";
+import type { AuditLog, RetentionStore } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
+import { startEtcd, startPostgres } from "@quorate/dev/servers";
+import { submitterMetrics } from "@quorate/engine";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { migrate } from "@quorate/etcd-mode/postgres-store";
+import { GarbageCollector, Projector } from "@quorate/etcd-mode/submitter";
+import { systemClock } from "@quorate/platform/telemetry";
 import { memoryLogger, memoryMetrics, testClusterId } from "@quorate/testkit";
 import { expect } from "vitest";
 import { newDirectory, openPool, started } from "./world.ts";

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { appCommand } from "@quorate/localcluster";
+import { appCommand } from "@quorate/dev/cluster";
 import { expect, test } from "vitest";
 import { newDirectory } from "./world.ts";
 

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { SPAN_NAMES } from "@quorate/ports";
-import { traceShareOf } from "@quorate/telemetry";
+import { SPAN_NAMES } from "@quorate/core/ports";
+import { traceShareOf } from "@quorate/platform/telemetry";
 import { txIdOf } from "@quorate/testkit";
 import type { ReceivedSpan } from "./otlp-receiver.ts";
 

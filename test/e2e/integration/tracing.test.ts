@@ -1,6 +1,6 @@
-import { SPAN_NAMES } from "@quorate/ports";
+import { SPAN_NAMES } from "@quorate/core/ports";
 import { expect, test } from "vitest";
-import { metricOf } from "../scenarios/lib/cluster/metrics.ts";
+import { metricOf } from "../../scenarios/lib/cluster/metrics.ts";
 import { type ReceivedSpan, startOtlpReceiver } from "./otlp-receiver.ts";
 import { idsOf, isWhole, PARENTS, parentOf, RATIO, traceIn } from "./traces.ts";
 import { soon, started, startWorld } from "./world.ts";

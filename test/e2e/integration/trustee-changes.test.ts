@@ -2,11 +2,12 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createNodeClient, fetchApi, type NodeClient } from "@quorate/api";
 import { LIMITS, parseNodeId, unwrap } from "@quorate/core";
-import { freePort } from "@quorate/devkit";
-import { appCommand, planJoin, readReadiness, startApp, writeCluster } from "@quorate/localcluster";
+import { appCommand, readReadiness, startApp } from "@quorate/dev/cluster";
+import { freePort } from "@quorate/dev/servers";
+import { planJoin, writeCluster } from "@quorate/founding";
 import { expect, test } from "vitest";
-import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
-import { jsonRpc } from "../scenarios/lib/json-rpc.ts";
+import { certifiedEntries } from "../../scenarios/lib/check/ledger.ts";
+import { jsonRpc } from "../../scenarios/lib/json-rpc.ts";
 import { quorate, soon, started, startWorld } from "./world.ts";
 
 /** By number: 1 to 4 from the beginning, 5 comes later. */

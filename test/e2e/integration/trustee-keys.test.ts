@@ -1,11 +1,11 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { startCluster } from "@quorate/localcluster";
+import { startCluster } from "@quorate/dev/cluster";
 import { testClusterId } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { keystoreOf } from "../../packages/chain-evm/src/testing/keystore.ts";
-import { startSigningService } from "../scenarios/lib/submitter/remote-signer.ts";
+import { keystoreOf } from "../../../packages/evm/src/testing/keystore.ts";
+import { startSigningService } from "../../scenarios/lib/submitter/remote-signer.ts";
 import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 /** Restarts a node without its `evm.key`. `move` gets the key, and returns the setting `evmSigner`. */

@@ -4,11 +4,11 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster, startLocalServers } from "@quorate/dev/cluster";
 import { testClusterId } from "@quorate/testkit";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
 import { expect, test } from "vitest";
-import { jsonRpc, quantity } from "../scenarios/lib/json-rpc.ts";
+import { jsonRpc, quantity } from "../../scenarios/lib/json-rpc.ts";
 import { newDirectory, soon, started } from "./world.ts";
 
 // The trustees' order on three endpoints. The first trustee pays with a key of its own.

@@ -2,14 +2,14 @@ import { copyFileSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { utf8 } from "@quorate/core";
-import { freePort } from "@quorate/devkit";
-import { appCommand, type LocalNode, startApp, startCluster } from "@quorate/localcluster";
-import { createGossip } from "@quorate/network-libp2p";
-import { readSeed } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+import { appCommand, type LocalNode, startApp, startCluster } from "@quorate/dev/cluster";
+import { freePort } from "@quorate/dev/servers";
+import { createGossip } from "@quorate/node/network";
+import { readSeed } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { memoryLogger, testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { forksIn } from "../scenarios/lib/check/log-files.ts";
+import { forksIn } from "../../scenarios/lib/check/log-files.ts";
 import { newDirectory, quorate, soon, started, startServers } from "./world.ts";
 
 // Four nodes and Anvil, and nothing else.

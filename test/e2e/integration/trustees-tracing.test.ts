@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
-import { SPAN_NAMES } from "@quorate/ports";
+import { SPAN_NAMES } from "@quorate/core/ports";
+import { startCluster, startLocalServers } from "@quorate/dev/cluster";
 import { testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { startOtlpReceiver } from "./otlp-receiver.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-const PAGE = new URL("../../docs/bridge/tutorial.md", import.meta.url);
+const PAGE = new URL("../../../docs/bridge/tutorial.md", import.meta.url);
 const BLOCK = /(?:^Save as `(.+)`:\n\n)?^```(\w+)\n([^]*?)^```/gm;
 /** The script prints it after each block of commands. */
 export const STEP_END = "--- end of step ---\n";

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { createCertificateSigner } from "@quorate/chain-evm";
 import { run } from "@quorate/cli";
 import { batchIdOf, recordKeyOf, signingDigest } from "@quorate/core";
-import { startCluster } from "@quorate/localcluster";
+import { startCluster } from "@quorate/dev/cluster";
+import { createCertificateSigner } from "@quorate/evm";
 import { testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { encodeDelivery } from "../../packages/chain-evm/src/recorder/recorder-codec.ts";
-import { metricOf } from "../scenarios/lib/cluster/metrics.ts";
-import { jsonRpc } from "../scenarios/lib/json-rpc.ts";
+import { encodeDelivery } from "../../../packages/evm/src/recorder/recorder-codec.ts";
+import { metricOf } from "../../scenarios/lib/cluster/metrics.ts";
+import { jsonRpc } from "../../scenarios/lib/json-rpc.ts";
 import { quorate, soon, started, startServers, startWorld } from "./world.ts";
 
 const alone = { trustees: 1, threshold: 1, confirmations: 1, rules: { settleMs: 0 } };

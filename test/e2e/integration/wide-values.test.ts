@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { recordKeyOf } from "@quorate/core";
-import { startCluster, startMisbehavingPeer } from "@quorate/localcluster";
-import { createPool } from "@quorate/store-postgres";
+import { startCluster, startMisbehavingPeer } from "@quorate/dev/cluster";
+import { createPool } from "@quorate/etcd-mode/postgres-store";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { readLogs } from "../scenarios/lib/check/find.ts";
+import { readLogs } from "../../scenarios/lib/check/find.ts";
 import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 const HASH = `0x${"Ab".repeat(32)}`;

@@ -9,14 +9,14 @@ import {
   type StartClusterParameters,
   startCluster,
   startLocalServers,
-} from "@quorate/localcluster";
-import { createPool, schemaOf } from "@quorate/store-postgres";
+} from "@quorate/dev/cluster";
+import { createPool, schemaOf } from "@quorate/etcd-mode/postgres-store";
 import { memoryLogger, testClusterId, txIdOf } from "@quorate/testkit";
 import { expect } from "vitest";
-import { undo, undoAll } from "../lib/undo.ts";
-import { readPrefix } from "../scenarios/lib/check/etcd-gateway.ts";
-import { RECORDED, readLogs } from "../scenarios/lib/check/find.ts";
-import { readQuantity } from "../scenarios/lib/json-rpc.ts";
+import { undo, undoAll } from "../../kit/undo.ts";
+import { readPrefix } from "../../scenarios/lib/check/etcd-gateway.ts";
+import { RECORDED, readLogs } from "../../scenarios/lib/check/find.ts";
+import { readQuantity } from "../../scenarios/lib/json-rpc.ts";
 
 // A test file starts what it needs at its top level. All of it ends after the file's last test.
 

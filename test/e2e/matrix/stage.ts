@@ -1,7 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DEPOSIT_EVENT, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { guardAbi, guardCalls } from "@quorate/chain-evm/internal/bridge";
+import {
+  DEPOSIT_EVENT,
+  guardAbi,
+  guardCalls,
+  type ObservedLog,
+  type Route,
+} from "@quorate/bridge/chain";
 import { scratchFile } from "@quorate/testkit";
 import { encodeFunctionData } from "viem";
 import { vi } from "vitest";

@@ -13,9 +13,9 @@ import {
   headOf,
   LogReader,
   signNote,
-} from "@quorate/tlog";
+} from "@quorate/ledger/tlog";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { entriesOf, flipped, keyOf } from "../../packages/tlog/src/testing/fixtures.ts";
+import { entriesOf, flipped, keyOf } from "../../../packages/ledger/src/tlog/testing/fixtures.ts";
 
 const ORIGIN = "quorate.example/ledger/2027";
 const LOG = keyOf("log", ORIGIN);
@@ -25,7 +25,7 @@ const work = mkdtempSync(join(tmpdir(), "quorate-tlog-"));
 const program = join(work, "verify");
 afterAll(() => rmSync(work, { recursive: true }));
 beforeAll(async () => {
-  const { findGo } = await import(join(import.meta.dirname, "../../scripts/lib/go.mjs"));
+  const { findGo } = await import(join(import.meta.dirname, "../../../scripts/lib/go.mjs"));
   const { command, env } = await findGo();
   execFileSync(command, ["build", "-o", program, join(import.meta.dirname, "verify.go")], { env });
 });

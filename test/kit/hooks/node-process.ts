@@ -1,6 +1,6 @@
 // The node, with its steps recorded and fault points around its ports. Started by `hookedProgram`.
 import { composeNode } from "@quorate/node";
-import { nodeSchema, runMain, VERSION } from "@quorate/settings";
+import { nodeSchema, runMain, VERSION } from "@quorate/platform/settings";
 import { withNodeFaultPoints } from "./faults/faulty-ports.ts";
 import { takeHooks } from "./hooks.ts";
 import { recordedTally } from "./steps/recorded-ports.ts";

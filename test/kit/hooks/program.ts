@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { type AppName, bundleOf } from "@quorate/localcluster";
+import { type AppName, bundleOf } from "@quorate/dev/cluster";
 import { STEPS_OPTION } from "./hooks.ts";
 
 /**

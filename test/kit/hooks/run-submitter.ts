@@ -1,5 +1,5 @@
-import { runMain, submitterSchema, VERSION } from "@quorate/settings";
-import { composeSubmitter, type SubmitterPorts } from "@quorate/submitter";
+import { composeSubmitter, type SubmitterPorts } from "@quorate/etcd-mode/submitter-program";
+import { runMain, submitterSchema, VERSION } from "@quorate/platform/settings";
 import type { FaultPoint } from "./faults/fault-point.ts";
 import {
   type SendingPorts,

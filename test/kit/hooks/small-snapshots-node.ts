@@ -1,7 +1,7 @@
 // The node, but it prunes its blocks after a few dozen, so that a short absence needs a snapshot.
 import { composeNode } from "@quorate/node";
-import { nodeSchema, runMain, VERSION } from "@quorate/settings";
-import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
+import { nodeSchema, runMain, VERSION } from "@quorate/platform/settings";
+import { SNAPSHOT_LIMITS } from "../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
 
 Object.assign(SNAPSHOT_LIMITS, { intervalChars: 24_000, kept: 2 });
 

@@ -1,4 +1,4 @@
-import { serve } from "../lib/threads.ts";
+import { serve } from "../../kit/threads.ts";
 import { checkInstance } from "./lib/check-instance.ts";
 
 serve((file: string) => checkInstance(file));

@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { Command } from "commander";
-import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
-import { runAll } from "../lib/threads.ts";
+import { printReport, runCommandLine, say, USAGE_ERROR } from "../../kit/command-line.ts";
+import { runAll } from "../../kit/threads.ts";
 import type { InstanceReport } from "./lib/check-instance.ts";
 import type { TraceStep } from "./lib/counterexample.ts";
 import { instanceFiles, mutants, problemOf } from "./lib/instances.ts";

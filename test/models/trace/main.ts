@@ -1,8 +1,14 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
-import { hookedProgram } from "../hooks/program.ts";
-import { listCounts, printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { hookedProgram } from "../../kit/hooks/program.ts";
+import {
+  listCounts,
+  printReport,
+  runCommandLine,
+  say,
+  USAGE_ERROR,
+} from "../../kit/command-line.ts";
 import { checkCalls, stepText, type TraceReport } from "./lib/check-trace.ts";
 import { findStepFiles, readCalls, StepFileError } from "./lib/recording.ts";
 

@@ -25,7 +25,7 @@ export function copyCheckout(checkout: string, files: readonly string[]): Copy {
   const store = join("node_modules", ".pnpm");
   try {
     // These folders hold relative links, so each workspace package resolves to its copy.
-    const links = globSync("{.,packages/*,test/*}/node_modules", { cwd: checkout });
+    const links = globSync("{.,packages/*,test/*/*}/node_modules", { cwd: checkout });
     const filter = (path: string) => path !== join(checkout, store);
     const options = { recursive: true, verbatimSymlinks: true, filter };
     for (const path of [...files, ...links])

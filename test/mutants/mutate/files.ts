@@ -2,9 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join, matchesGlob } from "node:path";
-import vitestConfig from "../../vitest.config.ts";
+import vitestConfig from "../../../vitest.config.ts";
 
-export const ROOT = join(import.meta.dirname, "..", "..");
+export const ROOT = join(import.meta.dirname, "../../..");
 
 /** A mistake in the command line, which the user can correct. */
 export class UsageError extends Error {}

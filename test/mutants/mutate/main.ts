@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { Command } from "commander";
-import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../../kit/command-line.ts";
 import { copyCheckout } from "./copy.ts";
 import {
   listCheckout,

@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { installLocked } from "../lib/foreign.ts";
+import { installLocked } from "../../kit/foreign.ts";
 
 export interface Mutant {
   /** The name of its switch. */

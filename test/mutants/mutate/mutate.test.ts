@@ -25,8 +25,8 @@ describe("the files", () => {
     "packages/ledger/src/rule.test.ts",
     "packages/ledger/src/rule.ts",
     "packages/ledger/src/testing/fixtures.ts",
-    "packages/ledger-io/src/file.test.ts",
-    "packages/ledger-io/src/file.ts",
+    "packages/ledger-2/src/file.test.ts",
+    "packages/ledger-2/src/file.ts",
   ];
 
   test("a folder stands for its source files, each once", () => {

@@ -65,7 +65,7 @@ async function startWorker({ root, scratch }: Copy): Promise<Worker> {
   const path = join(scratch, "runner.sock");
   const server = createServer().listen(path);
   const vitest = join(root, "node_modules", "vitest", "vitest.mjs");
-  const config = join(root, "test", "mutate", "vitest.config.mjs");
+  const config = join(root, "test/mutants/mutate/vitest.config.mjs");
   const command = [process.execPath, vitest, "run", "--config", config, "--configLoader=native"];
   const child = spawn("sh", ["-c", KILL_AT_END, "sh", ...command], {
     cwd: root,

@@ -39,7 +39,11 @@ test("second", () => expect(rule.second(first)).toBe(true));
 let copy, tests, mutants, baseline;
 
 beforeAll(async () => {
-  const files = ["package.json", "test/mutate/runner.ts", "test/mutate/vitest.config.mjs"];
+  const files = [
+    "package.json",
+    "test/mutants/mutate/runner.ts",
+    "test/mutants/mutate/vitest.config.mjs",
+  ];
   copy = copyCheckout(ROOT, files);
   tests = new TestProcess(copy);
   writeFileSync(join(copy.root, "rule.ts"), SOURCE);

@@ -1,4 +1,4 @@
-import type { Defence } from "../scenarios/lib/cluster/defence.ts";
+import type { Defence } from "../../scenarios/lib/cluster/defence.ts";
 
 /** An edit that takes a defence out of the product, and the test that must then fail. */
 export interface Fault extends Defence {
@@ -8,30 +8,30 @@ export interface Fault extends Defence {
   readonly test: readonly [string, string];
 }
 
-const REPLICA = "packages/consensus/src/replica.test.ts";
-const TALLY = "packages/ordering/src/replicated/tally.test.ts";
-const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
-const CHAIN_TROUBLE = "test/simulation/chain-trouble.test.ts";
-const POWER_CUT = "test/lib/power-cut.test.ts";
-const WATCH = "packages/observer/src/watch/watch.test.ts";
-const PAUSING = "packages/observer/src/watch/pausing.test.ts";
-const APPROVER = "packages/observer/src/watch/approvals/approver.test.ts";
-const WATCH_OMISSIONS = "packages/observer/src/watch/omissions/omissions.test.ts";
-const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
-const GUARDIAN_SENDING = "packages/observer/src/watch/sending/sending.test.ts";
+const REPLICA = "packages/bft-mode/src/consensus/replica.test.ts";
+const TALLY = "packages/bft-mode/src/ordering/replicated/tally.test.ts";
+const LOG_SIMULATION = "test/sim/bft-mode/log-simulation.test.ts";
+const CHAIN_TROUBLE = "test/sim/etcd-mode/chain-trouble.test.ts";
+const POWER_CUT = "test/kit/power-cut.test.ts";
+const WATCH = "packages/bridge/src/observer/watch/watch.test.ts";
+const PAUSING = "packages/bridge/src/observer/watch/pausing.test.ts";
+const APPROVER = "packages/bridge/src/observer/watch/approvals/approver.test.ts";
+const WATCH_OMISSIONS = "packages/bridge/src/observer/watch/omissions/omissions.test.ts";
+const WATCH_SIMULATION = "test/sim/watch/watch-simulation.test.ts";
+const GUARDIAN_SENDING = "packages/bridge/src/observer/watch/sending/sending.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
-const RELAY = "packages/relay/src/relay.integration.test.ts";
-const DEPOSIT_RULES = "packages/deposits/src/rules";
+const RELAY = "packages/bridge/src/relay/relay.integration.test.ts";
+const DEPOSIT_RULES = "packages/bridge/src/deposits/rules";
 const PAYMENTS = "packages/cli/src/bridge/payments/payments.integration.test.ts";
-const SCOPE = "packages/observer/src/source/scope.test.ts";
+const SCOPE = "packages/bridge/src/observer/source/scope.test.ts";
 
 const BY_PART: Record<string, Omit<Fault, "part">[]> = {
   consensus: [
     {
       name: "quorum-too-small",
       rule: "two quorums share an honest trustee",
-      module: "consensus/src/messages.ts",
+      module: "bft-mode/src/consensus/messages.ts",
       text: "Math.ceil((trustees + faultsOf(trustees) + 1) / 2)",
       instead: "2 * faultsOf(trustees) + 1",
       test: [REPLICA, "two quorums share an honest trustee"],
@@ -39,7 +39,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "lowest-lock-wins",
       rule: "a new round proposes the highest lock",
-      module: "consensus/src/votes.ts",
+      module: "bft-mode/src/consensus/votes.ts",
       text: "b.prepared - a.prepared",
       instead: "a.prepared - b.prepared",
       test: [REPLICA, "of the lower of two locks"],
@@ -47,7 +47,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-signer-fills-a-quorum",
       rule: "a quorum counts each signer once",
-      module: "consensus/src/votes.ts",
+      module: "bft-mode/src/consensus/votes.ts",
       text: " || senders.size !== all.length",
       instead: "",
       test: [REPLICA, "with one CHANGE twice"],
@@ -55,7 +55,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "prepares-pass-as-commits",
       rule: "only COMMITs make a block final",
-      module: "consensus/src/votes.ts",
+      module: "bft-mode/src/consensus/votes.ts",
       text: "one.type === type &&\n    one.height",
       instead: "one.height",
       test: [REPLICA, "is named and passed over"],
@@ -63,7 +63,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "lock-not-journalled",
       rule: "a lock outlasts a restart",
-      module: "consensus/src/round.ts",
+      module: "bft-mode/src/consensus/round.ts",
       text: "() => ({ lock })",
       instead: "() => ({})",
       test: [REPLICA, "is its lock, also after a restart"],
@@ -71,7 +71,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "signs-without-recalls",
       rule: "a node asks its peers what it has signed last",
-      module: "consensus/src/rejoin.ts",
+      module: "bft-mode/src/consensus/rejoin.ts",
       text: "answers.length >= next.quorum - 1",
       instead: "true",
       test: [REPLICA, "waits after a start until"],
@@ -79,7 +79,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "forged-recall-believed",
       rule: "only its own signature makes a node rejoin",
-      module: "consensus/src/rejoin.ts",
+      module: "bft-mode/src/consensus/rejoin.ts",
       text: " && isGenuine(next, newest)",
       instead: "",
       test: [REPLICA, "a forged one does not"],
@@ -87,7 +87,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "invalid-block-prepared",
       rule: "a trustee signs only valid blocks",
-      module: "consensus/src/round.ts",
+      module: "bft-mode/src/consensus/round.ts",
       text: " && next.context.isValid(block)",
       instead: "",
       test: [REPLICA, "that the tally refuses"],
@@ -95,7 +95,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-trustee-ends-a-round",
       rule: "N − c + 1 trustees are needed to leave a round early",
-      module: "consensus/src/pacemaker.ts",
+      module: "bft-mode/src/consensus/pacemaker.ts",
       text: "asked[committee.length - quorum]",
       instead: "asked[0]",
       test: [REPLICA, "one trustee moves no other"],
@@ -105,39 +105,39 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "sends-before-sync",
       rule: "a statement is on disk before it is sent",
-      module: "ordering/src/host/driver.ts",
+      module: "bft-mode/src/ordering/host/driver.ts",
       text: "await store.blocks.persist(",
       instead: "void store.blocks.persist(",
-      test: ["test/ordering/host.test.ts", "no statement is sent before"],
+      test: ["test/sim/ordering/host.test.ts", "no statement is sent before"],
     },
     {
       name: "prunes-before-state-sync",
       rule: "the state is on disk before its blocks are pruned",
-      module: "ordering/src/snapshots/own-snapshots.ts",
+      module: "bft-mode/src/ordering/snapshots/own-snapshots.ts",
       text: "state.sync();",
       instead: "",
-      test: ["test/ordering/snapshots.test.ts", "survives a power cut"],
+      test: ["test/sim/ordering/snapshots.test.ts", "survives a power cut"],
     },
     {
       name: "snapshot-needs-few-signers",
       rule: "c trustees certify a snapshot",
-      module: "ordering/src/snapshots/signatures.ts",
+      module: "bft-mode/src/ordering/snapshots/signatures.ts",
       text: ">= quorumSizeOf(charter.trustees.length)",
       instead: "> faultsOf(charter.trustees.length)",
-      test: ["packages/ordering/src/snapshots/snapshots.test.ts", "certify no snapshot"],
+      test: ["packages/bft-mode/src/ordering/snapshots/snapshots.test.ts", "certify no snapshot"],
     },
     {
       name: "chunk-hash-unchecked",
       rule: "a snapshot's chunk must match its name",
-      module: "ordering/src/storage/snapshot-format.ts",
+      module: "bft-mode/src/ordering/storage/snapshot-format.ts",
       text: " && name.endsWith(sha256Hex(bytes))",
       instead: "",
-      test: ["test/ordering/snapshots.test.ts", "false and cut chunks are refused"],
+      test: ["test/sim/ordering/snapshots.test.ts", "false and cut chunks are refused"],
     },
     {
       name: "one-proposer-expires-a-claim",
       rule: "c proposers expire a claim",
-      module: "ordering/src/replicated/expiry.ts",
+      module: "bft-mode/src/ordering/replicated/expiry.ts",
       text: "quorumSizeOf(current.trustees.length)",
       instead: "1",
       test: [TALLY, "can't expire a claim"],
@@ -145,7 +145,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "restart-without-the-contract",
       rule: "only the contract restarts the log",
-      module: "ordering/src/replicated/block-validity.ts",
+      module: "bft-mode/src/ordering/replicated/block-validity.ts",
       text: "restarting?.fingerprint !== opening?.fingerprint",
       instead: "false",
       test: [TALLY, "can't restart the log"],
@@ -153,15 +153,15 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "votes-at-once-after-rejoin",
       rule: "a node that has rejoined waits for its forgotten votes",
-      module: "ordering/src/host/vote-gate.ts",
+      module: "bft-mode/src/ordering/host/vote-gate.ts",
       text: "!this.awaitsBlocks && ",
       instead: "",
-      test: ["test/ordering/host.test.ts", "a node that has rejoined votes only"],
+      test: ["test/sim/ordering/host.test.ts", "a node that has rejoined votes only"],
     },
     {
       name: "one-proposer-ends-a-clock",
       rule: "f + 1 proposers end a clock",
-      module: "ordering/src/replicated/tally-state.ts",
+      module: "bft-mode/src/ordering/replicated/tally-state.ts",
       text: "[this.witnesses - 1]",
       instead: "[0]",
       test: [TALLY, "can't hurry a clock"],
@@ -169,7 +169,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-proposer-confirms",
       rule: "f + 1 proposers confirm a result",
-      module: "ordering/src/replicated/block-execution.ts",
+      module: "bft-mode/src/ordering/replicated/block-execution.ts",
       text: "seenBy.length < this.#tally.witnesses || ",
       instead: "",
       test: [TALLY, "can't call a result confirmed"],
@@ -177,15 +177,15 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "halted-node-signs",
       rule: "a halted node signs no block",
-      module: "consensus/src/replica.ts",
+      module: "bft-mode/src/consensus/replica.ts",
       text: " && !context.isHalted",
       instead: "",
-      test: ["test/ordering/restart.test.ts", "a halted node signs nothing"],
+      test: ["test/sim/ordering/restart.test.ts", "a halted node signs nothing"],
     },
     {
       name: "dissent-waits-for-its-charter",
       rule: "a vote under a later charter is signed again for an open id",
-      module: "ordering/src/replicated/tally-state.ts",
+      module: "bft-mode/src/ordering/replicated/tally-state.ts",
       text: 'isMisplaced ? "WRONG_EPOCH" : "EARLY"',
       instead: '"EARLY"',
       test: [LOG_SIMULATION, "new charter"],
@@ -193,15 +193,15 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "dropped-snapshot-believed",
       rule: "no node installs a snapshot of a dropped branch",
-      module: "ordering/src/snapshots/snapshot-sync.ts",
+      module: "bft-mode/src/ordering/snapshots/snapshot-sync.ts",
       text: "extendsOwn && !this.#isDropped(head)",
       instead: "true",
-      test: ["test/ordering/bad-day.test.ts", "harms no node that restarted"],
+      test: ["test/sim/ordering/bad-day.test.ts", "harms no node that restarted"],
     },
     {
       name: "late-newcomers-shut-out",
       rule: "newcomers trust their predecessors' snapshot",
-      module: "ordering/src/snapshots/snapshot-sync.ts",
+      module: "bft-mode/src/ordering/snapshots/snapshot-sync.ts",
       text: "return isCertifiedForHandover(",
       instead: "return false && isCertifiedForHandover(",
       test: [LOG_SIMULATION, "late newcomers"],
@@ -217,7 +217,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "snapshot-reorders-evidence",
       rule: "evidence from a snapshot exports",
-      module: "ordering/src/storage/evidence-order.ts",
+      module: "bft-mode/src/ordering/storage/evidence-order.ts",
       text: "inOrder(violation.evidence)",
       instead: "violation.evidence",
       test: [LOG_SIMULATION, "return"],
@@ -225,7 +225,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "quorum-hands-over",
       rule: "one trustee with blocks stops a snapshot of former keys",
-      module: "ordering/src/snapshots/signatures.ts",
+      module: "bft-mode/src/ordering/snapshots/signatures.ts",
       text: "!unsigned.every((peer) => peer === self || isEmpty(peer))",
       instead: "unsigned.filter((peer) => peer !== self && !isEmpty(peer)).length > 1",
       test: [LOG_SIMULATION, "former keys forge no snapshot"],
@@ -233,7 +233,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "excused-silence-listed",
       rule: "a trustee that was banned when an id opened is not called silent",
-      module: "ordering/src/log-files.ts",
+      module: "bft-mode/src/ordering/log-files.ts",
       text: "return !isExcusedSilence(violation, record);",
       instead: "return true;",
       test: [LOG_SIMULATION, "a ban that ends on an open id"],
@@ -358,58 +358,61 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "excused-silence-recorded",
       rule: "a trustee that was banned when an id opened is not called silent",
-      module: "engine/src/etcd/pipeline/decide-turn.ts",
+      module: "etcd-mode/src/ordering/pipeline/decide-turn.ts",
       text: "!isExcusedSilence(one, record)",
       instead: "true",
-      test: ["test/simulation/bad-day.test.ts", "a ban that ends on an open id"],
+      test: ["test/sim/etcd-mode/bad-day.test.ts", "a ban that ends on an open id"],
     },
     {
       name: "claims-on-unanimous-flag",
       rule: "only verified votes end the settle window early",
-      module: "engine/src/submitter/claims/submission-claims.ts",
+      module: "etcd-mode/src/submitter/claims/submission-claims.ts",
       text: "votedUnder(snapshot, value, [everybody], this.#deps.verify) !== null",
       instead: "true",
       test: [
-        "packages/engine/src/submitter/claims/submission-claims.test.ts",
+        "packages/etcd-mode/src/submitter/claims/submission-claims.test.ts",
         "a forged mark of unanimity",
       ],
     },
     {
       name: "claims-without-settling",
       rule: "a claim waits for the settle window",
-      module: "engine/src/submitter/claims/submission-claims.ts",
+      module: "etcd-mode/src/submitter/claims/submission-claims.ts",
       text: "now + rules.settleMs",
       instead: "now",
       test: [
-        "packages/engine/src/submitter/claims/submission-claims.test.ts",
+        "packages/etcd-mode/src/submitter/claims/submission-claims.test.ts",
         "another waits for the whole window",
       ],
     },
     {
       name: "retires-without-contract",
       rule: "only a result that the contract holds is retired",
-      module: "engine/src/submitter/history/retirer.ts",
+      module: "etcd-mode/src/submitter/history/retirer.ts",
       text: "held.values.get(txId) === value",
       instead: "true",
       test: [
-        "packages/engine/src/submitter/history/retirer.test.ts",
+        "packages/etcd-mode/src/submitter/history/retirer.test.ts",
         "only a purged result that the contract holds",
       ],
     },
     {
       name: "syncing-endpoint-believed",
       rule: "an endpoint that is behind calls no id free",
-      module: "engine/src/etcd/retirement/spent-keys.ts",
+      module: "etcd-mode/src/ordering/retirement/spent-keys.ts",
       text: "head < (this.#mark ?? 0n)",
       instead: "false",
-      test: ["packages/engine/src/etcd/retirement/spent-keys.test.ts", "have not reached the mark"],
+      test: [
+        "packages/etcd-mode/src/ordering/retirement/spent-keys.test.ts",
+        "have not reached the mark",
+      ],
     },
   ],
   journals: [
     {
       name: "final-hashes-not-synced",
       rule: "a node notices a rollback after a power cut",
-      module: "files/src/journals/review-file.ts",
+      module: "platform/src/journals/review-file.ts",
       text: "log.request();",
       instead: "",
       test: [CHAIN_TROUBLE, "a rollback of the chain is reported and repaired"],
@@ -417,7 +420,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "block-journal-not-synced",
       rule: "the consensus journal outlasts a power cut",
-      module: "ordering/src/storage/block-store.ts",
+      module: "bft-mode/src/ordering/storage/block-store.ts",
       text: "promisify(fdatasync)(this.#wal)",
       instead: "Promise.resolve()",
       test: [POWER_CUT, "the consensus journal keeps"],
@@ -425,7 +428,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "vote-journal-not-synced",
       rule: "the vote journal outlasts a power cut",
-      module: "files/src/journals/vote-journal.ts",
+      module: "platform/src/journals/vote-journal.ts",
       text: "await log.datasync().catch(fail);",
       instead: "",
       test: [POWER_CUT, "the vote journal keeps"],
@@ -449,7 +452,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "state-not-synced",
       rule: "a synced state outlasts a power cut",
-      module: "ordering/src/storage/database.ts",
+      module: "bft-mode/src/ordering/storage/database.ts",
       text: "synchronous = FULL",
       instead: "synchronous = NORMAL",
       test: [POWER_CUT, "keep what was synced"],
@@ -457,7 +460,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "replaced-file-not-synced",
       rule: "a file is on disk before it replaces another",
-      module: "settings/src/replace-file.ts",
+      module: "platform/src/settings/replace-file.ts",
       text: "await fresh.sync();",
       instead: "",
       test: [POWER_CUT, "a replaced file keeps"],
@@ -467,18 +470,18 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "nonce-not-advanced",
       rule: "a nonce is taken once",
-      module: "node/src/sender-store/sqlite-sender-store.ts",
+      module: "bft-mode/src/sender-store/sqlite-sender-store.ts",
       text: "raiseFloor(account, nonce + 1n)",
       instead: "raiseFloor(account, nonce)",
       test: [
-        "packages/node/src/sender-store/sqlite-sender-store.test.ts",
+        "packages/bft-mode/src/sender-store/sqlite-sender-store.test.ts",
         "its signed bytes and its next nonce",
       ],
     },
     {
       name: "signed-bytes-not-synced",
       rule: "signed bytes outlast a power cut",
-      module: "node/src/sender-store/sender-file.ts",
+      module: "bft-mode/src/sender-store/sender-file.ts",
       text: '"FULL"',
       instead: '"NORMAL"',
       test: [POWER_CUT, "the sender's file keeps"],
@@ -530,11 +533,11 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "lost-result-aborted",
       rule: "a result that was final is never aborted",
-      module: "engine/src/submitter/claims/expired-claims.ts",
+      module: "etcd-mode/src/submitter/claims/expired-claims.ts",
       text: "submission.isLost",
       instead: "false",
       test: [
-        "packages/engine/src/submitter/claims/expired-claims.test.ts",
+        "packages/etcd-mode/src/submitter/claims/expired-claims.test.ts",
         "the chain has lost it",
       ],
     },
@@ -551,50 +554,56 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-endpoint-is-a-quorum",
       rule: "a quorum of endpoints must agree",
-      module: "chain-evm/src/rpc/panel.ts",
+      module: "evm/src/rpc/panel.ts",
       text: "agreeing(answers, this.quorum, partOf)",
       instead: "agreeing(answers, 1, partOf)",
       test: [
-        "packages/observer/src/source/source.test.ts",
+        "packages/bridge/src/observer/source/source.test.ts",
         "two endpoints that disagree on a block",
       ],
     },
     {
       name: "one-endpoint-calls-it-final",
       rule: "a quorum of endpoints must call a block final",
-      module: "deposits/src/source/agreed-source.ts",
+      module: "bridge/src/deposits/source/agreed-source.ts",
       text: "const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));",
       instead: "const final = Math.max(...this.#finals.map(({ value }) => value));",
-      test: ["packages/observer/src/source/source.test.ts", "once a quorum calls its block final"],
+      test: [
+        "packages/bridge/src/observer/source/source.test.ts",
+        "once a quorum calls its block final",
+      ],
     },
     {
       name: "replaced-receipt-believed",
       rule: "a receipt must belong to the header's block",
-      module: "deposits/src/source/receipts.ts",
+      module: "bridge/src/deposits/source/receipts.ts",
       text: "receipt?.blockHash === blockHash && ",
       instead: "receipt !== null && ",
-      test: ["packages/observer/src/source/receipts.test.ts", "at two of three endpoints"],
+      test: ["packages/bridge/src/observer/source/receipts.test.ts", "at two of three endpoints"],
     },
     {
       name: "deep-reorg-unnoticed",
       rule: "a reorg below finality stops all votes",
-      module: "deposits/src/source/scanner.ts",
+      module: "bridge/src/deposits/source/scanner.ts",
       text: "parentHash !== cursor.hash",
       instead: "false",
-      test: ["packages/observer/src/source/source.test.ts", "a reorg below finality"],
+      test: ["packages/bridge/src/observer/source/source.test.ts", "a reorg below finality"],
     },
     {
       name: "attempt-after-open-abort",
       rule: "the next attempt waits for a final abort",
-      module: "observer/src/voting/standing.ts",
+      module: "bridge/src/observer/voting/standing.ts",
       text: "isFinal: view.final",
       instead: "isFinal: true",
-      test: ["packages/observer/src/voting/voter.test.ts", "the next one waits for a final abort"],
+      test: [
+        "packages/bridge/src/observer/voting/voter.test.ts",
+        "the next one waits for a final abort",
+      ],
     },
     {
       name: "scanner-passes-the-end",
       rule: "no log after source.endBlock gets a vote",
-      module: "deposits/src/source/scanner.ts",
+      module: "bridge/src/deposits/source/scanner.ts",
       text: "scope?.endBlock ?? Infinity",
       instead: "Infinity",
       test: [SCOPE, "is the last block with votes"],
@@ -602,18 +611,18 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "passed-end-widened",
       rule: "only --lift-end widens a passed end",
-      module: "deposits/src/source/route-scope.ts",
+      module: "bridge/src/deposits/source/route-scope.ts",
       text: "Math.min(wanted ?? Infinity, passed)",
       instead: "wanted ?? Infinity",
       test: [
-        "packages/observer/src/routes/routes.test.ts",
+        "packages/bridge/src/observer/routes/routes.test.ts",
         "keeps a passed end without its setting",
       ],
     },
     {
       name: "filter-before-ordinals",
       rule: "ordinals are counted before source.where applies",
-      module: "chain-evm/src/bridge/source/log-endpoint.ts",
+      module: "bridge/src/chain/source/log-endpoint.ts",
       text: "wholeEventOf(options)",
       instead: "options",
       test: [SCOPE, "a vote under their own KEY"],
@@ -623,7 +632,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-passes-a-displacement",
       rule: "a deposit that is still displaced fails the check",
-      module: "deposits/src/guard/compare-with-source.ts",
+      module: "bridge/src/deposits/guard/compare-with-source.ts",
       text: "isOld && !blocksDeposit(finding)",
       instead: "isOld",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -631,7 +640,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-resumes-unverified",
       rule: "no resumption is printed while a payment can't be verified",
-      module: "deposits/src/guard/compare-with-source.ts",
+      module: "bridge/src/deposits/guard/compare-with-source.ts",
       text: "({ isOld }) => !isOld)",
       instead: '({ isOld, verdict }) => !isOld && verdict !== "unverified")',
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -639,7 +648,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-check-ignores-the-end",
       rule: "a payment after source.endBlock fails the check",
-      module: "deposits/src/guard/compare-with-source.ts",
+      module: "bridge/src/deposits/guard/compare-with-source.ts",
       text: "firstSourceBlock, endBlock)",
       instead: "firstSourceBlock)",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -647,7 +656,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-check-skips-holds",
       rule: "open holds are compared too",
-      module: "deposits/src/guard/compare-with-source.ts",
+      module: "bridge/src/deposits/guard/compare-with-source.ts",
       text: "[...paid, ...(await openHoldsAmong(events, guard))]",
       instead: "paid",
       test: [PAYMENTS, "the printed calls recover from a theft"],
@@ -655,7 +664,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-events-out-of-order",
       rule: "pages of events keep the chain's order",
-      module: "deposits/src/guard/search-events.ts",
+      module: "bridge/src/deposits/guard/search-events.ts",
       text: "pages.reverse().flat()",
       instead: "pages.flat()",
       test: [PAYMENTS, "the printed calls recover from a theft"],
@@ -663,7 +672,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-move-skips-first-block",
       rule: "the search for unpaid deposits begins at firstSourceBlock",
-      module: "deposits/src/guard/find-start-block.ts",
+      module: "bridge/src/deposits/guard/find-start-block.ts",
       text: "startBlock = origin.firstSourceBlock;",
       instead: "startBlock = origin.firstSourceBlock + 1;",
       test: [PAYMENTS, "fails the check while it is not final"],
@@ -671,7 +680,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "guard-believes-empty-logs",
       rule: "endpoints that omit logs rule out no theft",
-      module: "deposits/src/guard/compare-with-source.ts",
+      module: "bridge/src/deposits/guard/compare-with-source.ts",
       text: "stall ?? omission",
       instead: "stall",
       test: [PAYMENTS, "rule out no theft"],
@@ -681,7 +690,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-closes-before-finality",
       rule: "a log stays open until its payment is final",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "finalPaidAt !== null || (await this.#isFinal(number))",
       instead: "true",
       test: [RELAY, "keeps a log until its payment is final"],
@@ -689,7 +698,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-sleeps-through-a-move",
       rule: "a change of the consumer's terms makes each log due",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "if (terms !== this.#terms) state.makeAllDue();",
       instead: "",
       test: [RELAY, "follows a move"],
@@ -697,7 +706,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-forgets-sent-logs",
       rule: "an earlier process's sent logs get a new look",
-      module: "relay/src/state.ts",
+      module: "bridge/src/relay/state.ts",
       text: "WHERE stage = 'sent'",
       instead: "WHERE 0",
       test: [RELAY, "outbids what an earlier process"],
@@ -705,15 +714,15 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-keeps-unused-costly-gas",
       rule: "unused gas returns to the costly half",
-      module: "relay/src/gas-budget.ts",
+      module: "bridge/src/relay/gas-budget.ts",
       text: 'this.#state.chargeGas(atMs, costly, "costly_gas");',
       instead: "",
-      test: ["packages/relay/src/gas-budget.test.ts", "leave the costly ones their turn"],
+      test: ["packages/bridge/src/relay/gas-budget.test.ts", "leave the costly ones their turn"],
     },
     {
       name: "relay-excludes-first-block",
       rule: "a log in a guard's firstSourceBlock is paid",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "isExcluded(entry.block, firstSourceBlock)",
       instead: "entry.block <= firstSourceBlock",
       test: [RELAY, "pays a log in the guard's first source block"],
@@ -721,7 +730,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-park-never-doubles",
       rule: "each failure doubles a payment's pause",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "parkMsAfter(failures,",
       instead: "parkMsAfter(1,",
       test: [RELAY, "twice as long after its second failure"],
@@ -729,15 +738,15 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-costly-gas-unshared",
       rule: "costly payments get half of the day's gas",
-      module: "relay/src/gas-budget.ts",
+      module: "bridge/src/relay/gas-budget.ts",
       text: "costly + payment.gasLimit <= half",
       instead: "true",
-      test: ["packages/relay/src/gas-budget.test.ts", "costly payments use at most half"],
+      test: ["packages/bridge/src/relay/gas-budget.test.ts", "costly payments use at most half"],
     },
     {
       name: "relay-ignores-reorg-of-payment",
       rule: "only a canonical block makes a payment final",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "(await this.#isCanonical(block)) ? block.blockNumber : null",
       instead: "block.blockNumber",
       test: [RELAY, "waits for finality anew"],
@@ -745,7 +754,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-parks-after-a-reorg",
       rule: "a receipt from a removed block is not a failure",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "if (!(await this.#isCanonical(receipt))) return null;",
       instead: "",
       test: [RELAY, "from a block that a reorg has removed"],
@@ -753,7 +762,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-parks-a-quick-hold",
       rule: "a transaction that has begun a hold is not a failed release",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "outcome?.payment.isRelease === isRelease",
       instead: "outcome !== null",
       test: [RELAY, "has matured before its own transaction"],
@@ -761,7 +770,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-judges-at-an-old-head",
       rule: "a transaction is judged only at a head that includes it",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "(ending.receipt?.blockNumber ?? 0n) <= head.number",
       instead: "true",
       test: [RELAY, "at a head that is older than the receipt"],
@@ -769,7 +778,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-books-unsent-gas",
       rule: "a payment that was not sent uses none of the day's gas",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "this.#budget.settle(grant, 0n);",
       instead: ";",
       test: [RELAY, "books only the gas"],
@@ -777,7 +786,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-books-the-gas-limit",
       rule: "a receipt returns the unused gas",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "if (receipt !== null) this.#budget.settle(charge, receipt.gasUsed);",
       instead: "",
       test: [RELAY, "books only the gas"],
@@ -785,7 +794,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-exceeds-its-window",
       rule: "unmined transactions count against the window",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: " - sender.unmined",
       instead: "",
       test: [RELAY, "than its window allows"],
@@ -793,7 +802,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-strands-a-sent-log",
       rule: "a failed read does not discard a transaction's outcome",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "if (failure !== null && this.#ended.has(entry)) continue;",
       instead: "",
       test: [RELAY, "when the first read of it fails"],
@@ -801,7 +810,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-ignores-a-new-start-block",
       rule: "a change of source.startBlock resets the cursor",
-      module: "relay/src/state.ts",
+      module: "bridge/src/relay/state.ts",
       text: 'if (this.#sql("SELECT subject FROM binding").get()?.["subject"] === binding)',
       instead: 'if (this.#sql("SELECT subject FROM binding").get() !== undefined)',
       test: [RELAY, "when source.startBlock is lowered"],
@@ -809,7 +818,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-skips-its-standby",
       rule: "a standby relay waits before it sends",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "entry.dueMs > nowMs || ",
       instead: "",
       test: [RELAY, "until its standby has passed"],
@@ -817,7 +826,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-retries-as-first-tries",
       rule: "payments that have failed share half of the day's gas",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "isRetry: entry.failures > 0",
       instead: "isRetry: false",
       test: [RELAY, "that fails again and again"],
@@ -825,7 +834,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-believes-future-due-times",
       rule: "a log that is scheduled implausibly far ahead becomes due",
-      module: "relay/src/presenter.ts",
+      module: "bridge/src/relay/presenter.ts",
       text: "this.#followClock();",
       instead: "",
       test: [RELAY, "that it first saw meanwhile"],
@@ -833,7 +842,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-believes-future-parking",
       rule: "a parking time that is implausibly far ahead is clamped",
-      module: "relay/src/schedule.ts",
+      module: "bridge/src/relay/schedule.ts",
       text: "nowMs + parkMsAfter(entry.failures, settings)",
       instead: "Infinity",
       test: [RELAY, "parked for the usual time"],
@@ -841,15 +850,15 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-jump-frees-gas",
       rule: "booked gas follows a jump of the clock",
-      module: "relay/src/gas-budget.ts",
+      module: "bridge/src/relay/gas-budget.ts",
       text: "this.#state.moveGas(nowMs - jumpMs, nowMs);",
       instead: "",
-      test: ["packages/relay/src/gas-budget.test.ts", "gas counts for one day"],
+      test: ["packages/bridge/src/relay/gas-budget.test.ts", "gas counts for one day"],
     },
     {
       name: "relay-parks-for-lack-of-funds",
       rule: "a failure that the simulation reproduces does not park a payment",
-      module: "relay/src/limits.ts",
+      module: "bridge/src/relay/limits.ts",
       text: "reproducedFailuresMax: 3",
       instead: "reproducedFailuresMax: 0",
       test: [RELAY, "for lack of funds"],
@@ -857,7 +866,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-races-for-the-allowance",
       rule: "unapproved holds are sent one at a time",
-      module: "relay/src/examiner.ts",
+      module: "bridge/src/relay/examiner.ts",
       text: "needsAllowance: true",
       instead: "needsAllowance: false",
       test: [RELAY, "from the allowance without a revert"],
@@ -865,7 +874,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "relay-sleeps-through-approvals",
       rule: "a hold that waits for approvals is examined often",
-      module: "relay/src/schedule.ts",
+      module: "bridge/src/relay/schedule.ts",
       text: "awaitsApprovals === true",
       instead: "false",
       test: [RELAY, "shows a wait for approvals"],
@@ -875,7 +884,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-trusts-its-monitor",
       rule: "a watch that reads an earlier block than its monitor sees is blind",
-      module: "observer/src/watch/duties.ts",
+      module: "bridge/src/observer/watch/duties.ts",
       text: "isPassed || stalls.isQuorumStalled",
       instead: "stalls.isQuorumStalled",
       test: [WATCH, "only to the monitor of a quiet chain"],
@@ -883,7 +892,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "pause-believes-one-of-two",
       rule: "one endpoint of two can't say that a guard is paused",
-      module: "deposits/src/rules/pause.ts",
+      module: "bridge/src/deposits/rules/pause.ts",
       text: "paused.length <= others.length",
       instead: "paused.length < others.length",
       test: [`${DEPOSIT_RULES}/pause.test.ts`, "the other is behind, and untried"],
@@ -891,7 +900,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "any-move-ends-a-theft",
       rule: "a theft lasts until the guard has another recorder",
-      module: "deposits/src/rules/theft.ts",
+      module: "bridge/src/deposits/rules/theft.ts",
       text: "recorder !== present",
       instead: "events.findLastIndex(({ kind }) => kind === 'moved') > events.indexOf(event)",
       test: [`${DEPOSIT_RULES}/theft.test.ts`, "before a move to the same recorder"],
@@ -899,7 +908,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "move-passes-a-displaced-deposit",
       rule: "observers start at the oldest deposit that is not paid with its own hash",
-      module: "deposits/src/rules/start-block.ts",
+      module: "bridge/src/deposits/rules/start-block.ts",
       text: "paid[i] !== hash",
       instead: "paid[i] === null",
       test: [`${DEPOSIT_RULES}/start-block.test.ts`, "passes only deposits"],
@@ -907,7 +916,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-excuses-the-same-block",
       rule: "a payment in a resumption's block still counts",
-      module: "deposits/src/rules/judge.ts",
+      module: "bridge/src/deposits/rules/judge.ts",
       text: "standing.atMs < resumedAtMs",
       instead: "standing.atMs <= resumedAtMs",
       test: [PAUSING, "excuses no payment of the same block"],
@@ -915,7 +924,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-voids-at-an-earlier-block",
       rule: "endpoints that are behind a claim do not make it void",
-      module: "observer/src/watch/guard-witness.ts",
+      module: "bridge/src/observer/watch/guard-witness.ts",
       text: 'standing.kind === "void" && block < claim.block',
       instead: "false",
       test: [WATCH, "do not make the watch forget a hold"],
@@ -923,7 +932,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-takes-a-refutation-back",
       rule: "only a verification ends a refutation",
-      module: "observer/src/watch/claim-judge.ts",
+      module: "bridge/src/observer/watch/claim-judge.ts",
       text: 'claim.judgement === "refuted" && examined.evidence.kind !== "refuted"',
       instead: "false",
       test: [WATCH, "still does while the source is read again"],
@@ -931,7 +940,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-keeps-replaced-events",
       rule: "a transaction is read again after a reorg",
-      module: "observer/src/watch/chain-follower.ts",
+      module: "bridge/src/observer/watch/chain-follower.ts",
       text: 'this.#forget("block > ?", mark.block);',
       instead: "",
       test: [PAUSING, "may run a transaction that was read again"],
@@ -939,7 +948,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-counts-with-a-failed-pause",
       rule: "a watch whose pause fails does not count",
-      module: "observer/src/watch/watch.ts",
+      module: "bridge/src/observer/watch/watch.ts",
       text: "else if (pauseProblem !== null)",
       instead: "else if (false)",
       test: [PAUSING, "a pause that fails is named"],
@@ -947,7 +956,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-believes-one-absence",
       rule: "only a quorum makes a receipt absent",
-      module: "observer/src/watch/source-witness.ts",
+      module: "bridge/src/observer/watch/source-witness.ts",
       text: "without >= this.#deps.source.panel.quorum",
       instead: "without >= 1",
       test: [WATCH, "at fewer than a quorum refutes nothing"],
@@ -955,7 +964,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-sleeps-through-a-change",
       rule: "a pause, a resumption or their reorg makes each claim due",
-      module: "observer/src/watch/claim-judge.ts",
+      module: "bridge/src/observer/watch/claim-judge.ts",
       text: "if (hasChanged) this.#claims.wakeAll();",
       instead: "",
       test: [PAUSING, "may undo a resumption"],
@@ -963,7 +972,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-counts-without-receipts",
       rule: "a watch is behind while events await their receipts",
-      module: "observer/src/watch/duties.ts",
+      module: "bridge/src/observer/watch/duties.ts",
       text: "clock.nowMs() - (follower.oldestLeadMs ?? Infinity)",
       instead: "0",
       test: [WATCH, "without a receipt stops the watch"],
@@ -971,7 +980,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-stalled-node",
       rule: "a watch whose endpoints stand still is blind",
-      module: "observer/src/watch/duties.ts",
+      module: "bridge/src/observer/watch/duties.ts",
       text: "stalls.isCurrent ? 0 : lapseMs",
       instead: "0",
       test: [WATCH_SIMULATION, "blind behind a stalled endpoint"],
@@ -979,7 +988,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-pruned-receipt",
       rule: "pruned history counts as no receipt",
-      module: "observer/src/watch/source-witness.ts",
+      module: "bridge/src/observer/watch/source-witness.ts",
       text: "if (isPrunedHistory(error)) return null;",
       instead: "",
       test: [WATCH_SIMULATION, "that names a pruned transaction"],
@@ -987,7 +996,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-idle-source",
       rule: "a payment without a receipt is overdue on an idle source",
-      module: "deposits/src/rules/judge.ts",
+      module: "bridge/src/deposits/rules/judge.ts",
       text: "paymentOverdueInMs(standing.atMs, circumstances)",
       instead:
         'evidence.kind === "absent" ? Infinity : paymentOverdueInMs(standing.atMs, circumstances)',
@@ -996,7 +1005,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-unreadable-source",
       rule: "a payment whose receipt can't be read is overdue",
-      module: "deposits/src/rules/judge.ts",
+      module: "bridge/src/deposits/rules/judge.ts",
       text: "paymentOverdueInMs(standing.atMs, circumstances)",
       instead:
         'evidence.kind === "unknown" ? Infinity : paymentOverdueInMs(standing.atMs, circumstances)',
@@ -1005,7 +1014,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-pauses-at-first-look",
       rule: "no short outage pauses",
-      module: "deposits/src/rules/judge.ts",
+      module: "bridge/src/deposits/rules/judge.ts",
       text: "Math.min(PATIENCE_MS.max, delayMs / 4)",
       instead: "0",
       test: [WATCH_SIMULATION, "at a watch's first look"],
@@ -1013,7 +1022,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-yields-to-the-pool",
       rule: "a pause is sent whatever waits in a pool",
-      module: "chain-evm/src/calls/gas-rules.ts",
+      module: "evm/src/calls/gas-rules.ts",
       text: "unlessFailed(known.simulate(...asked))",
       instead: "known.simulate(...asked)",
       test: [WATCH_SIMULATION, "whatever waits in the pool"],
@@ -1021,7 +1030,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-believes-any-estimate",
       rule: "no implausible gas limit is signed",
-      module: "chain-evm/src/calls/gas-rules.ts",
+      module: "evm/src/calls/gas-rules.ts",
       text: "return await chooseLimits(account, call, await minimumOf(account, call, options), options);",
       instead:
         'const ask = async (rpc) => BigInt(await rpc("eth_estimateGas", [transactionOf(account.address, call)])); const all = await gatherEstimates(account.pool, ask, options); return { kind: "passes", gasNeeded: await minimumOf(account, call, options), gasLimit: 2n * middleOf(all, "higher") };',
@@ -1030,7 +1039,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-keeps-a-refused-limit",
       rule: "gas is estimated again after a refusal",
-      module: "chain-evm/src/calls/gas-rules.ts",
+      module: "evm/src/calls/gas-rules.ts",
       text: "const minimum = await minimumOf(account, call, options);",
       instead: "return gasLimit;",
       test: [WATCH_SIMULATION, "an estimate that it could not pay for"],
@@ -1038,7 +1047,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-believes-any-nonce",
       rule: "no implausible nonce is signed",
-      module: "chain-evm/src/calls/plausible.ts",
+      module: "evm/src/calls/plausible.ts",
       text: "count > NONCE_MAX",
       instead: "false",
       test: [WATCH_SIMULATION, "a nonce of a billion"],
@@ -1046,7 +1055,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-fills-a-false-gap",
       rule: "a pause gives up a false nonce",
-      module: "chain-evm/src/calls/policies.ts",
+      module: "evm/src/calls/policies.ts",
       text: "nonces: PREEMPTING_NONCES",
       instead: "nonces: EXCLUSIVE_NONCES",
       test: [WATCH_SIMULATION, "a nonce that was a little too high"],
@@ -1054,7 +1063,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-trusts-a-late-index",
       rule: "a lagging log index hides no hold",
-      module: "observer/src/watch/omissions/recent-blocks.ts",
+      module: "bridge/src/observer/watch/omissions/recent-blocks.ts",
       text: "!follower.hasCaughtUp",
       instead: "true",
       test: [WATCH_SIMULATION, "a lagging log index hides"],
@@ -1062,7 +1071,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "approval-spends-the-reserve",
       rule: "an approval leaves the reserve for a pause",
-      module: "chain-evm/src/calls/fee-rules.ts",
+      module: "evm/src/calls/fee-rules.ts",
       text: " - reserve.wei",
       instead: "",
       test: [GUARDIAN_SENDING, "do not spend the reserve on higher offers"],
@@ -1070,7 +1079,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "pause-ignores-the-approval",
       rule: "a pause outbids a pending approval at once",
-      module: "chain-evm/src/calls/fee-rules.ts",
+      module: "evm/src/calls/fee-rules.ts",
       text: "rivalOffer(nonce) ?? (isContested ? market : null)",
       instead: "null",
       test: [GUARDIAN_SENDING, "replaces a pending approval of"],
@@ -1078,7 +1087,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-outbids-its-balance",
       rule: "a pause offers no more than the guardian has",
-      module: "chain-evm/src/calls/fee-rules.ts",
+      module: "evm/src/calls/fee-rules.ts",
       text: "min(account.feeCapWei, affordableWei)",
       instead: "account.feeCapWei",
       test: [WATCH_SIMULATION, "with all of its guardian's money"],
@@ -1086,7 +1095,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-ignores-first-source-block",
       rule: "a log before firstSourceBlock is refuted",
-      module: "observer/src/watch/watch-runner.ts",
+      module: "bridge/src/observer/watch/watch-runner.ts",
       text: "...connections, firstSourceBlock,",
       instead: "...connections, firstSourceBlock: 0,",
       test: [WATCH_SIMULATION, "that replays a log from before firstSourceBlock"],
@@ -1094,7 +1103,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-reads-from-start-block",
       rule: "an absence rests on all blocks from firstSourceBlock on",
-      module: "observer/src/watch/watch.ts",
+      module: "bridge/src/observer/watch/watch.ts",
       text: "{ ...source, startBlock: firstSourceBlock }",
       instead: "source",
       test: [WATCH, "from before source.startBlock is no absence"],
@@ -1102,7 +1111,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-ignores-due-order",
       rule: "a failed pause is repeated first",
-      module: "observer/src/watch/claim-book.ts",
+      module: "bridge/src/observer/watch/claim-book.ts",
       text: "ORDER BY due_ms LIMIT",
       instead: "ORDER BY claim.rowid LIMIT",
       test: [WATCH, "ahead of a backlog"],
@@ -1110,7 +1119,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-approves-a-listing",
       rule: "an approval needs receipts",
-      module: "observer/src/watch/approvals/receipt-verifier.ts",
+      module: "bridge/src/observer/watch/approvals/receipt-verifier.ts",
       text: "composeSource(settings,",
       instead: 'composeSource({ ...settings, listsInsteadOf: "oversized" },',
       test: [APPROVER, "earns no approval"],
@@ -1118,7 +1127,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-approves-a-forgery",
       rule: "a refuted hold is not approved",
-      module: "observer/src/watch/approvals/receipt-verifier.ts",
+      module: "bridge/src/observer/watch/approvals/receipt-verifier.ts",
       text: 'evidence.kind !== "verified"',
       instead: "false",
       test: [APPROVER, "a refuted hold pauses"],
@@ -1126,7 +1135,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-forgets-a-hold-early",
       rule: "a hold is kept until its closure is final",
-      module: "observer/src/watch/approvals/approver.ts",
+      module: "bridge/src/observer/watch/approvals/approver.ts",
       text: "finalizedBlock >= earlier.block",
       instead: "true",
       test: [APPROVER, "until its closure is final"],
@@ -1134,7 +1143,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-approves-only-once",
       rule: "a lost approval is sent again",
-      module: "observer/src/watch/approvals/limits.ts",
+      module: "bridge/src/observer/watch/approvals/limits.ts",
       text: "approved: 4",
       instead: "approved: 0",
       test: [APPROVER, "is sent again, also after a restart"],
@@ -1142,7 +1151,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-approves-without-budget",
       rule: "approvals keep to their gas budget",
-      module: "observer/src/watch/approvals/batch-scheduler.ts",
+      module: "bridge/src/observer/watch/approvals/batch-scheduler.ts",
       text: "this.#gasLeft -=",
       instead: "void",
       test: [APPROVER, "wait for the gas budget"],
@@ -1150,7 +1159,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-ignores-full-approval",
       rule: "an overdue hold with enough approvals pauses",
-      module: "observer/src/watch/guard-witness.ts",
+      module: "bridge/src/observer/watch/guard-witness.ts",
       text: ".length < required",
       instead: ".length <= required",
       test: [APPROVER, "only once it has enough approvals"],
@@ -1158,7 +1167,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-counts-downtime",
       rule: "downtime is no time asked in vain",
-      module: "observer/src/watch/claim-book.ts",
+      module: "bridge/src/observer/watch/claim-book.ts",
       text: "UPDATE asking SET counted_ms = NULL",
       instead: "SELECT 1",
       test: [WATCH, "leaves the downtime out"],
@@ -1166,7 +1175,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-counts-its-own-queue",
       rule: "waiting for the budget is no time asked in vain",
-      module: "observer/src/watch/claim-judge.ts",
+      module: "bridge/src/observer/watch/claim-judge.ts",
       text: 'wasCrowdedOut ? "waited" : beganMs',
       instead: "beganMs",
       test: [WATCH, "wait for their turns"],
@@ -1174,7 +1183,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-believes-first-view",
       rule: "a quorum must agree on the guard's views",
-      module: "observer/src/watch/guard-witness.ts",
+      module: "bridge/src/observer/watch/guard-witness.ts",
       text: "[agreed] = panel.agreeing(answers)",
       instead: "[agreed] = answers",
       test: [WATCH, "the first to say that the guard is paused"],
@@ -1182,7 +1191,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-never-rereads-guard",
       rule: "the guard's blocks are listed a second time",
-      module: "observer/src/watch/watch.ts",
+      module: "bridge/src/observer/watch/watch.ts",
       text: "recheckMs: WATCH_LIMITS.recheckMs",
       instead: "recheckMs: 0",
       test: [WATCH_OMISSIONS, "is found by the second listing"],
@@ -1190,7 +1199,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-audits-at-its-polls",
       rule: "the guard's audit keeps up with its chain",
-      module: "observer/src/watch/omissions/recent-blocks.ts",
+      module: "bridge/src/observer/watch/omissions/recent-blocks.ts",
       text: "audit(signal, progress.auditFrom)",
       instead: "audit(signal)",
       test: [WATCH_OMISSIONS, "however many blocks a poll brings"],
@@ -1198,7 +1207,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-ignores-the-count",
       rule: "blocks are read again if the guard counts more events",
-      module: "observer/src/watch/omissions/count-check.ts",
+      module: "bridge/src/observer/watch/omissions/count-check.ts",
       text: "follower.reread(from, block);",
       instead: "",
       test: [WATCH_OMISSIONS, "missing from a known transaction"],
@@ -1206,7 +1215,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-drowns-in-a-flood",
       rule: "a flood of claims keeps none from being overdue",
-      module: "observer/src/watch/claim-book.ts",
+      module: "bridge/src/observer/watch/claim-book.ts",
       text: "[...oldest, ...pages.flat()]",
       instead: "pages.flat()",
       test: [WATCH, "a flood of claims"],

@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { printReport, runCommandLine, say } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say } from "../../kit/command-line.ts";
 import { FAULTS } from "./faults.ts";
 import { whyMissed, whyUnfit } from "./play.ts";
 

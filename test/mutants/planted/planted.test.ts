@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { withoutDefences } from "../scenarios/lib/cluster/defence.ts";
+import { withoutDefences } from "../../scenarios/lib/cluster/defence.ts";
 import { FAULTS } from "./faults.ts";
 import { ROOT } from "./play.ts";
 

@@ -2,10 +2,10 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DEFENCES_OUT, type Defence, noteOf } from "../scenarios/lib/cluster/defence.ts";
+import { DEFENCES_OUT, type Defence, noteOf } from "../../scenarios/lib/cluster/defence.ts";
 import type { Fault } from "./faults.ts";
 
-export const ROOT = join(import.meta.dirname, "..", "..");
+export const ROOT = join(import.meta.dirname, "../../..");
 const VITEST = join(ROOT, "node_modules", "vitest", "vitest.mjs");
 const CONFIG = join(import.meta.dirname, "vitest.config.mjs");
 

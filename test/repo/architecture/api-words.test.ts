@@ -12,8 +12,7 @@ import {
   TX_STATUSES,
   VIOLATION_TYPES,
 } from "@quorate/core";
-import { isTransientStatus as isTransientForAdapters } from "@quorate/ports";
-import { DIAGNOSES } from "@quorate/ports/internal";
+import { DIAGNOSES, isTransientStatus as isTransientForAdapters } from "@quorate/core/ports";
 import { expect, it } from "vitest";
 
 // @quorate/api is installed without core, so it repeats some of core's words.

@@ -1,16 +1,16 @@
 // The warnings in the manual about bridges, each with the mistake that ignores it and what stops that.
-// test/integration/bridge-mistakes has the same for the keys of a bridge file.
+// test/e2e/integration/bridge-mistakes has the same for the keys of a bridge file.
 
 import { expect, test } from "vitest";
 import { read } from "./lint.ts";
 
-const TABLE = "test/integration/bridge-mistakes/mistakes.ts";
-const TABLE_TEST = "test/integration/bridge-mistakes/bridge-mistakes.test.ts";
+const TABLE = "test/e2e/integration/bridge-mistakes/mistakes.ts";
+const TABLE_TEST = "test/e2e/integration/bridge-mistakes/bridge-mistakes.test.ts";
 const COMMANDS = "packages/cli/src/bridge";
 const COMMAND_TEST = `${COMMANDS}/setup/bridge.integration.test.ts`;
 const OWNER_TEST = `${COMMANDS}/payments/approval-guard.integration.test.ts`;
 const CONFIRMATIONS = `${COMMANDS}/setup/confirmations.ts`;
-const INSTALLATION = "packages/chain-evm/src/bridge/adapters/installation";
+const INSTALLATION = "packages/bridge/src/chain/adapters/installation";
 const FINDINGS = `${INSTALLATION}/findings.ts`;
 
 /** `stop` is the name of a test of the refusal, or the message that a command prints. */
@@ -100,7 +100,7 @@ const ADAPTERS: Row[] = [
   [
     "Wait until every packet",
     "a packet without a job",
-    "packages/relay/src/channel-monitor.test.ts",
+    "packages/bridge/src/relay/channel-monitor.test.ts",
     "stays unverified is named with its recovery",
   ],
   [

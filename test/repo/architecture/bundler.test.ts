@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { adaptSource } from "../../scripts/lib/bundler.mjs";
+import { adaptSource } from "../../../scripts/lib/bundler.mjs";
 import { REPOSITORY } from "./lint.ts";
 
 const read = (file: string): string => readFileSync(file, "utf8");

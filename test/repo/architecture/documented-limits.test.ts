@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { LIMITS } from "@quorate/core";
 import { expect, test } from "vitest";
 
-const ROOT = join(import.meta.dirname, "..", "..");
+const ROOT = join(import.meta.dirname, "../../..");
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
 /** Most constants are private to their module, so the source is read. Each is a product of numbers and `LIMITS`. */

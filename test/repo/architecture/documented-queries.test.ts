@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { SPAN_NAMES } from "@quorate/ports";
+import { SPAN_NAMES } from "@quorate/core/ports";
 import { expect, test } from "vitest";
-import { keysOf } from "../../packages/store-etcd/src/layout/keys.ts";
-import { find, read, REPOSITORY } from "./lint.ts";
+import { keysOf } from "../../../packages/etcd-mode/src/etcd-store/layout/keys.ts";
+import { find, REPOSITORY, read } from "./lint.ts";
 
 const PAGE = "docs/reference/queries.md";
 

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { findScenarios } from "../scenarios/lib/find-scenarios.ts";
+import { findScenarios } from "../../scenarios/lib/find-scenarios.ts";
 import { find, read, REPOSITORY } from "./lint.ts";
 
 // `packages/cli/src/runbooks.test.ts` does the same for each documented `quorate` command.

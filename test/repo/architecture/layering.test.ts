@@ -1,194 +1,189 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import {
-  APPS,
-  BRIDGE_FOLDERS,
-  BRIDGE_MODULES,
-  FIXED_VENDORS,
-  FOLDERS,
-  LAUNCHERS,
-  LAYERS,
-  LOCAL_CLUSTERS,
-} from "./layers.ts";
+import { forkOf, importsIn, objectionTo, placeOf } from "./imports.ts";
+import { FOLDERS, INNER_FOLDERS, LAYERS, OUTER_FOLDERS, PURE } from "./layers.ts";
 import { declared, find, lint, read, REPOSITORY } from "./lint.ts";
 
 const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
   (file) => !file.endsWith(".generated.ts"),
 );
+const PACKAGES = find("packages/*/package.json").map(dirname);
+/** The dashboard's build-page.ts runs before a release, with the tools of development. */
+const SUPPORT = /\/testing\/|\.test\.ts$|\/build-page\.ts$/;
+const PRODUCT = FILES.filter((file) => file.startsWith("packages/") && !SUPPORT.test(file));
+const IMPORTS = new Map(PRODUCT.map((file) => [file, importsIn(read(file))]));
 
-test("the layers hold, no import is a circle, and no export is a default", () => {
-  expect(FILES).toContain("packages/core/src/tally/decide.ts");
+function objectionsIn(file: string, imports = IMPORTS.get(file)): readonly string[] {
+  return imports.flatMap((one) => {
+    const why = objectionTo(file, one);
+    return why === null ? [] : `${file}: imports ${one.module}, but ${why}`;
+  });
+}
+
+test("each file imports only what its layer allows", () => {
+  expect(PRODUCT).toContain("packages/core/src/tally/decide.ts");
+  expect(PRODUCT.flatMap((file) => objectionsIn(file))).toEqual([]);
+});
+
+test("no import is a circle, no export is a default, and deterministic code reads no clock", () => {
   expect(lint(REPOSITORY, FILES)).toEqual([]);
 });
 
-test.each(find("packages/*/package.json").map(dirname))(
-  "%s depends on its layer only",
-  (folder) => {
-    const name = basename(folder);
-    expect(Object.keys(LAYERS)).toContain(name);
-    const packages = [...LAYERS[name]!, ...(LAUNCHERS.includes(name) ? APPS : [])];
-    const isAllowed = (one: string): boolean => {
-      if (one.startsWith("@quorate/")) return packages.includes(basename(one));
-      if (one === "vitest" || one === "fast-check") return name === "testkit";
-      return FIXED_VENDORS[name]?.includes(one) ?? true;
-    };
-    expect(declared(folder).filter((one) => !isAllowed(one))).toEqual([]);
-  },
-);
-
-test.each(APPS)("%s reaches no app and no testkit, and only cli starts local servers", (app) => {
-  const reached = new Set(LAYERS[app]);
-  // A set's iterator also visits what is added on the way.
-  for (const name of reached) for (const next of LAYERS[name]!) reached.add(next);
-  const forbidden = [...APPS, "testkit", ...(app === "cli" ? [] : LOCAL_CLUSTERS)];
-  expect(forbidden.filter((name) => reached.has(name))).toEqual([]);
-});
-
-test.each(Object.entries(FOLDERS))("no two folders of %s may import each other", (_name, rules) => {
-  const folders = Object.keys(rules);
-  for (const [i, folder] of folders.entries())
-    expect(folders.slice(0, i), folder).toEqual(expect.arrayContaining(rules[folder]));
-});
-
-const PRODUCT = FILES.filter((file) => /^packages\/(?!.*(\/testing\/|\.test\.ts$))/.test(file));
-
-const importsOf = (file: string): readonly string[] =>
-  Array.from(read(file).matchAll(/(?:from |import |import\()"([.@][^"]+)"/g), (match) => match[1]!);
-
-test("no two folders of cli import each other, at any level", () => {
-  const edges = new Map<string, string>();
-  for (const file of PRODUCT.filter((one) => one.startsWith("packages/cli/")))
-    for (const path of importsOf(file).filter((one) => one.startsWith("."))) {
-      const from = dirname(file).split("/");
-      const to = dirname(join(dirname(file), path)).split("/");
-      const level = from.findIndex((name, i) => name !== to[i]);
-      if (level === -1 || level >= to.length) continue;
-      const pair = [from, to].map((names) => names.slice(0, level + 1).join("/"));
-      edges.set(pair.join(" "), `${file} imports ${path}`);
-    }
-  expect(edges.has("packages/cli/src/cluster/trustee packages/cli/src/cluster/access")).toBe(true);
-  const mutual = [...edges].filter(([pair]) => edges.has(pair.split(" ").reverse().join(" ")));
-  expect(mutual.map(([, example]) => example)).toEqual([]);
-});
-
-test("only the bridge's folders import its packages and its contract access", () => {
-  const isBridge = (path: string) => BRIDGE_MODULES.some((one) => `${path}/`.startsWith(`${one}/`));
-  const folders = PRODUCT.filter((file) => importsOf(file).some(isBridge)).map(
-    (file) => BRIDGE_FOLDERS.find((one) => file.startsWith(`packages/${one}/`)) ?? file,
+test("each package has a layer, and each folder with a rule exists", () => {
+  expect(
+    Object.keys(LAYERS)
+      .filter((one) => !one.includes("/"))
+      .toSorted(),
+  ).toEqual(PACKAGES.map((folder) => folder.slice("packages/".length)).toSorted());
+  const inFolders = Object.entries(FOLDERS).flatMap(([parent, rules]) =>
+    Object.keys(rules).map((name) => `${parent}/${name}`),
   );
-  expect(new Set(folders)).toEqual(new Set(BRIDGE_FOLDERS));
+  const ruled = [...[LAYERS, PURE, OUTER_FOLDERS].flatMap(Object.keys), ...INNER_FOLDERS];
+  const exists = (one: string) => PRODUCT.some((file) => `${placeOf(file)}/`.startsWith(`${one}/`));
+  expect([...ruled, ...inFolders].filter((one) => !exists(one))).toEqual([]);
 });
 
-test("names are in kebab-case, an index.ts is at a package's root, and no export is a star", () => {
+test.each(PACKAGES)("%s lists no workspace package that it does not import", (folder) => {
+  const imported = PRODUCT.filter((file) => file.startsWith(`${folder}/`))
+    .flatMap((file) => IMPORTS.get(file))
+    .map(({ module }) => module.split("/", 2).join("/"));
+  const listed = declared(folder).filter((one) => one.startsWith("@quorate/"));
+  expect(listed.filter((one) => !imported.includes(one))).toEqual([]);
+});
+
+test("no folder has a cycle with others, at any level", () => {
+  const edges = new Map<string, Map<string, string>>();
+  for (const [file, imports] of IMPORTS)
+    for (const { module } of imports.filter((one) => one.module.startsWith("."))) {
+      const [parent, ...names] = forkOf(placeOf(file), placeOf(join(dirname(file), module)));
+      if (names.some((name) => name.endsWith(".ts"))) continue;
+      const [from, to] = names.map((name) => `${parent}/${name}`);
+      edges.set(from, (edges.get(from) ?? new Map()).set(to, `${file} imports ${module}`));
+    }
+  expect(edges.get("cli/cluster/trustee").has("cli/cluster/access")).toBe(true);
+  const reaches = (from: string, to: string): boolean => {
+    const reached = new Set([from]);
+    // A set's iterator also visits what is added on the way.
+    for (const one of reached) for (const next of edges.get(one)?.keys() ?? []) reached.add(next);
+    return reached.has(to);
+  };
+  const cyclic = [...edges].flatMap(([from, targets]) =>
+    [...targets].filter(([to]) => reaches(to, from)).map(([, example]) => example),
+  );
+  expect(cyclic).toEqual([]);
+});
+
+test("names are in kebab-case, each index.ts is an entry, and no export is a star", () => {
   const name = /\/[a-z0-9]+(-[a-z0-9]+)*(\.contract|\.d)?(\.integration)?(\.test)?\.ts$/;
   expect(FILES.filter((file) => !name.test(file))).toEqual([]);
-  expect(FILES.filter((file) => /(?<!^packages\/[^/]+\/src)\/index\.ts$/.test(file))).toEqual([]);
+  const entries = PACKAGES.flatMap((folder) =>
+    Object.values(JSON.parse(read(`${folder}/package.json`)).exports).map((entry) =>
+      join(folder, entry["@quorate/source"] ?? entry),
+    ),
+  );
+  const indexes = FILES.filter((file) => file.endsWith("/index.ts"));
+  expect(indexes.filter((file) => !entries.includes(file))).toEqual([]);
   expect(FILES.filter((file) => /^\s*export\s+(type\s+)?\*/m.test(read(file)))).toEqual([]);
 });
 
-test("no package names a type by an import call, for oxlint does not see it", () => {
+test("no package names a type by an import call, which the check of the layers does not see", () => {
   const sources = FILES.filter((file) => file.startsWith("packages/"));
   expect(sources.filter((file) => /(?<!await )import\("[^.].*"\)\.[A-Z]/.test(read(file)))).toEqual(
     [],
   );
 });
 
-test("no folder of a package has more than 20 source files side by side", () => {
-  const sources = FILES.filter((file) => /^packages\/.*(?<!\.test)\.ts$/.test(file));
+test("no folder of a package has more than 20 source files beside its entry", () => {
+  const sources = FILES.filter((file) => /^packages\/.*(?<!\.test|\/index)\.ts$/.test(file));
   expect([...Map.groupBy(sources, dirname)].filter(([, all]) => all.length > 20)).toEqual([]);
 });
 
+const REPLICATED = "bft-mode/src/ordering/replicated";
+
 /** A folder or file below `packages`, the text of a file there, and a word of the refusal. Null: allowed. */
 const PLANTED: readonly (readonly [string, string, string | null])[] = [
-  ["core/src", 'import "@noble/hashes/blake3.js"; import "../a.ts"; // import "node:os";', null],
+  ["core/src", 'import "@noble/hashes/blake3.js"; import "./a.ts"; // import "node:os";', null],
   ["core/src", 'import fs from "node:fs";', "Node"],
   ["core/src/a/b", 'import type { Stats } from "node:fs";', "Node"],
-  ["core/src", 'import type { P } from "@quorate/ports";', "layer"],
-  ["core/src", 'import { z } from "zod";', "layer"],
+  ["core/src/tally", 'import type { P } from "../ports/clock.ts";', "layer"],
+  ["core/src/tally", "performance.now();", "differs"],
+  ["core/src", 'import { z } from "zod";', "package.json"],
   ["core/src", 'const a = require("node:os");', "no-require-imports"],
   ["core/src", '/// <reference types="node" />', "triple-slash"],
   ["core/src", "export default 1;", "no-default-export"],
-  ["ports/src", 'import type { Readable } from "node:stream";', null],
-  ["ports/src", 'import { Readable } from "node:stream";', "Node"],
-  ["ports/src", 'export { sep } from "node:path";', "Node"],
-  ["ports/src", 'import type { z } from "zod";', "layer"],
-  ["engine/src", 'import "./trustee/a.ts"; import "@quorate/ports";', null],
+  ["core/src/ports", 'import type { Readable } from "node:stream"; import "../ids.ts";', null],
+  ["core/src/ports", 'import { Readable } from "node:stream";', "Node"],
+  ["core/src/ports", 'export { sep } from "node:path";', "Node"],
+  ["core/src/ports", 'import "hash-wasm";', "layer"],
+  ["core/src/ports", 'import "../runtime/job.ts";', "layer"],
+  ["core/src/runtime", 'import "../ports/clock.ts";', null],
+  ["ledger/src", 'import "./io/directory.ts";', "layer"],
+  ["ledger/src", 'import "@quorate/platform/http";', "layer"],
+  ["ledger/src/tlog", 'import "../entry.ts";', "layer"],
+  ["ledger/src/io", 'import "node:fs"; import "@quorate/platform/http"; import "../a.ts";', null],
+  ["engine/src", 'import "./trustee/a.ts"; import "@quorate/core/ports";', null],
   ["engine/src", 'import "node:events";', "Node"],
-  ["engine/src", 'await import("@quorate/store-etcd");', "layer"],
-  ["engine/src", 'import "@quorate/node";', "layer"],
-  ["engine/src", 'import "@quorate/testkit";', "layer"],
-  ["engine/src", 'import "@quorate/devkit";', "layer"],
-  ["engine/src", 'import "vitest";', "layer"],
+  ["engine/src", 'await import("@quorate/etcd-mode/ordering");', "package.json"],
+  ["engine/src", 'import type { A } from "@quorate/bft-mode/ordering";', "package.json"],
+  ["engine/src", 'import "@quorate/ledger/io";', "layer"],
+  ["engine/src", 'import "@quorate/testkit";', "package.json"],
+  ["engine/src", 'import "vitest";', "package.json"],
   ["engine/src", 'import "./index.test.ts";', "only tests may"],
   ["engine/src", 'import "./testing/world.ts";', "only tests may"],
-  ["engine/src", 'import "../../../test/hooks/hooks.ts";', "leaves its package"],
-  ["engine/src/testing", 'import "@quorate/testkit"; import "../delivery/a.ts";', null],
-  ["engine/src/testing", 'import "@quorate/store-etcd";', "layer"],
+  ["engine/src", 'import "../../../test/kit/hooks/hooks.ts";', "leaves its package"],
+  ["engine/src", 'import "../../core/src/index.ts";', "leaves its package"],
+  ["engine/src", 'import "@quorate/core/src/ids.ts";', "layer"],
+  ["engine/src", "await import(`./${name}.ts`);", "no-dynamic-require"],
   ["engine/src/trustee", 'import "../shared/util/a.ts"; import "./voting/a.ts";', null],
   ["engine/src/trustee", 'import "../trustee-node.ts";', "layer"],
   ["engine/src/trustee/outcomes", 'import "../voting/a.ts"; import "../../shared/a.ts";', null],
   ["engine/src/trustee/outcomes", 'import "../../delivery/certifying/a.ts";', "layer"],
-  ["engine/src/trustee/outcomes", 'import "../../trustee-node.ts";', "layer"],
-  ["engine/src/trustee/voting", 'import type { A } from "../../etcd/a.ts";', "layer"],
-  ["engine/src/etcd/pipeline", 'import "../../trustee/voting/a.ts";', null],
-  ["engine/src/etcd", 'import "../submitter/claims/a.ts";', "layer"],
   ["engine/src/delivery/sending", 'import "../../trustee/uses.ts";', "layer"],
-  ["engine/src/submitter/claims", 'import "../../delivery/uses.ts";', null],
-  ["engine/src/submitter/claims", 'import "../../etcd/witness.ts";', "layer"],
   ["engine/src/shared/tally", 'import "../../trustee/uses.ts";', "layer"],
   ["engine/src/new", 'import "../shared/a.ts";', "layer"],
-  ["ordering/src/replicated", 'import { createHash } from "node:crypto"; import "./a.ts";', null],
-  ["ordering/src/replicated", 'import "../mempool/mempool.ts";', "layer"],
-  ["ordering/src/replicated", 'import type { Tell } from "../peers/notes.ts";', "layer"],
-  ["ordering/src/replicated", 'import "../storage/block-store.ts";', "layer"],
-  ["ordering/src/replicated", 'import { Job } from "@quorate/runtime";', "layer"],
-  ["ordering/src/replicated", 'import "node:timers/promises";', "layer"],
-  ["ordering/src/replicated", 'import type { Clock } from "@quorate/ports";', "differs"],
-  ["ordering/src/replicated", 'import { randomBytes } from "node:crypto";', "differs"],
-  ["ordering/src/replicated", "Date.now();", "differs"],
-  ["ordering/src/replicated", "Math.random();", "differs"],
-  ["ordering/src/replicated", "performance.now();", "differs"],
-  ["ordering/src/mempool", 'import "../peers/a.ts"; import "../replicated/a.ts";', null],
-  ["ordering/src/peers", 'import type { A } from "../mempool/a.ts";', "layer"],
-  ["ordering/src/host", 'import type { A } from "../log-store.ts";', "layer"],
-  ["ordering/src/new", 'import "../replicated/a.ts";', "layer"],
-  ["chain-evm/src/records", 'import "../client/a.ts"; import "../recorder/a.ts";', null],
-  ["chain-evm/src/recorder", 'import "../client/a.ts";', "layer"],
-  ["chain-evm/src/calls", 'import "../deploy.ts";', "layer"],
-  ["chain-evm/src/calls", 'import "../bridge/guard/a.ts";', "layer"],
-  [
-    "chain-evm/src/bridge/adapters/a",
-    'import "../../guard/a.ts"; import "../../../rpc/a.ts";',
-    null,
-  ],
-  ["chain-evm/src/bridge/adapters/a", 'import "../../../records/a.ts";', "layer"],
-  ["relay/src", 'import "@quorate/deposits/internal";', null],
-  ["relay/src", 'import "@quorate/observer/internal";', "layer"],
-  ["relay/src", 'import "@quorate/deposits/internal/testing";', "only tests may"],
-  ["deposits/src", 'import "@quorate/relay/internal";', "layer"],
-  ["deposits/src/rules", 'import "../source/panel.ts";', "layer"],
-  ["observer/src/watch", 'import "../limits.ts"; import "@quorate/deposits/internal";', null],
-  ["observer/src/watch", 'import "../voting/standing.ts";', "layer"],
-  ["observer/src/voting", 'import "../compose.ts";', "layer"],
-  ["observer/src/state.ts", 'import "./errors.ts"; import "./voting/agenda.ts";', "layer"],
-  ["cli/src/bridge", 'import "@quorate/localcluster/apps"; import "@quorate/observer";', null],
+  ["etcd-mode/src/ordering/pipeline", 'import "@quorate/engine";', null],
+  ["etcd-mode/src/ordering", 'import "../submitter/claims/a.ts";', "layer"],
+  ["etcd-mode/src/ordering", 'import "etcd3";', "layer"],
+  ["etcd-mode/src/submitter/claims", 'import "../../postgres-store/a.ts";', "layer"],
+  ["etcd-mode/src/etcd-store", 'import "etcd3"; import "node:fs/promises";', null],
+  ["etcd-mode/src/etcd-store", 'import fs from "fs";', "package.json"],
+  ["etcd-mode/src/etcd-store", 'export { x } from "@quorate/platform/telemetry";', "layer"],
+  ["etcd-mode/src/etcd-store", 'import "@quorate/engine";', "layer"],
+  [REPLICATED, 'import { createHash } from "node:crypto"; import "./a.ts";', null],
+  [REPLICATED, 'import "../mempool/mempool.ts";', "layer"],
+  [REPLICATED, 'import type { Tell } from "../peers/notes.ts";', "layer"],
+  [REPLICATED, 'import { Job } from "@quorate/core/runtime";', "layer"],
+  [REPLICATED, 'import "node:timers/promises";', "Node"],
+  [REPLICATED, 'import type { Clock } from "@quorate/core/ports";', "differs"],
+  [REPLICATED, 'import { randomBytes } from "node:crypto";', "Node"],
+  [REPLICATED, "Date.now();", "differs"],
+  [REPLICATED, "Math.random();", "differs"],
+  [REPLICATED, "performance.now();", "differs"],
+  ["bft-mode/src/consensus", 'import "../ordering/host/driver.ts";', "layer"],
+  ["bft-mode/src/ordering/mempool", 'import "../peers/a.ts"; import "../../consensus/a.ts";', null],
+  ["bft-mode/src/ordering/peers", 'import type { A } from "../mempool/a.ts";', "layer"],
+  ["bft-mode/src/ordering/host", 'import type { A } from "../log-store.ts";', "layer"],
+  ["evm/src/records", 'import "../client/a.ts"; import "../recorder/a.ts";', null],
+  ["evm/src/recorder", 'import "../client/a.ts";', "layer"],
+  ["evm/src/calls", 'import "../deploy.ts";', "layer"],
+  ["bridge/src/relay", 'import "../deposits/rules/a.ts";', null],
+  ["bridge/src/relay", 'import "../observer/a.ts";', "layer"],
+  ["bridge/src/deposits/rules", 'import "../source/panel.ts";', "layer"],
+  ["bridge/src/observer/watch", 'import "../limits.ts"; import "../../deposits/a.ts";', null],
+  ["bridge/src/observer/watch", 'import "../voting/standing.ts";', "layer"],
+  ["bridge/src/observer/voting", 'import "../compose.ts";', "layer"],
+  ["bridge/src/observer/state.ts", 'import "./errors.ts"; import "./voting/agenda.ts";', "layer"],
+  ["node/src", 'import "@quorate/bridge/observer";', "layer"],
+  ["node/src", 'import "@quorate/legacy";', "layer"],
+  ["node/src/network", 'import "../http/routes.ts";', "layer"],
+  ["cli/src/bridge", 'import "@quorate/dev/apps"; import "@quorate/bridge/observer";', null],
+  ["cli/src/client", 'import "@quorate/bridge/chain";', "layer"],
   ["cli/src/shell/keys", 'import "../../client/a.ts";', "layer"],
-  ["cli/src/client", 'import "../bridge/a.ts";', "layer"],
-  ["cli/src/cluster/trustee", 'import "../../bridge/setup/a.ts";', "layer"],
   ["cli/src/cluster/trustee", 'import "../../program.ts";', "layer"],
-  ["cli/src/bridge/payments/owner", 'import "../../../local/a.ts";', "layer"],
-  ["cli/src/cluster/create", 'import "@quorate/localcluster";', "layer"],
-  ["cli/src/bridge/payments", 'import "@quorate/observer/internal";', "layer"],
-  ["store-etcd/src", 'import "etcd3"; import "node:fs/promises";', null],
-  ["store-etcd/src", 'import fs from "fs";', "layer"],
-  ["store-etcd/src", 'export { x } from "@quorate/telemetry";', "layer"],
-  ["store-etcd/src", 'import "@quorate/engine";', "layer"],
-  ["store-etcd/src", 'import "pg/lib/x.js";', "layer"],
-  ["store-etcd/src", 'import "../../core/src/index.ts";', "leaves its package"],
-  ["store-etcd/src", 'import "@quorate/core/src/ids.ts";', "leaves its package"],
-  ["store-etcd/src", "await import(`./${name}.ts`);", "no-dynamic-require"],
+  ["cli/src/cluster/create", 'import "@quorate/dev/cluster";', "layer"],
+  ["cli/src/bridge/payments", 'import "@quorate/bridge/observer";', "layer"],
   ["api/src", 'import type { A } from "./NEXT"; export type B = A;', "no-cycle"],
   ["api/src", 'import type { B } from "./BEFORE"; export type A = B;', "no-cycle"],
 ];
@@ -203,9 +198,12 @@ test("each planted mistake is caught, and nothing else", () => {
     writeFileSync(join(root, file), linked);
     return file;
   });
-  const found = lint(root, files);
+  const linted = lint(root, files);
   for (const [i, [folder, text, word]] of PLANTED.entries()) {
-    const own = found.filter((line) => line.startsWith(`${files[i]}:`));
-    expect.soft(own, `${folder}: ${text}`).toEqual(word ? [expect.stringContaining(word)] : []);
+    const found = [
+      ...linted.filter((line) => line.startsWith(`${files[i]}:`)),
+      ...objectionsIn(files[i], importsIn(text)),
+    ];
+    expect.soft(found, `${folder}: ${text}`).toEqual(word ? [expect.stringContaining(word)] : []);
   }
 });

@@ -9,16 +9,16 @@ const filesWith = (pattern: RegExp): readonly string[] =>
 
 test("one reader asks for logs, apart from the consumer kit and the local example bridge", () => {
   expect(filesWith(/"eth_getLogs"|\b(?:getLogs|getContractEvents)\(/)).toEqual([
-    "packages/chain-evm/src/bridge/consumer/receipt-reader.ts",
-    "packages/chain-evm/src/bridge/setup/deploy-bridge.ts",
-    "packages/chain-evm/src/logs/list-logs.ts",
+    "packages/bridge/src/chain/consumer/receipt-reader.ts",
+    "packages/bridge/src/chain/setup/deploy-bridge.ts",
+    "packages/evm/src/logs/list-logs.ts",
   ]);
 });
 
 test("one loop pages logs, and a node, which reads a page a step, shares its spans", () => {
   expect(filesWith(/\.onServed\(/)).toEqual([
-    "packages/chain-evm/src/bridge/consumer/receipt-reader.ts",
-    "packages/chain-evm/src/logs/log-pages.ts",
+    "packages/bridge/src/chain/consumer/receipt-reader.ts",
     "packages/engine/src/trustee/records/log-reader.ts",
+    "packages/evm/src/logs/log-pages.ts",
   ]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { shippedFiles } from "../../scripts/lib/package-files.mjs";
-import { deadLinks } from "../lib/dead-links.ts";
+import { shippedFiles } from "../../../scripts/lib/package-files.mjs";
+import { deadLinks } from "../../kit/dead-links.ts";
 import { read, REPOSITORY } from "./lint.ts";
 
 test("each link in a page of the package leads to a file of the package", () => {

@@ -3,7 +3,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { dueGates, filesOf, GATES, PASSED_FILE, passGates } from "../../scripts/lib/gates.mjs";
+import { dueGates, filesOf, GATES, PASSED_FILE, passGates } from "../../../scripts/lib/gates.mjs";
 import { SUITES } from "./suites.ts";
 
 const TWO_GATES = { chart: { inputs: ["chart"] }, model: { inputs: ["model"] } };

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { Command } from "commander";
-import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, USAGE_ERROR } from "../../kit/command-line.ts";
 import { thisMachine } from "./programs.ts";
 import { exitCodeOf, runSuites, tableOf } from "./run-suites.ts";
 import { SHORTER_SUITES, type Suite, SUITES } from "./suites.ts";
@@ -14,7 +14,7 @@ interface Options {
   readonly json?: true;
 }
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 const INTERRUPTED = 130;
 
 /** The commit, and a hash of the changes to its files if there are any. */
@@ -22,7 +22,7 @@ function readVersion(): string {
   const git = (...args: string[]) => execFileSync("git", args, { cwd: ROOT, maxBuffer: 2 ** 30 });
   const commit = String(git("rev-parse", "--short=12", "HEAD")).trim();
   // The suite `gated` rewrites gates.json.
-  const changes = git("diff", "--binary", "HEAD", "--", ":!test/suites/gates.json");
+  const changes = git("diff", "--binary", "HEAD", "--", ":!test/repo/suites/gates.json");
   if (changes.length === 0) return commit;
   return `${commit}+${createHash("sha256").update(changes).digest("hex").slice(0, 8)}`;
 }

@@ -11,7 +11,7 @@ const inTestAll = (text: string): ShortForm => ({ file: "scripts/lib/tests.mjs",
 const inCi: ShortForm = { file: ".ci/run", text: "npm run --silent test:all" };
 /** An installation from git makes npm run `prepare`, which runs the same file as `build`. */
 const inInstallation: ShortForm = {
-  file: "test/integration/package.test.ts",
+  file: "test/e2e/integration/package.test.ts",
   text: 'npm install "git+file://',
 };
 
@@ -27,12 +27,12 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "check:observability": { args: "--short --order etcd" },
   "check:planted": { args: "lowest-lock-wins vote-journal-not-synced nonce-not-advanced" },
   "check:tla": { args: "--only Submission-crash.cfg" },
-  "check:trace": { args: "test/trace/fixtures/consensus" },
+  "check:trace": { args: "test/models/trace/fixtures/consensus" },
   "test:release": { args: "--list" },
   "set-version": { args: "--help" },
   freeze: { args: "--help" },
   mutate: {
-    args: "packages/deposits/src/rules/balance.ts --tests packages/deposits/src/rules/balance.test.ts",
+    args: "packages/bridge/src/deposits/rules/balance.ts --tests packages/bridge/src/deposits/rules/balance.test.ts",
   },
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },
@@ -43,17 +43,20 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   load: { group: "load" },
   profiles: { group: "profiles" },
 
-  demo: { file: "test/integration/package.test.ts", text: '"npx quorate demo"' },
+  demo: { file: "test/e2e/integration/package.test.ts", text: '"npx quorate demo"' },
   build: inInstallation,
   prepare: inInstallation,
-  "pack:client": { file: "test/integration/clients.test.ts", text: "scripts/pack-client.mjs" },
+  "pack:client": { file: "test/e2e/integration/clients.test.ts", text: "scripts/pack-client.mjs" },
   "build:contracts": {
-    file: "packages/chain-evm/src/recorder/recorder-build.test.ts",
+    file: "packages/evm/src/recorder/recorder-build.test.ts",
     text: "toMatchFileSnapshot",
   },
   "build:dashboard": { file: "packages/dashboard/src/dist-assets.test.ts", text: "buildPage()" },
-  "test:compose": { file: "test/compose/compose.integration.test.ts", text: "await runCompose(" },
-  "test:browser": inTestAll("test/browser/main.ts"),
+  "test:compose": {
+    file: "test/deploy/compose/compose.integration.test.ts",
+    text: "await runCompose(",
+  },
+  "test:browser": inTestAll("test/e2e/browser/main.ts"),
   "test:vitest": inTestAll('[vitest, "run"'),
   typecheck: inTestAll('command: "tsc", args: ["-b"]'),
   lint: inTestAll('command: "oxlint", args: ["--type-aware"]'),

@@ -1,16 +1,15 @@
-import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import vitestConfig from "../../vitest.config.ts";
-import { read } from "../architecture/lint.ts";
-import { findScenarios } from "../scenarios/lib/find-scenarios.ts";
+import vitestConfig from "../../../vitest.config.ts";
+import { find, read } from "../architecture/lint.ts";
+import { findScenarios } from "../../scenarios/lib/find-scenarios.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
 import { MEASURING, SHORTER_COMMANDS, SUITES } from "./suites.ts";
 
 const { scripts } = JSON.parse(read("package.json"));
-const { COMMANDS } = await import("../../scripts/lib/main.mjs");
+const { COMMANDS } = await import("../../../scripts/lib/main.mjs");
 const SCENARIOS = await findScenarios();
 
-test("every script of package.json has a short form in test/suites/short-forms.ts", () => {
+test("every script of package.json has a short form in test/repo/suites/short-forms.ts", () => {
   expect(Object.keys(SHORT_FORMS).toSorted()).toEqual(Object.keys(scripts).toSorted());
 });
 
@@ -76,10 +75,12 @@ test("the projects of one group have one number of workers", () => {
   expect(mixed).toEqual([]);
 });
 
-test("the index of the tests names every folder", () => {
-  const folders = readdirSync(new URL("..", import.meta.url), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && entry.name !== "node_modules")
-    .map(({ name }) => name);
+test("the index of the tests names every folder, and every suite in a group", () => {
+  const groups = "{contracts,deploy,e2e,models,mutants,repo,sim}";
+  const folders = find("test/*/", `test/${groups}/*/`).filter((one) => !one.includes("."));
+  expect(folders).toContain("test/sim/fuzz");
   const index = read("test/README.md");
-  expect(folders.filter((name) => !index.includes(`\`${name}\``))).toEqual([]);
+  const isNamed = (folder: string) =>
+    index.includes(`\`${folder}\``) || index.includes(`\`${folder.slice("test/".length)}\``);
+  expect(folders.filter((folder) => !isNamed(folder))).toEqual([]);
 });

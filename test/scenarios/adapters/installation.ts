@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { mockRecorderAbi, mockRecorderBytecode } from "@quorate/chain-evm/internal/bridge";
+import { mockRecorderAbi, mockRecorderBytecode } from "@quorate/bridge/chain";
 import { concat, encodeAbiParameters, pad, parseAbiParameters, toHex, zeroAddress } from "viem";
 import { run } from "../../../packages/cli/src/program.ts";
 import { recordingTerminal } from "../../../packages/cli/src/testing/test-terminal.ts";

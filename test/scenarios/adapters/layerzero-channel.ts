@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { SILENT } from "@quorate/ports";
-import { relaySchema } from "@quorate/settings/internal";
-import { createMetrics, systemClock } from "@quorate/telemetry";
-import { waitUntil } from "@quorate/devkit";
+import { SILENT } from "@quorate/core/ports";
+import { waitUntil } from "@quorate/dev/servers";
+import { relaySchema } from "@quorate/platform/settings";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { concat, keccak256, zeroHash } from "viem";
-import { composeRelay } from "../../../packages/relay/src/compose.ts";
-import { Relay } from "../../../packages/relay/src/relay.ts";
-import { RelayState } from "../../../packages/relay/src/state.ts";
+import { composeRelay } from "../../../packages/bridge/src/relay/compose.ts";
+import { Relay } from "../../../packages/bridge/src/relay/relay.ts";
+import { RelayState } from "../../../packages/bridge/src/relay/state.ts";
 import { setChannelStage } from "../lib/adapters/channel-stage.ts";
 import type { Scenario } from "../lib/scenario.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FIRST_ATTEMPT } from "@quorate/chain-evm";
+import { FIRST_ATTEMPT } from "@quorate/bridge/chain";
 import {
   concat,
   encodeAbiParameters,

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { LIMITS } from "@quorate/core";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { alone } from "../lib/attack/alone.ts";
 import { attack, insider } from "../lib/attack/attack.ts";
 import { besiege, honestShareUnder } from "../lib/attack/flood.ts";
@@ -25,7 +25,7 @@ const MEBIBYTE = 1_024 * 1_024;
 
 const BACKPRESSURE: Defence = {
   rule: "a stream is paused while its reader waits",
-  module: "network-libp2p/src/streams.ts",
+  module: "node/src/network/streams.ts",
   text: "stream.pause();",
   instead: ";",
 };
@@ -134,7 +134,7 @@ export const scenarios = [
     without: [
       {
         rule: "only trustees connect",
-        module: "network-libp2p/src/libp2p-gossip.ts",
+        module: "node/src/network/libp2p-gossip.ts",
         text: "return this.#authors.has(peer) && ",
         instead: "return ",
       },

@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { verifyEvidence } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { onlySet, tamper } from "@quorate/testkit";
-import { authorOf, type WireMessage } from "../../lib/envelope.ts";
-import { readFrame, writeFrame } from "../../lib/signed-bytes.ts";
+import { authorOf, type WireMessage } from "../../kit/envelope.ts";
+import { readFrame, writeFrame } from "../../kit/signed-bytes.ts";
 import { attack, insider } from "../lib/attack/attack.ts";
 import { spoilSignature } from "../lib/attack/identity.ts";
 import { type Joined, type Stage, TARGET } from "../lib/attack/stage.ts";

@@ -4,7 +4,7 @@ import { createServer, request } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { type ApiAccess, createNodeClient, fetchApi } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
 import { alone } from "../lib/attack/alone.ts";
 import { type Stage, TARGET } from "../lib/attack/stage.ts";
 
@@ -30,7 +30,7 @@ export const scenarios = [
     without: [
       {
         rule: "loopback needs a token too",
-        module: "http/src/access/api-access.ts",
+        module: "platform/src/http/access/api-access.ts",
         text: "const token = bearerOf(request);",
         instead: `
         const token = bearerOf(request);
@@ -85,13 +85,13 @@ export const scenarios = [
     without: [
       {
         rule: "a new connection displaces an old one",
-        module: "http/src/connections.ts",
+        module: "platform/src/http/connections.ts",
         text: "forget(idle.destroy())",
         instead: "forget(socket.destroy())",
       },
       {
         rule: "no route sees a deep body or a repeated parameter",
-        module: "http/src/http-server.ts",
+        module: "platform/src/http/http-server.ts",
         text: "refuseOddShapes(app);",
         instead: "",
       },

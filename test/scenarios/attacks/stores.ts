@@ -12,7 +12,7 @@ import {
   statusWrites,
   unwrap,
 } from "@quorate/core";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { txIdOf } from "@quorate/testkit";
 import { alone, isPaid } from "../lib/attack/alone.ts";
 import { forADay, TARGET } from "../lib/attack/stage.ts";
@@ -195,7 +195,7 @@ export const scenarios = [
     without: [
       {
         rule: "a node compares the vote in its place with the one that it signed",
-        module: "engine/src/etcd/pipeline/vote-pipeline.ts",
+        module: "etcd-mode/src/ordering/pipeline/vote-pipeline.ts",
         text: "(!isAwaited || isSameVote(stored, vote))",
         instead: "true",
       },
@@ -337,7 +337,7 @@ export const scenarios = [
     without: [
       {
         rule: "what trustees have signed is anybody's to deliver",
-        module: "submitter/src/api.ts",
+        module: "etcd-mode/src/submitter-program/api.ts",
         text: "await submissions.certificateOf(txId, within())",
         instead: "null",
       },

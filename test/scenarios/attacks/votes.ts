@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { createNodeClient } from "@quorate/api";
-import { waitUntil } from "@quorate/devkit";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
 import { alone, isPaid } from "../lib/attack/alone.ts";
 import { attack, insider } from "../lib/attack/attack.ts";
 import { identityOf, spoilSignature } from "../lib/attack/identity.ts";

@@ -1,13 +1,13 @@
+import { bytesToHex, LIMITS, type ResultItem } from "@quorate/core";
+import { startAnvil } from "@quorate/dev/servers";
 import {
   createCertificateSigner,
   createEvmChain,
   deployRecorder,
   recoverSigner,
   sendCall,
-} from "@quorate/chain-evm";
-import { bytesToHex, LIMITS, type ResultItem } from "@quorate/core";
-import { startAnvil } from "@quorate/devkit";
-import { createLogger, systemClock } from "@quorate/telemetry";
+} from "@quorate/evm";
+import { createLogger, systemClock } from "@quorate/platform/telemetry";
 import { deliveryOf, testCluster, txIdOf, valueOf } from "@quorate/testkit";
 import type { Scenario } from "../lib/scenario.ts";
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { startLocalServers } from "@quorate/localcluster";
+import { startLocalServers } from "@quorate/dev/cluster";
 import { Stage } from "../lib/attack/stage.ts";
 import { cpuMsOf, familyCpuMsOf, sum } from "../lib/bench/usage.ts";
 import { auditAt, certifiedEntries, certifiedSize, settledSize } from "../lib/check/ledger.ts";

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+import { FIRST_ATTEMPT, guardCalls, logHashOf, type ObservedLog } from "@quorate/bridge/chain";
 import {
   SOURCE_CONFIRMATIONS,
   startObserver,
@@ -14,7 +13,7 @@ import {
   TERMS,
 } from "../../../packages/cli/src/local/demo/theft/guarded-stage.ts";
 import { Thieves } from "../../../packages/cli/src/local/demo/theft/thieves.ts";
-import { commandLine, CURRENT } from "../../release/lib/releases.ts";
+import { CURRENT, commandLine } from "../../upgrade/lib/releases.ts";
 import { startChain, startCluster } from "../lib/bridge/own-chains.ts";
 import { type RelayProcess, startRelay } from "../lib/bridge/relay-process.ts";
 import { recipientOf } from "../lib/bridge/source-chain.ts";

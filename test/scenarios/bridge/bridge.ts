@@ -1,5 +1,5 @@
 import { ApiError } from "@quorate/api";
-import { attemptIdOf, FIRST_ATTEMPT, logKeyOf } from "@quorate/chain-evm";
+import { attemptIdOf, FIRST_ATTEMPT, logKeyOf } from "@quorate/bridge/chain";
 import { assert } from "@quorate/core";
 import { type BridgeStage, setBridgeStage } from "../lib/bridge/bridge-stage.ts";
 import type { ObserverProcess } from "../lib/bridge/observer-process.ts";

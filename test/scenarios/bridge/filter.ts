@@ -1,7 +1,7 @@
 import { createNodeClient } from "@quorate/api";
-import { attemptIdOf, FIRST_ATTEMPT, logKeyOf, numberLogs } from "@quorate/chain-evm";
+import { attemptIdOf, FIRST_ATTEMPT, logKeyOf, numberLogs } from "@quorate/bridge/chain";
 import { encodeFunctionData, pad } from "viem";
-import { commandLine, CURRENT } from "../../release/lib/releases.ts";
+import { CURRENT, commandLine } from "../../upgrade/lib/releases.ts";
 import { deployGuard, editConfig } from "../lib/bridge/new-route.ts";
 import { FINALITY } from "../lib/bridge/observer-process.ts";
 import { FUNDS_WEI, setRelayStage } from "../lib/bridge/relay-stage.ts";
@@ -41,7 +41,7 @@ export const scenario: Scenario = {
   play: async (context) => {
     // The compiler takes a second to load, which listing the scenarios must not.
     const { compileWithKit } = await import(
-      "../../../packages/chain-evm/src/testing/compile-kit.ts"
+      "../../../packages/bridge/src/chain/testing/compile-kit.ts"
     );
     const { Token, Guard } = compileWithKit(CONTRACTS);
     const stage = await setRelayStage(context, FUNDS_WEI);

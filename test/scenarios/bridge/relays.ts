@@ -1,4 +1,4 @@
-import type { GuardEvent } from "@quorate/chain-evm/internal/bridge";
+import type { GuardEvent } from "@quorate/bridge/chain";
 import { assert } from "@quorate/core";
 import {
   CONFIRMATIONS,

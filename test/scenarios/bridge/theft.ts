@@ -3,22 +3,21 @@ import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import {
   attemptIdOf,
-  createCertificateSigner,
   FIRST_ATTEMPT,
+  guardCalls,
   logHashOf,
   logKeyOf,
   type ObservedLog,
-} from "@quorate/chain-evm";
-import { encodeAdvance } from "@quorate/chain-evm/internal";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
 import { makeCharter, unwrap } from "@quorate/core";
+import { createCertificateSigner, encodeAdvance } from "@quorate/evm";
+import { makeEvmKey } from "@quorate/founding";
 import {
   ETHER,
   GuardedStage,
   TERMS,
 } from "../../../packages/cli/src/local/demo/theft/guarded-stage.ts";
 import { Thieves } from "../../../packages/cli/src/local/demo/theft/thieves.ts";
-import { makeEvmKey } from "../../../packages/provision/src/index.ts";
 import { startChain, startCluster } from "../lib/bridge/own-chains.ts";
 import type { Cluster } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";

@@ -1,4 +1,4 @@
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import type { OfferedTx } from "../lib/load/open-load.ts";
 import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { preloading } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
 import type { Scene } from "../lib/scene.ts";

@@ -1,8 +1,8 @@
 import { cp, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { freePort } from "@quorate/devkit";
-import { startApp } from "@quorate/localcluster";
-import { hookedProgram } from "../../hooks/program.ts";
+import { startApp } from "@quorate/dev/cluster";
+import { freePort } from "@quorate/dev/servers";
+import { hookedProgram } from "../../kit/hooks/program.ts";
 import type { Scene } from "../lib/scene.ts";
 import { chaos } from "../lib/under-load.ts";
 

@@ -1,4 +1,4 @@
-import { LEDGER_POINTS, PROJECTOR_POINTS } from "../../hooks/faults/faulty-ports.ts";
+import { LEDGER_POINTS, PROJECTOR_POINTS } from "../../kit/hooks/faults/faulty-ports.ts";
 import { certifiedEntries, certifiedSize, rowsOf } from "../lib/check/ledger.ts";
 import type { Scene } from "../lib/scene.ts";
 import { chaos } from "../lib/under-load.ts";

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { AppPlace } from "@quorate/localcluster";
+import type { AppPlace } from "@quorate/dev/cluster";
 import { preloading } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
 import { IPTABLES, makeHalves, namespacesUnfit } from "../lib/cluster/namespaces.ts";

@@ -1,5 +1,5 @@
-import { leaderIndex } from "@quorate/devkit/testing";
 import { createNodeClient } from "@quorate/api";
+import { leaderIndex } from "@quorate/dev/servers/testing";
 import { readLogs } from "../lib/check/find.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
 import { readQuantity } from "../lib/json-rpc.ts";

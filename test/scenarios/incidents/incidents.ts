@@ -11,13 +11,13 @@ import {
 } from "@quorate/api";
 import { DIAGNOSED_REMEDIES } from "@quorate/api/internal";
 import { parseNodeId, parseTxId, parseValue, removeTrustee, unwrap } from "@quorate/core";
-import { appCommand, type LocalApp, startMisbehavingPeer } from "@quorate/localcluster";
+import { appCommand, type LocalApp, startMisbehavingPeer } from "@quorate/dev/cluster";
 import { Client } from "pg";
 import { chromium } from "playwright-core";
-import { CHROMIUM } from "../../lib/chromium.ts";
-import { checkLedger } from "../lib/check/ledger.ts";
-import { forADay } from "../lib/attack/stage.ts";
+import { CHROMIUM } from "../../kit/chromium.ts";
 import { approveCharter } from "../lib/attack/approve-charter.ts";
+import { forADay } from "../lib/attack/stage.ts";
+import { checkLedger } from "../lib/check/ledger.ts";
 import { type Cluster, ORDER } from "../lib/cluster/cluster.ts";
 import { jsonRpc } from "../lib/json-rpc.ts";
 import { NotRunError, type Scenario, type ScenarioContext } from "../lib/scenario.ts";

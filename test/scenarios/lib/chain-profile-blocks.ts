@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { startAnvil } from "@quorate/devkit";
-import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
+import { startAnvil } from "@quorate/dev/servers";
+import type { ChainProfile } from "../../e2e/matrix/profiles/chain-profile.ts";
 import { jsonRpc, quantity } from "./json-rpc.ts";
 
 /** More than some endpoints let one read the events of at once. */

@@ -1,8 +1,8 @@
-import { askRpc } from "@quorate/devkit";
-import { serve } from "../../lib/serve.ts";
-import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
-import { profileEndpoint } from "../../matrix/profiles/profile-endpoint.ts";
-import { refusal } from "../../matrix/profiles/refusal.ts";
+import { askRpc } from "@quorate/dev/servers";
+import type { ChainProfile } from "../../e2e/matrix/profiles/chain-profile.ts";
+import { profileEndpoint } from "../../e2e/matrix/profiles/profile-endpoint.ts";
+import { refusal } from "../../e2e/matrix/profiles/refusal.ts";
+import { serve } from "../../kit/serve.ts";
 import type { ProfileBlocks } from "./chain-profile-blocks.ts";
 import { isRecord } from "./json-rpc.ts";
 

@@ -1,4 +1,4 @@
-import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
+import type { ChainProfile } from "../../e2e/matrix/profiles/chain-profile.ts";
 import {
   CONFIRMED_MS_MAX,
   PAID_RATIO_MAX,

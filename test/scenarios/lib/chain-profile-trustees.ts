@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
+import type { ChainProfile } from "../../e2e/matrix/profiles/chain-profile.ts";
 import {
   CONFIRMED_MS_MAX,
   PAID_RATIO_MAX,

@@ -1,6 +1,6 @@
 import { privateKeyToAccount } from "viem/accounts";
 import { afterAll, expect, test } from "vitest";
-import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
+import type { ChainProfile } from "../../e2e/matrix/profiles/chain-profile.ts";
 import { startBlocks } from "./chain-profile-blocks.ts";
 import { startProxy } from "./chain-profile-proxy.ts";
 import { jsonRpc, quantity } from "./json-rpc.ts";

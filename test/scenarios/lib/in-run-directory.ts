@@ -1,8 +1,8 @@
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { stopAll } from "@quorate/devkit";
-import { say } from "../../lib/command-line.ts";
+import { stopAll } from "@quorate/dev/servers";
+import { say } from "../../kit/command-line.ts";
 
 const INTERRUPTED = 130;
 

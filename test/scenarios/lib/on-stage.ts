@@ -1,5 +1,5 @@
 import { createNodeClient } from "@quorate/api";
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import { checkEvidence } from "./attack/evidence.ts";
 import { Stage } from "./attack/stage.ts";
 import type { CheckReport } from "./check/judge.ts";

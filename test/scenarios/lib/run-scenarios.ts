@@ -1,7 +1,7 @@
 import { addAbortListener } from "node:events";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import { type LocalServers, startLocalServers } from "@quorate/localcluster";
+import { type LocalServers, startLocalServers } from "@quorate/dev/cluster";
 import { find } from "./check/find.ts";
 import { INNOCENCE, judge } from "./check/judge.ts";
 import { awaitVerdicts, unexplainedRecords } from "./check/records.ts";

@@ -1,4 +1,4 @@
-import type { LocalServers } from "@quorate/localcluster";
+import type { LocalServers } from "@quorate/dev/cluster";
 import type { CheckReport, Truth } from "./check/judge.ts";
 import type { Cluster, ClusterOptions } from "./cluster/cluster.ts";
 import type { Defence } from "./cluster/defence.ts";
@@ -51,7 +51,7 @@ export interface ScenarioContext {
   readonly say: (text: string) => void;
   /**
    * etcd, PostgreSQL and Anvil with a block a second. They are shared with other scenarios of the run: mend what you
-   * break. For another chain start your own (`startAnvil` of `@quorate/devkit`) and hand it to `cluster`.
+   * break. For another chain start your own (`startAnvil` of `@quorate/dev/servers`) and hand it to `cluster`.
    */
   servers(options?: ServerOptions): Promise<LocalServers>;
   /** A new cluster on the servers: keys, contract, trustee set, nodes and submitters, all ready. */

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitUntil } from "@quorate/devkit";
-import type { LocalApp, LocalNode } from "@quorate/localcluster";
+import type { LocalApp, LocalNode } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
 import { isQuiet, readTally } from "./check/find.ts";
 import type { CheckReport, Truth } from "./check/judge.ts";
 import { checkLedger } from "./check/ledger.ts";

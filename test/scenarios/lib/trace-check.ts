@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { checkCalls, stepText } from "../../trace/lib/check-trace.ts";
-import { findStepFiles, readCalls, StepFileError } from "../../trace/lib/recording.ts";
+import { checkCalls, stepText } from "../../models/trace/lib/check-trace.ts";
+import { findStepFiles, readCalls, StepFileError } from "../../models/trace/lib/recording.ts";
 
 const SHOWN_CHARS = 300;
 

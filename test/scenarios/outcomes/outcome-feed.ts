@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { bundleOf, startCluster } from "@quorate/localcluster";
+import { bundleOf, startCluster } from "@quorate/dev/cluster";
 import { ORDER } from "../lib/cluster/cluster.ts";
 import { FeedRun } from "../lib/outcomes/feed-run.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
@@ -9,7 +9,7 @@ import { attempt } from "../lib/soak/steps.ts";
 const VICTIMS = ["both", "node", "consumer"] as const;
 /** An id on which a trustee is silent leaves etcd only after this time. */
 const DEADLINE_MS = 20_000;
-const SMALL_SNAPSHOTS_NODE = join(import.meta.dirname, "../../hooks/small-snapshots-node.ts");
+const SMALL_SNAPSHOTS_NODE = join(import.meta.dirname, "../../kit/hooks/small-snapshots-node.ts");
 
 /** In each mode, what makes the cluster forget within a minute. */
 const FORGETFUL: Readonly<Record<typeof ORDER, SceneOptions>> = {

@@ -1,14 +1,10 @@
-import { deployRecorder } from "@quorate/chain-evm";
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { waitUntil } from "@quorate/devkit";
-import {
-  type LocalServers,
-  type StartClusterParameters,
-  startCluster,
-  toolDependencies,
-} from "@quorate/localcluster";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/bridge/chain";
+import { type LocalServers, type StartClusterParameters, startCluster } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
+import { deployRecorder } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
-import { openWallet } from "../../../packages/chain-evm/src/bridge/setup/wallet.ts";
+import { openWallet } from "../../../packages/bridge/src/chain/setup/wallet.ts";
 import { type ObserverProcess, startObserver } from "../lib/bridge/observer-process.ts";
 import { type RelayProcess, startRelay } from "../lib/bridge/relay-process.ts";
 import type { Cluster } from "../lib/cluster/cluster.ts";

@@ -1,13 +1,13 @@
 // The steps are those of docs/operate/etcd.md.
 
 import { join } from "node:path";
-import type { PostgresServer } from "@quorate/devkit";
 import {
   type LocalCluster,
   readReadiness,
   type StartClusterParameters,
   startCluster,
-} from "@quorate/localcluster";
+} from "@quorate/dev/cluster";
+import type { PostgresServer } from "@quorate/dev/servers";
 import { trusteesUpTo } from "../lib/cluster/cluster.ts";
 import { onStage } from "../lib/on-stage.ts";
 import { ownServers } from "../lib/real/own-servers.ts";

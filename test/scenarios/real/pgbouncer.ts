@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { startEtcd } from "@quorate/devkit";
+import { startEtcd } from "@quorate/dev/servers";
 import { onStage } from "../lib/on-stage.ts";
 import { ownServers } from "../lib/real/own-servers.ts";
 import { type Pooler, startPgBouncer } from "../lib/real/pgbouncer.ts";

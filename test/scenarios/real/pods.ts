@@ -1,6 +1,6 @@
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { type AnvilServer, waitUntil } from "@quorate/devkit";
-import type { AppPlace } from "@quorate/localcluster";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/bridge/chain";
+import type { AppPlace } from "@quorate/dev/cluster";
+import { type AnvilServer, waitUntil } from "@quorate/dev/servers";
 import { startObserver } from "../lib/bridge/observer-process.ts";
 import { startChain } from "../lib/bridge/own-chains.ts";
 import { type Cluster, trusteesUpTo } from "../lib/cluster/cluster.ts";

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { readRecordedEvents } from "@quorate/chain-evm";
 import { RULES_VERSION, recordKeyOf } from "@quorate/core";
-import { startEtcd } from "@quorate/devkit";
-import { type LocalApp, managedApp } from "@quorate/localcluster";
-import { systemClock } from "@quorate/telemetry";
+import { type LocalApp, managedApp } from "@quorate/dev/cluster";
+import { startEtcd } from "@quorate/dev/servers";
+import { readRecordedEvents } from "@quorate/evm";
+import { systemClock } from "@quorate/platform/telemetry";
 import {
   HONEST,
   NO_SUBMITTER,
@@ -14,7 +14,7 @@ import {
   quorate,
   readJsonFile,
   startPrecharterWorld,
-} from "../../release/lib/precharter-world.ts";
+} from "../../upgrade/lib/precharter-world.ts";
 import { underWatches } from "../lib/bridge/watched-guard.ts";
 import { jsonRpc, quantity, readQuantity } from "../lib/json-rpc.ts";
 import type { Order } from "../lib/release/old-cluster.ts";

@@ -1,4 +1,4 @@
-import { CURRENT, LATEST } from "../../release/lib/releases.ts";
+import { CURRENT, LATEST } from "../../upgrade/lib/releases.ts";
 import { startOldCluster } from "../lib/release/old-cluster.ts";
 import { expectAllOnline, OFFLINE_AFTER_MS, shownOffline } from "../lib/release/presence.ts";
 import type { Scenario } from "../lib/scenario.ts";

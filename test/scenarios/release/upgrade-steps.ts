@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import type { DoctorCheck } from "../../../packages/cli/src/doctor/check.ts";
-import { buildRelease, CURRENT, LATEST, type Release } from "../../release/lib/releases.ts";
+import { buildRelease, CURRENT, LATEST, type Release } from "../../upgrade/lib/releases.ts";
 import type { Order } from "../lib/release/old-cluster.ts";
 import {
   find,

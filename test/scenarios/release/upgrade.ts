@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { LocalNode } from "@quorate/localcluster";
-import { CURRENT, LATEST, type Release } from "../../release/lib/releases.ts";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { CURRENT, LATEST, type Release } from "../../upgrade/lib/releases.ts";
 import type { Addition, AdditionSteps } from "../lib/release/addition.ts";
 import { earlierOutcomes } from "../lib/release/earlier-outcomes.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";

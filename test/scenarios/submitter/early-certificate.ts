@@ -1,5 +1,5 @@
-import { waitUntil } from "@quorate/devkit";
-import { callsOf, findStepFiles, readCalls, wasBefore } from "../../trace/lib/recording.ts";
+import { waitUntil } from "@quorate/dev/servers";
+import { callsOf, findStepFiles, readCalls, wasBefore } from "../../models/trace/lib/recording.ts";
 import { readPrefix } from "../lib/check/etcd-gateway.ts";
 import { isQuiet } from "../lib/check/find.ts";
 import type { Scenario } from "../lib/scenario.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CHAIN_TROUBLES } from "../lib/chain-troubles.ts";
+import { CHAIN_TROUBLES } from "../../kit/chain-troubles.ts";
 import { runChainTrouble } from "./lib/chain-trouble.ts";
 
 for (const trouble of Object.keys(CHAIN_TROUBLES))

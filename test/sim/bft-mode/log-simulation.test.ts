@@ -25,7 +25,7 @@ for (const [incident, seed, seen] of [
   ["return", 3, "exported violations"],
 ])
   test(`a bad day breaks no law: ${incident}`, {
-    // test/ordering/restart.test.ts is quicker, and the storms lose writes too.
+    // test/sim/ordering/restart.test.ts is quicker, and the storms lose writes too.
     tags: incident === "restart" ? ["slow"] : [],
   }, async () => {
     expectClean([await runBadDay(seed, { incident })], [seen]);

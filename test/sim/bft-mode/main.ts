@@ -1,15 +1,15 @@
 import { Command, Option } from "commander";
-import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../../kit/command-line.ts";
 import { coverageLines, percentOf, startCoverage } from "./lib/coverage.ts";
 
 // The product is loaded only after this.
 const takeCoverage = process.argv.includes("--coverage") ? await startCoverage() : null;
 const { playBlocks } = await import("./lib/any-blocks.ts");
 const { INCIDENTS, runBadDay } = await import("./lib/bad-day.ts");
-const { isChainTroubleSeed } = await import("../lib/chain-troubles.ts");
+const { isChainTroubleSeed } = await import("../../kit/chain-troubles.ts");
 const { runChainTrouble } = await import("./lib/chain-trouble.ts");
 const { MISTAKES } = await import("./lib/mistakes.ts");
-const { isOverloadSeed } = await import("../lib/overload.ts");
+const { isOverloadSeed } = await import("../../kit/overload.ts");
 const { runOverload } = await import("./lib/overload.ts");
 const { runStorm } = await import("./lib/storm.ts");
 
@@ -92,7 +92,7 @@ const program = new Command("npm run sim:log --")
       "incident",
     ]),
   )
-  .option("--coverage", "list the lines of packages/ordering/src that no run has executed")
+  .option("--coverage", "list the lines of packages/bft-mode/src/ordering that no run has executed")
   .option("--trace", "say all that happens")
   .option("--json", "print one JSON document")
   .action(async (options) => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { OVERLOAD_MISTAKES, OVERLOADS } from "../lib/overload.ts";
+import { OVERLOAD_MISTAKES, OVERLOADS } from "../../kit/overload.ts";
 import { MISTAKES } from "./lib/mistakes.ts";
 import { runOverload } from "./lib/overload.ts";
 

@@ -1,5 +1,5 @@
+import { planRestart, readSurvey, writeHalt } from "@quorate/bft-mode/ordering";
 import { utf8 } from "@quorate/core";
-import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
 import { expect, test } from "vitest";
 import { after } from "./lib/laws.ts";
 import { makeLiar, partsOf } from "./lib/liar.ts";

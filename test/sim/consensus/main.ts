@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../../kit/command-line.ts";
 import { MISTAKES, type Run, type RunOptions, World } from "./world.ts";
 
 interface Options extends Pick<RunOptions, "mistake"> {

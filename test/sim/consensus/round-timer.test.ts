@@ -1,4 +1,4 @@
-import { faultsOf, quorumSizeOf } from "@quorate/consensus";
+import { faultsOf, quorumSizeOf } from "@quorate/bft-mode/consensus";
 import { describe, expect, test } from "vitest";
 import { World } from "./world.ts";
 

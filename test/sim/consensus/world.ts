@@ -3,17 +3,17 @@ import {
   type Committee,
   type Context,
   type Effect,
-  emptyJournal,
   type Event,
+  emptyJournal,
   faultsOf,
+  hashOf,
   type Journal,
   type Packet,
   quorumSizeOf,
   type Replica,
   restore,
-  hashOf,
   step,
-} from "@quorate/consensus";
+} from "@quorate/bft-mode/consensus";
 import type { PeerId } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
 

@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import { SignerError } from "@quorate/ports";
+import { SignerError } from "@quorate/core/ports";
 import { memoryChainSigner } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { DeliveryWorld, GWEI } from "./world.ts";

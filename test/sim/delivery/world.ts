@@ -11,9 +11,9 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
-import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
-import { Deliverer } from "../../packages/ordering/src/delivery/deliverer.ts";
-import { Exchange } from "../../packages/ordering/src/delivery/exchange.ts";
+import { openSenderStore } from "../../../packages/bft-mode/src/sender-store/sqlite-sender-store.ts";
+import { Deliverer } from "../../../packages/bft-mode/src/ordering/delivery/deliverer.ts";
+import { Exchange } from "../../../packages/bft-mode/src/ordering/delivery/exchange.ts";
 
 export const GWEI = 10n ** 9n;
 

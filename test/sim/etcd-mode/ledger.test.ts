@@ -1,6 +1,6 @@
 import { headIn, readText } from "@quorate/ledger";
 import { expect, test, vi } from "vitest";
-import { isCosigned } from "../lib/proofs.ts";
+import { isCosigned } from "../../kit/proofs.ts";
 import { checkProofs } from "./lib/laws/proofs-law.ts";
 import { calmPlan } from "./lib/plan.ts";
 import { inWorld } from "./lib/run-seed.ts";

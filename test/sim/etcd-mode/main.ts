@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command, Option } from "commander";
-import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
-import { runAll } from "../lib/threads.ts";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../../kit/command-line.ts";
+import { runAll } from "../../kit/threads.ts";
 import type { Finding } from "./lib/laws/law.ts";
 import { findMutant, MUTANTS } from "./lib/mutants.ts";
 import type { Plan } from "./lib/plan.ts";
@@ -24,7 +24,7 @@ interface Options {
   readonly json?: true;
 }
 
-const ROOT = join(import.meta.dirname, "../..");
+const ROOT = join(import.meta.dirname, "../../..");
 /** The first seed and each so-many-th after it are run twice and their traces are compared. */
 const TWICE_EACH = 50;
 /** Failing seeds that are cut down: each costs some dozen runs. */

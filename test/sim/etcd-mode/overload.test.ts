@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { OVERLOAD_MISTAKES, OVERLOADS } from "../lib/overload.ts";
+import { OVERLOAD_MISTAKES, OVERLOADS } from "../../kit/overload.ts";
 import { findMutant } from "./lib/mutants.ts";
 import { overloadPlan } from "./lib/overload.ts";
 import { runPlan } from "./lib/run-seed.ts";

@@ -3,7 +3,7 @@ import type { Session } from "node:inspector/promises";
 
 /** Code whose blocks count: what decodes, judges and blames. */
 const WATCHED =
-  /\/packages\/(?:core\/(?:src|dist)\/(?:[\w-]+\/)?(?:vote|vote-json|merkle|ids|bytes|decide|evidence|tally|silence|trustee-set|receipt)|engine\/(?:src|dist)\/(?:[\w-]+\/)?(?:admission|accusations|vote-pipeline|ban-court|byzantine-response|tally-view|receipt-book|receipt-budget|refusal|refusal-tally|token-bucket|trustee-node|node-dispatcher)|network-libp2p\/(?:src|dist)\/(?:[\w-]+\/)?(?:router-guard|identity|envelope))\.[jt]s/;
+  /\/packages\/(?:core\/(?:src|dist)\/(?:[\w-]+\/)?(?:vote|vote-json|merkle|ids|bytes|decide|evidence|tally|silence|trustee-set|receipt)|(?:engine\/src|etcd-mode\/src\/ordering)\/(?:[\w-]+\/)?(?:admission|accusations|vote-pipeline|ban-court|byzantine-response|tally-view|receipt-book|receipt-budget|refusal|refusal-tally|token-bucket|trustee-node|node-dispatcher)|node\/src\/network\/(?:[\w-]+\/)?(?:router-guard|identity|envelope))\.[jt]s/;
 
 interface Script {
   /** By character: whether it was run. */

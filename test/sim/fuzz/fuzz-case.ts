@@ -1,5 +1,5 @@
 import { deserialize, serialize } from "node:v8";
-import type { RawProof } from "../lib/signed-bytes.ts";
+import type { RawProof } from "../../kit/signed-bytes.ts";
 import type { Who } from "./people.ts";
 
 /** One input, with all that it takes to run it alone. */

@@ -2,7 +2,7 @@ import { bytesToHex, hash, type PeerId } from "@quorate/core";
 import { overriding } from "@quorate/engine";
 import { prng, tamper } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { readFrame, readVote, writeFrame, writeVote } from "../lib/signed-bytes.ts";
+import { readFrame, readVote, writeFrame, writeVote } from "../../kit/signed-bytes.ts";
 import { fuzz, replay } from "./fuzz.ts";
 import { caseFromHex, caseToHex } from "./fuzz-case.ts";
 import { Oracle } from "./oracle.ts";

@@ -6,7 +6,7 @@ import {
   say,
   USAGE_ERROR,
   wholeNumberFrom,
-} from "../lib/command-line.ts";
+} from "../../kit/command-line.ts";
 import { type FuzzReport, fuzz, replay } from "./fuzz.ts";
 
 interface Options {

@@ -1,5 +1,5 @@
 import type { SeededRandom } from "@quorate/testkit";
-import { pick } from "../lib/pick.ts";
+import { pick } from "../../kit/pick.ts";
 
 const BYTES = [0, 1, 2, 8, 15, 16, 32, 64, 127, 128, 255];
 const LENGTHS = [0, 1, 7, 8, 9, 255, 256, 257, 512, 513, 65_535];

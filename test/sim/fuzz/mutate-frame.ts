@@ -1,12 +1,12 @@
 import type { SeededRandom } from "@quorate/testkit";
-import { pick } from "../lib/pick.ts";
+import { pick } from "../../kit/pick.ts";
 import {
   type RawFrame,
   type RawVote,
   readVote,
   writeFrame,
   writeVote,
-} from "../lib/signed-bytes.ts";
+} from "../../kit/signed-bytes.ts";
 import {
   charterOf,
   epochOf,

@@ -1,13 +1,13 @@
 import type { PeerId } from "@quorate/core";
-import type { BanEntry, Change, GossipMessage, GossipVerdict } from "@quorate/ports";
+import type { BanEntry, Change, GossipMessage, GossipVerdict } from "@quorate/core/ports";
 import {
   fromBase64,
   type RawProof,
   type RawVote,
   rawProofOf,
   readVote,
-} from "../lib/signed-bytes.ts";
-import { Verifier } from "../lib/verifier.ts";
+} from "../../kit/signed-bytes.ts";
+import { Verifier } from "../../kit/verifier.ts";
 import { charterOf, epochOf, honestValue, ownerOf, type Person, THRESHOLD } from "./people.ts";
 
 /** A law that does not hold; what is thrown, so that the input at hand is the one that is reported. */

@@ -16,10 +16,10 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import type { VoteSigner } from "@quorate/ports";
+import type { VoteSigner } from "@quorate/core/ports";
 import { nodeVoteSigner } from "@quorate/testkit";
-import { envelop } from "../lib/envelope.ts";
-import { messageOf, u64 } from "../lib/signed-bytes.ts";
+import { envelop } from "../../kit/envelope.ts";
+import { messageOf, u64 } from "../../kit/signed-bytes.ts";
 
 type Kind = "honest" | "byzantine" | "outsider";
 

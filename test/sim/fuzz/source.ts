@@ -1,8 +1,8 @@
 import { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { prng, type SeededRandom } from "@quorate/testkit";
-import { authorOf } from "../lib/envelope.ts";
-import { pick } from "../lib/pick.ts";
-import { pathOf, type RawFrame, readFrame, writeFrame, writeVote } from "../lib/signed-bytes.ts";
+import { authorOf } from "../../kit/envelope.ts";
+import { pick } from "../../kit/pick.ts";
+import { pathOf, type RawFrame, readFrame, writeFrame, writeVote } from "../../kit/signed-bytes.ts";
 import { type FuzzCase, writeProof } from "./fuzz-case.ts";
 import { mutateBytes } from "./mutate-bytes.ts";
 import { mutateFrame } from "./mutate-frame.ts";

@@ -3,12 +3,9 @@ import {
   orderSignatures,
   type PeerId,
   signingDigest,
-  verifyVote,
   type Verify,
+  verifyVote,
 } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
-import { offlineRouter } from "../../packages/network-libp2p/src/testing/offline-router.ts";
 import type {
   ChangeSet,
   CharterProposals,
@@ -19,7 +16,10 @@ import type {
   GossipVerdict,
   SignatureExchange,
   TallyStore,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { wireEtcd } from "@quorate/etcd-mode/ordering";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import {
   MemoryChain,
   MemoryTallyStore,
@@ -35,7 +35,8 @@ import {
   testCertifier,
   testRecover,
 } from "@quorate/testkit";
-import { heldProofOf, rawProofOf } from "../lib/signed-bytes.ts";
+import { offlineRouter } from "../../../packages/node/src/network/testing/offline-router.ts";
+import { heldProofOf, rawProofOf } from "../../kit/signed-bytes.ts";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
 import { Broken, must, Oracle } from "./oracle.ts";
 import {

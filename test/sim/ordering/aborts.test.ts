@@ -3,10 +3,10 @@ import { verdictOf } from "@quorate/api/internal";
 import { isoTime, renewCharter, unwrap } from "@quorate/core";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { feedEvents } from "../../packages/node/src/http/events.ts";
-import { problemsOf } from "../../packages/node/src/http/problems.ts";
-import { recentEvents } from "../../packages/node/src/http/recent-events.ts";
-import { statusJson } from "../../packages/node/src/http/views.ts";
+import { feedEvents } from "../../../packages/node/src/http/events.ts";
+import { problemsOf } from "../../../packages/node/src/http/problems.ts";
+import { recentEvents } from "../../../packages/node/src/http/recent-events.ts";
+import { statusJson } from "../../../packages/node/src/http/views.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 import { CLUSTER, etcdOrder, openWorld, trusteesOrder } from "./world.ts";
 

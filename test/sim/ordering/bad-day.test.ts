@@ -1,11 +1,11 @@
+import { planRestart, writeHalt } from "@quorate/bft-mode/ordering";
 import { LIMITS, makeEvidenceFile, restartLog, unwrap, utf8 } from "@quorate/core";
-import { planRestart, writeHalt } from "@quorate/ordering";
 import { txIdOf } from "@quorate/testkit";
 import { memoryStorage } from "@quorate/testkit/log";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { overriding } from "../../packages/engine/src/shared/util/port-overrides.ts";
-import { encodeRow } from "../../packages/ordering/src/replicated/state-codec.ts";
-import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
+import { encodeRow } from "../../../packages/bft-mode/src/ordering/replicated/state-codec.ts";
+import { SNAPSHOT_LIMITS } from "../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
+import { overriding } from "../../../packages/engine/src/shared/util/port-overrides.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 
 // No trustee lies here. Outages, backlogs and the operator's own steps are enough.

@@ -1,7 +1,7 @@
 import { makeCharter, renewCharter, unwrap } from "@quorate/core";
 import { signedCharter, simVerify, simVoteSigner, testCluster } from "@quorate/testkit";
 import { expect } from "vitest";
-import { readSurvey } from "../../packages/ordering/src/handover/survey.ts";
+import { readSurvey } from "../../../packages/bft-mode/src/ordering/handover/survey.ts";
 import { openWorld, trusteesOrder } from "./world.ts";
 
 export const TERMS = { validUntilSeconds: 2_000_000_000 };

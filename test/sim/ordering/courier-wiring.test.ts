@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Confirmations } from "../../packages/engine/src/trustee/outcomes/confirmations.ts";
+import { Confirmations } from "../../../packages/engine/src/trustee/outcomes/confirmations.ts";
 import { openWorld, RULES, trusteesOrder } from "./world.ts";
 
 const CHECK = { name: "delivery", ok: false, detail: "no money", advisory: true };

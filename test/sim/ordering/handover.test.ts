@@ -1,7 +1,7 @@
 import { LIMITS } from "@quorate/core";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { overriding } from "../../packages/engine/src/shared/util/port-overrides.ts";
+import { overriding } from "../../../packages/engine/src/shared/util/port-overrides.ts";
 import { openCharterWorld } from "./charter-world.ts";
 
 const A = txIdOf("a");

@@ -1,8 +1,8 @@
-import { emptyJournal } from "@quorate/consensus";
+import { emptyJournal } from "@quorate/bft-mode/consensus";
 import { realClock, scratchFile, txIdOf, valueOf } from "@quorate/testkit";
 import { MemoryBlockLog, memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, test } from "vitest";
-import { BlockStore } from "../../packages/ordering/src/storage/block-store.ts";
+import { BlockStore } from "../../../packages/bft-mode/src/ordering/storage/block-store.ts";
 import { CLUSTER, openWorld, trusteesOrder } from "./world.ts";
 
 test("no statement is sent before the journal that holds it is durable", async () => {

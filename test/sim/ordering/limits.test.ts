@@ -1,7 +1,7 @@
 import { LIMITS, statusWrites } from "@quorate/core";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { inWorld } from "../log-simulation/lib/world.ts";
+import { inWorld } from "../bft-mode/lib/world.ts";
 import { etcdOrder, openWorld } from "./world.ts";
 
 // Each limit is shrunk to half of the load or less. docs/reference/limits.md has those that users notice.

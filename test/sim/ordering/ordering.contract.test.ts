@@ -1,7 +1,7 @@
 import { renewCharter, unwrap } from "@quorate/core";
 import { signedCharter, txIdOf, vote } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { doubleOffence } from "../../packages/engine/src/testing/fixtures.ts";
+import { doubleOffence } from "../../../packages/engine/src/testing/fixtures.ts";
 import { CLUSTER, etcdOrder, openWorld, RULES, trusteesOrder } from "./world.ts";
 
 const HONEST = [0, 1, 2];

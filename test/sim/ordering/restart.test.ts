@@ -1,9 +1,9 @@
+import { planRestart, writeHalt } from "@quorate/bft-mode/ordering";
 import { restartLog, unwrap } from "@quorate/core";
 import { audit } from "@quorate/ledger";
-import { planRestart, writeHalt } from "@quorate/ordering";
 import { memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, test } from "vitest";
-import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
+import { SNAPSHOT_LIMITS } from "../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 
 const ALL = [0, 1, 2, 3, 4];

@@ -1,7 +1,7 @@
 import { renewCharter, unwrap, utf8 } from "@quorate/core";
 import { simVerify, simVoteSigner, testCluster, txIdOf, valueOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { readSurvey } from "../../packages/ordering/src/handover/survey.ts";
+import { readSurvey } from "../../../packages/bft-mode/src/ordering/handover/survey.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 import { openWorld, trusteesOrder } from "./world.ts";
 

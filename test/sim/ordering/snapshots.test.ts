@@ -1,12 +1,15 @@
-import { emptyJournal } from "@quorate/consensus";
+import { emptyJournal } from "@quorate/bft-mode/consensus";
+import { planRestart, StateStore, writeHalt } from "@quorate/bft-mode/ordering";
 import { changeRules, LIMITS, restartLog, unwrap, utf8 } from "@quorate/core";
 import { audit } from "@quorate/ledger";
-import { planRestart, StateStore, writeHalt } from "@quorate/ordering";
 import { scratchFile, txIdOf } from "@quorate/testkit";
 import { crashStorage, memoryStorage } from "@quorate/testkit/log";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { createFeedFile } from "../../packages/files/src/journals/feed-file.ts";
-import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
+import {
+  compress,
+  SNAPSHOT_LIMITS,
+} from "../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
+import { createFeedFile } from "../../../packages/platform/src/journals/feed-file.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 
 beforeEach(() => {

@@ -1,9 +1,9 @@
 import { LIMITS } from "@quorate/core";
 import { SimClock, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { AHEAD_MAX, DueResults, SHARE } from "../../packages/engine/src/delivery/due-results.ts";
-import { Deliverer } from "../../packages/ordering/src/delivery/deliverer.ts";
-import { Turns } from "../../packages/ordering/src/delivery/turns.ts";
+import { AHEAD_MAX, DueResults, SHARE } from "../../../packages/engine/src/delivery/due-results.ts";
+import { Deliverer } from "../../../packages/bft-mode/src/ordering/delivery/deliverer.ts";
+import { Turns } from "../../../packages/bft-mode/src/ordering/delivery/turns.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
 const TURN_MS = 30_000;

@@ -1,5 +1,6 @@
-import { NodeCourier, TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
-import { LogOrdering } from "@quorate/ordering/internal";
+import { LogOrdering } from "@quorate/bft-mode/ordering";
+import { NodeCourier, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import {
   MemoryChain,
   MemoryGossip,
@@ -24,9 +25,9 @@ import {
 } from "@quorate/testkit";
 import { memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, vi } from "vitest";
-import { EtcdOrdering } from "../../packages/engine/src/etcd/etcd-ordering.ts";
-import { FINALIZED } from "../../packages/engine/src/testing/fixtures.ts";
-import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
+import { openSenderStore } from "../../../packages/bft-mode/src/sender-store/sqlite-sender-store.ts";
+import { FINALIZED } from "../../../packages/engine/src/testing/fixtures.ts";
+import { EtcdOrdering } from "../../../packages/etcd-mode/src/ordering/etcd-ordering.ts";
 
 export const RULES = { settleMs: 3_000, deadlineMs: 6_000 };
 export const CLUSTER = {

@@ -1,4 +1,4 @@
-import { emptyJournal } from "@quorate/consensus";
+import { emptyJournal } from "@quorate/bft-mode/consensus";
 import { memoryStorage } from "@quorate/testkit/log";
 import { expect, test } from "vitest";
 import { openCharterWorld } from "./charter-world.ts";

@@ -1,4 +1,3 @@
-import { recorderAbi as abi } from "@quorate/chain-evm";
 import {
   assert,
   type EvmAddress,
@@ -9,7 +8,8 @@ import {
   type TxId,
   unwrap,
 } from "@quorate/core";
-import type { ChainReceipt, Clock, Delivery, Hex } from "@quorate/ports";
+import type { ChainReceipt, Clock, Delivery, Hex } from "@quorate/core/ports";
+import { recorderAbi as abi } from "@quorate/evm";
 import { MemoryChain, type MemoryTransaction, type TestCluster, valueOf } from "@quorate/testkit";
 import {
   bytesToHex,

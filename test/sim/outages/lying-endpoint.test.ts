@@ -1,4 +1,4 @@
-import { recorderAbi } from "@quorate/chain-evm";
+import { recorderAbi } from "@quorate/evm";
 import {
   decodeFunctionData,
   encodeFunctionResult,

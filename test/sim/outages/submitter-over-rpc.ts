@@ -1,7 +1,7 @@
-import { createEvmChain, createLocalSigner } from "@quorate/chain-evm";
+import { createEvmChain, createLocalSigner } from "@quorate/evm";
 import { memoryLogger, SimClock, testCluster, txIdOf } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
-import { MemorySubmitter } from "../lib/memory-submitter.ts";
+import { MemorySubmitter } from "../../kit/memory-submitter.ts";
 import { jsonRpcFace } from "./json-rpc-face.ts";
 
 export const SECOND = 1_000;

@@ -1,16 +1,16 @@
 import { encodeFrame, type PeerId, verifyEvidence } from "@quorate/core";
+import type { Change, GossipMessage } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import type { Change, GossipMessage } from "@quorate/ports";
-import { onlySet, nodeAt, signedFrame, simVerify, tamper, txIdOf } from "@quorate/testkit";
+import { nodeAt, onlySet, signedFrame, simVerify, tamper, txIdOf } from "@quorate/testkit";
 import fc from "fast-check";
 import { expect } from "vitest";
-import { FaultLoss } from "../hooks/faults/fault-point.ts";
-import { withFaultPoints } from "../hooks/faults/faulty-ports.ts";
-import { faultOf } from "../simulation/lib/faults/faults.ts";
-import type { Mutant } from "../simulation/lib/mutants.ts";
-import { calmPlan, type Plan } from "../simulation/lib/plan.ts";
-import { inWorld, stormAndCalm } from "../simulation/lib/run-seed.ts";
-import type { World } from "../simulation/lib/world.ts";
+import { FaultLoss } from "../../kit/hooks/faults/fault-point.ts";
+import { withFaultPoints } from "../../kit/hooks/faults/faulty-ports.ts";
+import { faultOf } from "../etcd-mode/lib/faults/faults.ts";
+import type { Mutant } from "../etcd-mode/lib/mutants.ts";
+import { calmPlan, type Plan } from "../etcd-mode/lib/plan.ts";
+import { inWorld, stormAndCalm } from "../etcd-mode/lib/run-seed.ts";
+import type { World } from "../etcd-mode/lib/world.ts";
 import { slowLaw } from "./budget.ts";
 import { POLICIES } from "./scenario.ts";
 

@@ -1,8 +1,8 @@
 import { hash, keccak256, LIMITS } from "@quorate/core";
 import { nodeVerify } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { sealedBytes } from "../lib/envelope.ts";
-import * as raw from "../lib/signed-bytes.ts";
+import { sealedBytes } from "../../kit/envelope.ts";
+import * as raw from "../../kit/signed-bytes.ts";
 import { INPUTS, set, TYPES, textOf } from "./evidence-cases.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { unwrap } from "@quorate/core";
-import { loadEvidence } from "@quorate/files";
+import { loadEvidence } from "@quorate/platform/files";
 import { JSON_SAVINGS, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { INPUTS, placesIn, refused, TYPES, textOf } from "./evidence-cases.ts";

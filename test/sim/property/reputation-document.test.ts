@@ -30,7 +30,7 @@ const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[
 };
 
 test("the worked example in docs/reference/rules.md has the figures that the code computes", () => {
-  const text = readFileSync(new URL("../../docs/reference/rules.md", import.meta.url), "utf8");
+  const text = readFileSync(new URL("../../../docs/reference/rules.md", import.meta.url), "utf8");
   const rows = [
     ...text.matchAll(/^\| *(\d+) *\| *([^|]+?) *\| *(\d\.\d{3}) *\| *(\d\.\d{3}) *\|$/gm),
   ];

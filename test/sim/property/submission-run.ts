@@ -1,5 +1,10 @@
 import { type Bytes32, isLiveSlot } from "@quorate/core";
-import { type Slot, StoreError, type SubmissionDetail, type SubmissionStore } from "@quorate/ports";
+import {
+  type Slot,
+  StoreError,
+  type SubmissionDetail,
+  type SubmissionStore,
+} from "@quorate/core/ports";
 import {
   createMemorySubmissionStore,
   slotMayMove,

@@ -4,7 +4,7 @@ import {
   emptyTables,
   startTestServer,
   submissionDatabase,
-} from "../../packages/store-postgres/src/testing/database.ts";
+} from "../../../packages/etcd-mode/src/postgres-store/testing/database.ts";
 import { budget, patience, sizesOf } from "./budget.ts";
 import { submissionCommands } from "./submission-commands.ts";
 import { runSubmissions } from "./submission-run.ts";

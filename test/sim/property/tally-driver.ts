@@ -1,5 +1,5 @@
 import { assert, type BanReason, type EvidenceGrade } from "@quorate/core";
-import { StoreError, type TxCommit, type VersionedSnapshot } from "@quorate/ports";
+import { StoreError, type TxCommit, type VersionedSnapshot } from "@quorate/core/ports";
 import { allStored, type TallyClient, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
 import { expect } from "vitest";
 import { unordered } from "./canonical.ts";

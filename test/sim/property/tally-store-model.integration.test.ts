@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type EtcdCluster, startEtcd } from "@quorate/devkit";
-import type { ChangeSet } from "@quorate/ports";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
+import type { ChangeSet } from "@quorate/core/ports";
+import { type EtcdCluster, startEtcd } from "@quorate/dev/servers";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
 import * as kit from "@quorate/testkit";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";

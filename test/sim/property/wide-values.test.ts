@@ -33,7 +33,7 @@ import {
 } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
-import { writeVote } from "../lib/signed-bytes.ts";
+import { writeVote } from "../../kit/signed-bytes.ts";
 
 const narrow = testCluster({ trustees: 4, threshold: 3 });
 const wide = testCluster({ trustees: 4, threshold: 3, valueBits: 256 });

@@ -1,6 +1,6 @@
 // The two chains as they truly are.
 
-import { numberLogs } from "@quorate/chain-evm";
+import { numberLogs } from "@quorate/bridge/chain";
 import type { SeededRandom, SimClock } from "@quorate/testkit";
 import {
   drawLogs,
@@ -8,12 +8,12 @@ import {
   rawLog,
   type ScriptedChain,
   word,
-} from "../../packages/deposits/src/testing/entry.ts";
+} from "../../../packages/bridge/src/deposits/testing/entry.ts";
 import {
   type GuardAction,
   ScriptedGuard,
-} from "../../packages/observer/src/testing/scripted-guard.ts";
-import { claimOn } from "../../packages/observer/src/testing/watch-stage.ts";
+} from "../../../packages/bridge/src/observer/testing/scripted-guard.ts";
+import { claimOn } from "../../../packages/bridge/src/observer/testing/watch-stage.ts";
 import type { Plan } from "./plan.ts";
 import { Pool } from "./pool.ts";
 

@@ -6,9 +6,9 @@ import {
   Provider,
   type RawLog,
   word,
-} from "../../packages/deposits/src/testing/entry.ts";
-import { ROUTE } from "../../packages/observer/src/testing/stage.ts";
-import { claimOn } from "../../packages/observer/src/testing/watch-stage.ts";
+} from "../../../packages/bridge/src/deposits/testing/entry.ts";
+import { ROUTE } from "../../../packages/bridge/src/observer/testing/stage.ts";
+import { claimOn } from "../../../packages/bridge/src/observer/testing/watch-stage.ts";
 import { type Chains, INVENTED, UNPAID } from "./chains.ts";
 import { falsify } from "./falsify.ts";
 import {

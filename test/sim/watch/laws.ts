@@ -1,6 +1,6 @@
 // What a watch says, held against what the simulator knows to be true. The figures are the manual's.
 
-import type { WatchState } from "../../packages/observer/src/watch/watch-state.ts";
+import type { WatchState } from "../../../packages/bridge/src/observer/watch/watch-state.ts";
 import { GAP_MS } from "./chains.ts";
 import type { ChainName, Plan, WatchPlan } from "./plan.ts";
 import { POLL_MS, type Trustee } from "./trustee.ts";

@@ -3,7 +3,7 @@
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { callHashOf, guardCalls } from "@quorate/chain-evm/internal/bridge";
+import { callHashOf, guardCalls } from "@quorate/bridge/chain";
 import { prng, SimClock } from "@quorate/testkit";
 import { Chains, forge } from "./chains.ts";
 import { BrokenLaw, Referee, TICK_MS } from "./laws.ts";

@@ -1,9 +1,9 @@
 // The guardians' transactions: the pool of the guard's chain, and the laws on what may be signed.
 
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+import { guardCalls } from "@quorate/bridge/chain";
 import type { SimClock } from "@quorate/testkit";
 import { type Hex, keccak256, parseTransaction } from "viem";
-import type { ScriptedGuard } from "../../packages/observer/src/testing/scripted-guard.ts";
+import type { ScriptedGuard } from "../../../packages/bridge/src/observer/testing/scripted-guard.ts";
 
 export const GWEI = 10n ** 9n;
 /** The base fee, and the tip that the fee history shows. */

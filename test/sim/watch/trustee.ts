@@ -2,15 +2,14 @@
 
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { observerSchema } from "@quorate/settings";
-import { IDLE_POLL_MS } from "@quorate/settings/internal";
+import { IDLE_POLL_MS, observerSchema } from "@quorate/platform/settings";
 import { quietMetrics } from "@quorate/testkit";
 import { privateKeyToAddress } from "viem/accounts";
-import { EVENT, VAULT, word } from "../../packages/deposits/src/testing/entry.ts";
-import { ROUTE } from "../../packages/observer/src/testing/stage.ts";
-import { watchFileOf } from "../../packages/observer/src/watch/watch-file.ts";
-import { WatchRunner } from "../../packages/observer/src/watch/watch-runner.ts";
-import type { WatchState } from "../../packages/observer/src/watch/watch-state.ts";
+import { EVENT, VAULT, word } from "../../../packages/bridge/src/deposits/testing/entry.ts";
+import { ROUTE } from "../../../packages/bridge/src/observer/testing/stage.ts";
+import { watchFileOf } from "../../../packages/bridge/src/observer/watch/watch-file.ts";
+import { WatchRunner } from "../../../packages/bridge/src/observer/watch/watch-runner.ts";
+import type { WatchState } from "../../../packages/bridge/src/observer/watch/watch-state.ts";
 import { Endpoints, type Setting } from "./endpoints.ts";
 import { isWithin, type Restart, type WatchPlan } from "./plan.ts";
 import { GWEI } from "./pool.ts";

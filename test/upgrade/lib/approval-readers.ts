@@ -10,7 +10,7 @@ export const APPROVALS_REQUIRED = 2;
 
 export const APPROVAL_READERS: Readonly<Record<string, Reader>> = {
   "a watch's hold that lacks approvals": async (release, path) => {
-    const { HoldBook } = await release.load("observer/src/watch/approvals/hold-book.ts");
+    const { HoldBook } = await release.load("bridge/src/observer/watch/approvals/hold-book.ts");
     const file = path("approvals/observer-vault.watch-guard.db");
     const rows = rowsOf(file);
     using database = await openStoredWatchFile(release, file);

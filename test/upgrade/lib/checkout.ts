@@ -4,8 +4,8 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-export const LIST = "test/release/releases.json";
-export const FIXTURES = "test/release/fixtures";
+export const LIST = "test/upgrade/releases.json";
+export const FIXTURES = "test/upgrade/fixtures";
 export const CHANGELOG = "CHANGELOG.md";
 /** The first paragraph of a changelog section, while the version ends in `-dev`. */
 export const UNRELEASED = "Not released yet.";

@@ -5,8 +5,8 @@ import { jsonOf, NODE, textOf } from "./file-readers.ts";
 import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
-const MODULE = "files/src/cluster-file.ts";
-const MARKER = "files/src/journals/unused-marker.ts";
+const MODULE = "platform/src/files/cluster-file.ts";
+const MARKER = "platform/src/journals/unused-marker.ts";
 const BOX = "cli/src/cluster/join/box.ts";
 
 const seedIn = (root: string): Uint8Array =>
@@ -15,7 +15,7 @@ const seedIn = (root: string): Uint8Array =>
 export async function writeClusterFile({ load }: Release, file: string): Promise<void> {
   const { formatClusterFile } = await load(MODULE);
   const { sealCredentials } = await load(BOX);
-  const { loadCharter } = await load("files/src/index.ts");
+  const { loadCharter } = await load("platform/src/files/index.ts");
   const root = dirname(dirname(file));
   const { charter } = unwrap<{ readonly charter: Charter }, string>(
     loadCharter(join(root, "etcd/charter.json")),

@@ -5,6 +5,7 @@ import { globSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { textOf } from "./checkout.ts";
+import { findModule } from "./releases.ts";
 import { abiOf, digestOf } from "./shipped-files.ts";
 
 /**
@@ -13,7 +14,7 @@ import { abiOf, digestOf } from "./shipped-files.ts";
  * @param edit changes each source before it is compiled
  */
 export function* contractsOf(root: string, edit = (text: string) => text): Iterable<string> {
-  const solc = createRequire(join(root, "packages/chain-evm/package.json"))("solc");
+  const solc = createRequire(findModule(root, "evm/src/index.ts"))("solc");
   const files = globSync("contracts/**/*.sol", { cwd: root });
   const input = {
     language: "Solidity",

@@ -1,7 +1,7 @@
 import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
-const MODULE = "observer/src/tracker/deposit-book.ts";
+const MODULE = "bridge/src/observer/tracker/deposit-book.ts";
 const ROUTE = "a route";
 const hash = (digit: string): string => `0x${digit.repeat(64)}`;
 const address = (digit: string): string => `0x${digit.repeat(40)}`;

@@ -11,7 +11,7 @@ const NAMING_FUNCTION =
 const SOURCES = [
   "packages/cli/src/doctor/**/*.ts",
   "packages/cli/src/bridge/doctor/**/*.ts",
-  "packages/chain-evm/src/**/adapters/installation/*.ts",
+  "packages/*/src/**/adapters/installation/*.ts",
 ];
 
 /** One line for each name that `doctor` gives a check. A variable part, such as a host, is `*`. */

@@ -22,7 +22,7 @@ export const ENDED_ROUTE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "an observer's passed end and filter": async (release, path) => {
-    const { ObserverState } = await release.load("observer/src/state.ts");
+    const { ObserverState } = await release.load("bridge/src/observer/state.ts");
     const state = new ObserverState(path("ended/observer-vault.db"), 0);
     const scope = await restartWithoutEnd(release, state.scope, path("ended/observer.json"));
     const events = state.openEvents();
@@ -31,7 +31,7 @@ export const ENDED_ROUTE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "a watch's open announcement": async (release, path) => {
-    const { NoticeBook } = await release.load("observer/src/watch/notice-book.ts");
+    const { NoticeBook } = await release.load("bridge/src/observer/watch/notice-book.ts");
     const file = path("ended/observer-vault.watch-guard.db");
     const clock = new SimClock({ startMs: rowsOf(file).get("announcement")[0].read_ms });
     using database = await openStoredWatchFile(release, file);
@@ -41,7 +41,7 @@ export const ENDED_ROUTE_READERS: Readonly<Record<string, Reader>> = {
 
 /** The stored end must outlast its setting, or a route and its successor would pay the same deposits. */
 async function restartWithoutEnd({ load }: Release, scope, configFile: string) {
-  const { filterOf, nameOfRoute, routeOf } = await load("deposits/src/internal.ts");
+  const { filterOf, nameOfRoute, routeOf } = await load("bridge/src/deposits/index.ts");
   const config = JSON.parse(readFileSync(configFile, "utf8"));
   const settings = config.routes?.[0] ?? config;
   const route = nameOfRoute(routeOf(settings), toEventSelector(settings.source.event));

@@ -1,7 +1,7 @@
 import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
-const MODULE = "settings/src/charter/etcd-size.ts";
+const MODULE = "platform/src/settings/charter/etcd-size.ts";
 
 export async function writeEtcdSize({ load }: Release, file: string): Promise<void> {
   const { keepingEtcdSize } = await load(MODULE);

@@ -1,19 +1,20 @@
 // The API snapshot of the two libraries that users import.
 
 import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { parseAst } from "rolldown/parseAst";
+import { findModule } from "./releases.ts";
 
 /** The source of each entry of the installed package. */
 export const ENTRIES = {
   "quorate/client": "packages/api/src/index.ts",
-  "quorate/consumer": "packages/chain-evm/src/consumer/kit.ts",
+  "quorate/consumer": "packages/bridge/src/consumer/kit.ts",
 };
 
 /** Each exported value and type, with its arguments or members. */
 export function* exportsOf(root: string): Iterable<string> {
   for (const [entry, file] of Object.entries(ENTRIES))
-    for (const [name, declaration] of declarationsIn(join(root, file)))
+    for (const [name, declaration] of declarationsIn(findModule(root, relative("packages", file))))
       yield* describe(`export ${entry} ${name}`, declaration);
 }
 

@@ -1,7 +1,7 @@
 import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
-const MODULE = "files/src/journals/feed-file.ts";
+const MODULE = "platform/src/journals/feed-file.ts";
 const hash = (digit: number): string => `0x${String(digit).repeat(64)}`;
 const OWNER = { cluster: hash(9) };
 const RECORD = { value: 2n ** 255n, block: 7n, txHash: hash(8), singleEndpoint: false };

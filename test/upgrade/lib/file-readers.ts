@@ -16,15 +16,15 @@ export const jsonOf = (file: string) => JSON.parse(textOf(file));
 export const ownerOf = (path) => ({ cluster: jsonOf(path(`${NODE}/node.json`)).charter });
 
 export async function cryptoOf({ load }: Release) {
-  const { verifyEd25519, createVoteSigner } = await load("crypto-sodium/src/index.ts");
-  const { recoverSigner } = await load("chain-evm/src/index.ts");
+  const { verifyEd25519, createVoteSigner } = await load("platform/src/crypto/index.ts");
+  const { recoverSigner } = await load("evm/src/index.ts");
   return { verify: verifyEd25519, recover: recoverSigner, signerOf: createVoteSigner };
 }
 
 /** The class that reads a node's blocks and state. Releases up to 0.6.0 export it as `LogReader`. */
 async function logFilesOf(load: Release["load"]) {
-  const { LogReader } = await load("ordering/src/index.ts");
-  return LogReader ?? (await load("ordering/src/log-files.ts")).LogFiles;
+  const { LogReader } = await load("bft-mode/src/ordering/index.ts");
+  return LogReader ?? (await load("bft-mode/src/ordering/log-files.ts")).LogFiles;
 }
 
 /** The oldest 100 ids, as the releases' readings have them. Release 0.1.0 has only `listTransactions`. */
@@ -57,7 +57,9 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
     ),
 
   "node.json and submitter.json": async ({ load }, path) => {
-    const { loadSettings, nodeSchema, submitterSchema } = await load("settings/src/index.ts");
+    const { loadSettings, nodeSchema, submitterSchema } = await load(
+      "platform/src/settings/index.ts",
+    );
     const read = (schema, name: string) =>
       unwrap(loadSettings({ schema, file: path(name), env: {} }));
     return [
@@ -68,9 +70,9 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "keys and tokens": async ({ load }, path) => {
-    const { readSeed, readSecret } = await load("settings/src/index.ts");
-    const { loadKeyFile } = await load("chain-evm/src/index.ts");
-    const { readTokensFile, holderOf } = await load("http/src/api-tokens.ts");
+    const { readSeed, readSecret } = await load("platform/src/settings/index.ts");
+    const { loadKeyFile } = await load("evm/src/index.ts");
+    const { readTokensFile, holderOf } = await load("platform/src/http/api-tokens.ts");
     const tokens = readTokensFile(path(`${NODE}/tokens.json`));
     return {
       seed: readSeed(path(`${NODE}/node.key`)),
@@ -81,13 +83,13 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "charters.json": async ({ load }, path) => {
-    const { createCharterFile } = await load("settings/src/index.ts");
+    const { createCharterFile } = await load("platform/src/settings/index.ts");
     return await createCharterFile(path(`${NODE}/charters.json`)).load();
   },
 
   "votes.journal": async ({ load }, path) => {
     const { createVoteJournal } = await load(
-      "files/src/journals/vote-journal.ts",
+      "platform/src/journals/vote-journal.ts",
       "node/src/journals/vote-journal.ts",
     );
     const journal = createVoteJournal(path(`${NODE}/votes.journal`), ownerOf(path));
@@ -121,7 +123,7 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
 
   "a node's ledger": async (release, path) => {
     const { LedgerCopy } = await release.load("ledger/src/index.ts");
-    const { createLedgerDirectory } = await release.load("ledger-io/src/index.ts");
+    const { createLedgerDirectory } = await release.load("ledger/src/io/index.ts");
     const files = createLedgerDirectory(path(`${NODE}/ledger`));
     const { head, fold } = await LedgerCopy.load(files, await cryptoOf(release));
     return { head, shard: fold.state.shard, charters: fold.state.charters };
@@ -138,7 +140,7 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "a backup's manifest": async ({ load }, path) => {
-    const { goodBackup } = await load("backup/src/index.ts");
+    const { goodBackup } = await load("etcd-mode/src/backup/index.ts");
     return await goodBackup(path("etcd/backup"), {});
   },
 
@@ -149,7 +151,7 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
 
   "log.db and state.db": async ({ load }, path) => {
     const LogFiles = await logFilesOf(load);
-    const { readPacket } = await load("consensus/src/index.ts");
+    const { readPacket } = await load("bft-mode/src/consensus/index.ts");
     const log = new LogFiles(path(`${LOG_NODE}/blocks`), true);
     const finals = log.blocks.from(1).map((json: string) => JSON.parse(json));
     const reading = {
@@ -193,9 +195,9 @@ export const FIRST_READERS: Readonly<Record<string, Reader>> = {
 export async function openReplay(release: Release, node: string, into: string) {
   const { parseCharterFile } = await release.load("core/src/index.ts");
   const LogFiles = await logFilesOf(release.load);
-  const { StateStore } = await release.load("ordering/src/storage/state-store.ts");
-  const { ReplicatedTally } = await release.load("ordering/src/replicated/tally.ts");
-  const { LogLedger } = await release.load("ordering/src/reports/log-ledger.ts");
+  const { StateStore } = await release.load("bft-mode/src/ordering/storage/state-store.ts");
+  const { ReplicatedTally } = await release.load("bft-mode/src/ordering/replicated/tally.ts");
+  const { LogLedger } = await release.load("bft-mode/src/ordering/reports/log-ledger.ts");
   const { charter } = unwrap(parseCharterFile(textOf(`${node}/charter.json`), "charter"));
   const { chainId, contractAddress } = jsonOf(`${node}/node.json`).chain;
   const dependencies = {

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { say } from "../../lib/command-line.ts";
+import { say } from "../../kit/command-line.ts";
 import { runScenarios } from "../../scenarios/lib/run-scenarios.ts";
 import { storedBy } from "../formats.ts";
 import { fixturesOf, readFixture, writeGzipped } from "./fixtures.ts";

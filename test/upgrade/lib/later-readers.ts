@@ -43,7 +43,7 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "sender.db": async ({ load }, path) => {
-    const { openSenderStore } = await load("node/src/sender-store/sqlite-sender-store.ts");
+    const { openSenderStore } = await load("bft-mode/src/sender-store/sqlite-sender-store.ts");
     const file = path(`${LOG_NODE}/blocks/sender.db`);
     const [account] = columnOf(file, "SELECT id FROM account");
     const store = openSenderStore(file, realClock);
@@ -57,7 +57,7 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "an audit's index": async ({ load }, path) => {
-    const { openAuditIndex } = await load("ledger-io/src/index.ts");
+    const { openAuditIndex } = await load("ledger/src/io/index.ts");
     const file = path("etcd/ledger-copy/audit.sqlite");
     const txIds = columnOf(file, "SELECT key FROM outcomes UNION SELECT key FROM undecided");
     using index = openAuditIndex(file);
@@ -67,7 +67,9 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "signed files, as commands load them": async (release, path) => {
-    const { loadCard, loadCertificate, loadCharter } = await release.load("files/src/index.ts");
+    const { loadCard, loadCertificate, loadCharter } = await release.load(
+      "platform/src/files/index.ts",
+    );
     return [
       unwrap(loadCard(path(`${NODE}/card.json`), await cryptoOf(release))),
       unwrap(loadCharter(path("etcd/charter.json"))),
@@ -78,18 +80,18 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
 
   "a ledger's manifest": async ({ load }, path) => {
     const { readManifest } = await load("ledger/src/index.ts");
-    const { createLedgerDirectory } = await load("ledger-io/src/index.ts");
+    const { createLedgerDirectory } = await load("ledger/src/io/index.ts");
     return [await readManifest(createLedgerDirectory(path(`${NODE}/ledger`)))];
   },
 
   "a node's pledge": async ({ load }, path) => {
-    const { parsePledgedHead } = await load("ledger-io/src/state-files.ts");
+    const { parsePledgedHead } = await load("ledger/src/io/state-files.ts");
     const file = path(`${NODE}/ledger/pledge.json`);
     return parsePledgedHead(readFileSync(file), file);
   },
 
   "observer.db": async ({ load }, path) => {
-    const { ObserverState } = await load("observer/src/state.ts");
+    const { ObserverState } = await load("bridge/src/observer/state.ts");
     const file = path(`${NODE}/observer.db`);
     const keys = columnOf(file, "SELECT key FROM event ORDER BY key");
     const transactions = columnOf(file, "SELECT DISTINCT transaction_hash FROM event");
@@ -109,12 +111,12 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "observer.json": async ({ load }, path) => {
-    const { loadSettings, observerSchema: schema } = await load("settings/src/index.ts");
+    const { loadSettings, observerSchema: schema } = await load("platform/src/settings/index.ts");
     return unwrap(loadSettings({ schema, file: path(`${NODE}/observer.json`), env: {} }));
   },
 
   "old-ids.txt": async ({ load }, path) => {
-    const { OldIdList } = await load("precharter/src/old-ids.ts");
+    const { OldIdList } = await load("legacy/src/old-ids.ts");
     const file = path("made/old-ids.txt");
     const list = await OldIdList.open(file, `0x${hash("sha256", readFileSync(file))}`);
     const found = await Promise.all([...OLD_IDS, "unused"].map((txId) => list.find(txId)));
@@ -123,7 +125,7 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "old-history.db": async ({ load }, path) => {
-    const { History } = await load("precharter/src/source/history.ts");
+    const { History } = await load("legacy/src/source/history.ts");
     using history = History.open(path("made/old-history.db"));
     const counts = new Map(history.tables().map((table) => [table, history.count(table)]));
     return { counts, status: history.etcdValue(`transaction_status/${OLD_IDS[0]}`) };
@@ -136,8 +138,8 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "the stored snapshots, with their signatures and chunks": async (release, path) => {
-    const { StateStore } = await release.load("ordering/src/storage/state-store.ts");
-    const { withSignatures } = await release.load("ordering/src/snapshots/signatures.ts");
+    const { StateStore } = await release.load("bft-mode/src/ordering/storage/state-store.ts");
+    const { withSignatures } = await release.load("bft-mode/src/ordering/snapshots/signatures.ts");
     const state = new StateStore(path(`${LOG_NODE}/blocks`));
     const { charters } = state.head();
     const { verify } = await cryptoOf(release);
@@ -153,8 +155,10 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
 
   // Each block states the hash of the state before it, so one that differs ends the replay.
   "the log's blocks, replayed into the same state hashes and snapshots": async (release, path) => {
-    const { applyBlock } = await release.load("ordering/src/replicated/apply-block.ts");
-    const { isSnapshotDue, takeSnapshot } = await release.load("ordering/src/snapshots/take.ts");
+    const { applyBlock } = await release.load("bft-mode/src/ordering/replicated/apply-block.ts");
+    const { isSnapshotDue, takeSnapshot } = await release.load(
+      "bft-mode/src/ordering/snapshots/take.ts",
+    );
     const { blocks, ...machine } = await openReplay(release, path(LOG_NODE), path("replayed"));
     const snapshots = [];
     for (const block of blocks) {
@@ -174,7 +178,7 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "the consumer kit's encodings": async ({ load }) => {
-    const kit = await load("chain-evm/src/consumer/kit.ts");
+    const kit = await load("bridge/src/consumer/kit.ts");
     const hex = (byte: string, count: number) => `0x${byte.repeat(count)}`;
     const [source, consumer] = [hex("a1", 20), hex("b2", 20)];
     const route = { sourceChainId: 1, source, destinationChainId: 8_453, consumer };

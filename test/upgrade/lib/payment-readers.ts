@@ -10,14 +10,14 @@ const ALWAYS = Number.MAX_SAFE_INTEGER;
 
 /** Opens a watch's file for the subject that it was made for. */
 export async function openStoredWatchFile({ load }: Release, file: string) {
-  const { openWatchFile } = await load("observer/src/watch/watch-file.ts");
+  const { openWatchFile } = await load("bridge/src/observer/watch/watch-file.ts");
   const subject = rowsOf(file).get("subject")?.[0].description ?? "{}";
   return openWatchFile(file, JSON.parse(subject));
 }
 
 /** Opens a relay's file for the subject that it was made for. */
 export async function openRelayState({ load }: Release, file: string) {
-  const { RelayState } = await load("relay/src/state.ts");
+  const { RelayState } = await load("bridge/src/relay/state.ts");
   // The binding ends with the start block.
   const subject = rowsOf(file).get("binding")?.[0].subject.replace(/ 0$/, "") ?? "";
   return new RelayState(file, 0, subject);
@@ -27,9 +27,9 @@ const watchFile =
   (chain: "source" | "guard"): Reader =>
   async (release, path) => {
     const { load } = release;
-    const { watchFileOf } = await load("observer/src/watch/watch-file.ts");
-    const { ClaimBook } = await load("observer/src/watch/claim-book.ts");
-    const { ScanState } = await load("deposits/src/source/scan-state.ts");
+    const { watchFileOf } = await load("bridge/src/observer/watch/watch-file.ts");
+    const { ClaimBook } = await load("bridge/src/observer/watch/claim-book.ts");
+    const { ScanState } = await load("bridge/src/deposits/source/scan-state.ts");
     const file = watchFileOf(path("payments/observer-vault.db"), chain);
     const database = await openStoredWatchFile(release, file);
     const cursor = new ScanState(database, 0).cursor();
@@ -55,7 +55,7 @@ const FAILURES = [
 /** The formats that came with 0.3.0, and need no server. */
 export const PAYMENT_READERS: Readonly<Record<string, Reader>> = {
   "relay.db": async (release, path) => {
-    const { STAGES } = await release.load("relay/src/entry.ts");
+    const { STAGES } = await release.load("bridge/src/relay/entry.ts");
     const file = path("payments/relay.db");
     const state = await openRelayState(release, file);
     const entries = STAGES.flatMap((stage) => state.due(stage, ALWAYS, 100));
@@ -72,24 +72,24 @@ export const PAYMENT_READERS: Readonly<Record<string, Reader>> = {
   "*.watch-guard.db": watchFile("guard"),
 
   "observer.db's additions": async ({ load }, path) => {
-    const { ObserverState } = await load("observer/src/state.ts");
+    const { ObserverState } = await load("bridge/src/observer/state.ts");
     new ObserverState(path(`${NODE}/observer.db`), 0).close();
     return rowsOf(path(`${NODE}/observer.db`));
   },
 
   "relay.json": async ({ load }, path) => {
-    const { loadSettings } = await load("settings/src/index.ts");
-    const { relaySchema: schema } = await load("settings/src/internal.ts");
+    const { loadSettings } = await load("platform/src/settings/index.ts");
+    const { relaySchema: schema } = await load("platform/src/settings/index.ts");
     return unwrap(loadSettings({ schema, file: path("payments/relay.json"), env: {} }));
   },
 
   routes: async ({ load }, path) => {
-    const { loadRoutes } = await load("settings/src/internal.ts");
+    const { loadRoutes } = await load("platform/src/settings/index.ts");
     return unwrap(loadRoutes({ file: path("payments/observer.json"), env: {} }));
   },
 
   "votes.journal.records": async ({ load }, path) => {
-    const { createReviewFile } = await load("files/src/journals/review-file.ts");
+    const { createReviewFile } = await load("platform/src/journals/review-file.ts");
     const readings = [];
     for (const folder of ["made", NODE]) {
       const file = createReviewFile(path(`${folder}/votes.journal.records`), ownerOf(path));
@@ -102,7 +102,9 @@ export const PAYMENT_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "the consensus journal": async ({ load }, path) => {
-    const { decodeJournal, encodeJournal } = await load("ordering/src/storage/journal-codec.ts");
+    const { decodeJournal, encodeJournal } = await load(
+      "bft-mode/src/ordering/storage/journal-codec.ts",
+    );
     const journal = decodeJournal(readFileSync(path("made/consensus-journal.bin")));
     const [json] = /\{"format":.*\}(?=\0)/.exec(Buffer.from(encodeJournal(journal)).toString());
     return { journal, written: JSON.parse(json) };
@@ -125,7 +127,7 @@ export const PAYMENT_READERS: Readonly<Record<string, Reader>> = {
 
 /** A node's desk for observers, in a cluster of one. It hears a notice as its own, and so sends it on. */
 export async function openDesk({ load }: Release) {
-  const { ObserverDesk } = await load("node/src/observers/observer-desk.ts");
+  const { ObserverDesk } = await load("bridge/src/reports/observer-desk.ts");
   const trustees = [{ nodeId: "trustee-1", peerId: "peer-1" }];
   const routes = noticeChannel();
   const watches = noticeChannel();

@@ -2,9 +2,15 @@ import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { attemptIdOf, DEPOSIT_EVENT, FIRST_ATTEMPT, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { freePort, startAnvil, waitUntil } from "@quorate/devkit";
-import { startApp } from "@quorate/localcluster";
+import {
+  attemptIdOf,
+  DEPOSIT_EVENT,
+  FIRST_ATTEMPT,
+  logHashOf,
+  logKeyOf,
+} from "@quorate/bridge/chain";
+import { startApp } from "@quorate/dev/cluster";
+import { freePort, startAnvil, waitUntil } from "@quorate/dev/servers";
 import { encodeFunctionData, getContractAddress } from "viem";
 import { metricOf } from "../../scenarios/lib/cluster/metrics.ts";
 import { jsonRpc } from "../../scenarios/lib/json-rpc.ts";
@@ -55,11 +61,8 @@ export async function playPayments(release: Release, folder: string) {
  * paid as a costly one, one fails the filter, and one follows the end. The owner announces a call.
  */
 export async function playEndedRoute(release: Release, folder: string): Promise<void> {
-  const { guardCalls } = await release.load(
-    "chain-evm/src/internal-bridge.ts",
-    "chain-evm/src/internal.ts",
-  );
-  const { ObserverState } = await release.load("observer/src/state.ts");
+  const { guardCalls } = await release.load("bridge/src/chain/index.ts");
+  const { ObserverState } = await release.load("bridge/src/observer/state.ts");
   await using started = new AsyncDisposableStack();
   const { anvil, bridge, record, files, until } = await prepareRoute(release, folder, started);
   await record(await bridge.deposit(`0xd0${"2".repeat(38)}`, 1n));
@@ -94,7 +97,7 @@ export async function playEndedRoute(release: Release, folder: string): Promise<
  * a hold, and the other guardian does not.
  */
 export async function playApprovals(release: Release, folder: string): Promise<void> {
-  const { APPROVAL_LIMITS } = await release.load("observer/src/watch/approvals/limits.ts");
+  const { APPROVAL_LIMITS } = await release.load("bridge/src/observer/watch/approvals/limits.ts");
   await using started = new AsyncDisposableStack();
   const { bridge, record, files, until } = await prepareRoute(release, folder, started, {
     approvalsRequired: APPROVALS_REQUIRED,
@@ -159,7 +162,7 @@ async function startProcesses(
 }
 
 async function deploy({ load }: Release, { rpcUrl, accounts }, approvals?: Approvals) {
-  const kit = await load("chain-evm/src/internal-bridge.ts", "chain-evm/src/internal.ts");
+  const kit = await load("bridge/src/chain/index.ts");
   const [owner, depositor, presenter, guardian] = accounts;
   const send = async (call) => {
     const hash = await jsonRpc(rpcUrl, "eth_sendTransaction", [{ from: owner.address, ...call }]);

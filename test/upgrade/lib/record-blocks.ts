@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { changeRules, framePartsOf, unwrap } from "@quorate/core";
 import { prng, signedCharter, vote } from "@quorate/testkit";
-import { formatPayload } from "../../../packages/ordering/src/replicated/payload.ts";
+import { formatPayload } from "../../../packages/bft-mode/src/ordering/replicated/payload.ts";
 import { CLUSTER, DOMAIN, openStateMachine } from "./recorded-log.ts";
 import { has, type Release } from "./releases.ts";
 

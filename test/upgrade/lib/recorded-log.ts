@@ -31,9 +31,9 @@ function plain(_key: string, value) {
 /** A release's tally and ledger, on an empty state. */
 export async function openStateMachine(release: Release, directory: string) {
   const { load } = release;
-  const { StateStore } = await load("ordering/src/storage/state-store.ts");
-  const { ReplicatedTally } = await load("ordering/src/replicated/tally.ts");
-  const { LogLedger } = await load("ordering/src/reports/log-ledger.ts");
+  const { StateStore } = await load("bft-mode/src/ordering/storage/state-store.ts");
+  const { ReplicatedTally } = await load("bft-mode/src/ordering/replicated/tally.ts");
+  const { LogLedger } = await load("bft-mode/src/ordering/reports/log-ledger.ts");
   const shared = {
     ...CLUSTER,
     domain: DOMAIN,
@@ -47,14 +47,14 @@ export async function openStateMachine(release: Release, directory: string) {
   const ledger = await LogLedger.load({ ...shared, store: { state, tally } });
   const machine = { state, tally, ledger };
   const apply = has(release, "rules-2")
-    ? (await load("ordering/src/replicated/apply-block.ts")).applyBlock
+    ? (await load("bft-mode/src/ordering/replicated/apply-block.ts")).applyBlock
     : (block) => ledger.apply(tally.execute(block));
 
   let manifest = null;
   /** @returns its root, which is a hash of all its bytes, and the first trustee's signature */
   const snapshot = async (): Promise<string> => {
-    const { takeSnapshot } = await load("ordering/src/snapshots/take.ts");
-    const { withOwnSignature } = await load("ordering/src/snapshots/signatures.ts");
+    const { takeSnapshot } = await load("bft-mode/src/ordering/snapshots/take.ts");
+    const { withOwnSignature } = await load("bft-mode/src/ordering/snapshots/signatures.ts");
     const taken = await takeSnapshot(manifest, machine, async () => {});
     manifest = taken.manifest;
     const [{ peerId: self, signer }] = CLUSTER.nodes;

@@ -4,9 +4,10 @@ import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import { type AppName, type AppPlace, appCommand } from "@quorate/localcluster";
-import { VERSION } from "@quorate/settings/version";
+import { type AppName, type AppPlace, appCommand } from "@quorate/dev/cluster";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
+import { VERSION } from "@quorate/platform/settings/version";
+import { formerEntriesOf, placeIn } from "./former-tree.ts";
 import { withoutDev } from "./versions.ts";
 
 /** One version of Quorate, ready to run. */
@@ -79,11 +80,13 @@ export const PRECHARTER: Tag = {
 };
 
 /** A module that is not at the path is looked for below `test`, and then by its name: in its package, and in all. */
-export function findModule(root: string, path: string, formerPath = path): string {
+export function findModule(root: string, todaysPath: string, formerPath = todaysPath): string {
   const cwd = join(root, "packages");
+  const [path, former] = [todaysPath, formerPath].map((one) => placeIn(root, one));
   const name = basename(path);
-  const inPackage = `${formerPath.split("/")[0]}/src/**/${name}`;
-  for (const pattern of [path, formerPath, `../test/${path}`, inPackage, `*/src/**/${name}`]) {
+  const inPackage = `${former.split("/")[0]}/src/**/${name}`;
+  const inTests = `../test/{.,deploy}/${path}`;
+  for (const pattern of [path, former, inTests, inPackage, `*/src/**/${name}`]) {
     const [found, ...others] = globSync(pattern, { cwd });
     if (found !== undefined && others.length === 0) return join(cwd, found);
   }
@@ -91,7 +94,11 @@ export function findModule(root: string, path: string, formerPath = path): strin
 }
 
 function loaderOf(root: string): Release["load"] {
-  return async (path, formerPath) => await import(findModule(root, path, formerPath));
+  return async (path, formerPath) => {
+    const entries = formerEntriesOf(root, path);
+    if (entries.length === 0) return await import(findModule(root, path, formerPath));
+    return Object.assign({}, ...(await Promise.all(entries.map((file) => import(file)))));
+  };
 }
 
 /** Without its tests, which vitest would find and run. */

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
-const MODULE = "observer/src/routes/route-history.ts";
+const MODULE = "bridge/src/observer/routes/route-history.ts";
 const ROUTE = {
   sourceChainId: 1,
   source: `0x${"1".repeat(40)}`,

@@ -1,4 +1,4 @@
-import { postgresClientEnvironment, startEtcd, startPostgres } from "@quorate/devkit";
+import { postgresClientEnvironment, startEtcd, startPostgres } from "@quorate/dev/servers";
 import { memoryLogger, realClock } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { ALL_IDS } from "../../scenarios/lib/release/history.ts";
@@ -11,7 +11,7 @@ const dependencies = { clock: realClock, logger: memoryLogger() };
 /** The formats that need a real server. */
 export const SERVER_READERS: Readonly<Record<string, Reader>> = {
   "etcd's keys": async ({ load }, path) => {
-    const { createEtcdTallyStore } = await load("store-etcd/src/index.ts");
+    const { createEtcdTallyStore } = await load("etcd-mode/src/etcd-store/index.ts");
     await using started = new AsyncDisposableStack();
     const etcd = await startEtcd({ dataDir: path("server"), members: 1 });
     started.defer(() => etcd.stop());
@@ -36,8 +36,8 @@ export const SERVER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "PostgreSQL's rows, from a backup": async ({ load }, path) => {
-    const { restorePostgres } = await load("backup/src/index.ts");
-    const stores = await load("store-postgres/src/index.ts");
+    const { restorePostgres } = await load("etcd-mode/src/backup/index.ts");
+    const stores = await load("etcd-mode/src/postgres-store/index.ts");
     await using started = new AsyncDisposableStack();
     const postgres = await startPostgres({ dataDir: path("server") });
     started.defer(() => postgres.stop());

@@ -2,7 +2,7 @@
 
 import { hash } from "node:crypto";
 import { globSync, statSync } from "node:fs";
-import { join, matchesGlob } from "node:path";
+import { basename, join, matchesGlob } from "node:path";
 import { textOf } from "./checkout.ts";
 
 export const digestOf = (text: string): string => hash("sha256", text).slice(0, 16);
@@ -23,8 +23,8 @@ export function* solidityOf(root: string): Iterable<string> {
 
 /** A recorder's address depends on its bytecode, which includes a hash of the source with its comments. */
 export function* recordersOf(root: string): Iterable<string> {
-  for (const file of globSync("packages/chain-evm/contracts/QuorateRecorder*.sol", { cwd: root }))
-    yield `recorder ${file} has the bytes ${digestOf(textOf(root, file))}`;
+  for (const file of globSync("packages/*/contracts/QuorateRecorder*.sol", { cwd: root }))
+    yield `recorder ${basename(file)} has the bytes ${digestOf(textOf(root, file))}`;
 }
 
 /** The items of a contract's ABI, including what it inherits. */

@@ -32,8 +32,8 @@ export function breakingChanges(released: readonly string[], current: readonly s
 export async function surfaceOf(release: Release): Promise<string[]> {
   const { buildProgram } = await release.load("cli/src/program.ts");
   const program = await buildProgram({});
-  const settings = await release.load("settings/src/index.ts");
-  const { relaySchema } = await release.load("settings/src/internal.ts");
+  const settings = await release.load("platform/src/settings/index.ts");
+  const { relaySchema } = await release.load("platform/src/settings/index.ts");
   const lines = [
     ...apisOf(await release.load("api/src/index.ts")),
     ...commandsOf("command quorate", program),
@@ -59,7 +59,11 @@ export async function surfaceOf(release: Release): Promise<string[]> {
 }
 
 async function bridgeFileOf(release: Release): Promise<string[]> {
-  const schema = await privateConstantOf(release, "settings/src/bridge/schema.ts", "bridgeSchema");
+  const schema = await privateConstantOf(
+    release,
+    "platform/src/settings/bridge/schema.ts",
+    "bridgeSchema",
+  );
   const input = schema.toJSONSchema({ io: "input", unrepresentable: "any" });
   return [...fieldsOf("bridge file", input, "request")];
 }

@@ -120,8 +120,8 @@ async function passOn(release: Release, route: object, watch: object) {
 
 /** A release's HTTP server and routes, in front of an engine that can only park votes. */
 async function startOverloadedNode({ load }: Release) {
-  const http = await load("http/src/index.ts");
-  const { createMetrics } = await load("telemetry/src/index.ts");
+  const http = await load("platform/src/http/index.ts");
+  const { createMetrics } = await load("platform/src/telemetry/index.ts");
   const { addRoutes } = await load("node/src/http/routes.ts");
   const { token, entry } = http.createApiToken("fixture", "vote");
   const logger = memoryLogger();

@@ -1,6 +1,6 @@
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { readEtcdPrefix } from "@quorate/localcluster";
+import { readEtcdPrefix } from "@quorate/dev/cluster";
 import {
   backUp,
   exportFiles,
@@ -75,7 +75,7 @@ async function saveServers(drill: OldCluster): Promise<void> {
 /** A batch and its signatures stay in etcd only while no submitter collects them. */
 async function askAgain({ old, oldApi, cluster, until }: OldCluster): Promise<void> {
   const { readCertificate } = await old.load("core/src/index.ts");
-  const { withClusterStore } = await old.load("localcluster/src/index.ts");
+  const { withClusterStore } = await old.load("founding/src/cluster-store.ts");
   const certificate = await oldApi.createSubmitterClient(cluster.submitter).certificate(UNMINED);
   await Promise.all(cluster.submitters.map((app) => app.kill()));
   const { clusterId, etcd: etcdHosts } = cluster.places;

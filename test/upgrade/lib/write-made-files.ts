@@ -11,9 +11,9 @@ import type { Release } from "./releases.ts";
 /** The formats that a running cluster does not keep, by the release's own writers. */
 export async function writeMadeFiles({ load }: Release, into: string): Promise<void> {
   const { charterToJson, makeCharter, unwrap } = await load("core/src/index.ts");
-  const { keyOf } = await load("chain-evm/src/consumer/kit.ts");
-  const { writeList } = await load("precharter/src/list/write-list.ts");
-  const { History } = await load("precharter/src/source/history.ts");
+  const { keyOf } = await load("bridge/src/consumer/kit.ts");
+  const { writeList } = await load("legacy/src/list/write-list.ts");
+  const { History } = await load("legacy/src/source/history.ts");
   const { signFormats } = await load("engine/src/shared/tally/announced-formats.ts");
   const write = (name: string, json: unknown) =>
     writeFileSync(join(into, name), JSON.stringify(json, null, 2));
@@ -78,7 +78,7 @@ export async function writeMadeFiles({ load }: Release, into: string): Promise<v
 /** What a node has only for moments, or only after a forgery, by the release's own writers. */
 export async function writePassingFiles(release: Release, path: (name: string) => string) {
   const hex = (byte: string, count = 32) => `0x${byte.repeat(count)}`;
-  const { createReviewFile } = await release.load("files/src/journals/review-file.ts");
+  const { createReviewFile } = await release.load("platform/src/journals/review-file.ts");
   const review = createReviewFile(path("made/votes.journal.records"), ownerOf(path));
   review.open();
   review.save(
@@ -94,7 +94,7 @@ export async function writePassingFiles(release: Release, path: (name: string) =
   review.move("unjudged", "unexplained", 3n);
   review.close();
 
-  const { encodeJournal } = await release.load("ordering/src/storage/journal-codec.ts");
+  const { encodeJournal } = await release.load("bft-mode/src/ordering/storage/journal-codec.ts");
   using log = new DatabaseSync(path(`${LOG_NODE}/blocks/log.db`), { readOnly: true });
   const lock = JSON.parse(log.prepare("SELECT json FROM block ORDER BY height").get().json);
   const { block, statements } = lock;

@@ -1,8 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import { readEtcdPrefix, startLocalServers } from "@quorate/localcluster";
+import { readEtcdPrefix, startLocalServers } from "@quorate/dev/cluster";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { encodeFunctionData, parseAbi } from "viem";
 import { commandLine, type Release } from "./releases.ts";
 
@@ -30,7 +30,7 @@ export async function writePrecharterData(old: Release, directory: string, signa
   mkdirSync(join(data, "exported"), { recursive: true });
   const save = (name: string, text: string | Buffer) =>
     writeFileSync(join(data, name), text, { mode: 0o600 });
-  const { startCluster, startMisbehavingPeer } = await old.load("localcluster/src/index.ts");
+  const { startCluster, startMisbehavingPeer } = await old.load("dev/src/cluster/index.ts");
   await using running = new AsyncDisposableStack();
   const servers = await startLocalServers({ directory, etcdMembers: 1, signal });
   running.defer(() => servers.stop());
@@ -102,7 +102,7 @@ export async function writePrecharterData(old: Release, directory: string, signa
     if (error) throw new Error(`${method}: ${error.message}`);
     return result;
   };
-  const { recordKeyOf } = await old.load("chain-evm/src/record-key.ts");
+  const { recordKeyOf } = await old.load("evm/src/record-key.ts");
   const abi = parseAbi(["function record(bytes32 key, uint64 value)"]);
   const input = encodeFunctionData({ abi, args: [recordKeyOf(CLUSTER, "only-on-chain"), 77n] });
   const from = cluster.submitterAddress;

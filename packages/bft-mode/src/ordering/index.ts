@@ -1,6 +1,3 @@
-export { quorumSizeOf } from "@quorate/consensus";
-export type { BlockLog, LogStorage } from "./storage/log-storage.ts";
-export { StateStore } from "./storage/state-store.ts";
 export { readHalt, writeHalt } from "./handover/halt.ts";
 export { planRestart, type RestartPlan } from "./handover/restart-plan.ts";
 export {
@@ -10,4 +7,9 @@ export {
   type Survey,
   whyUnready,
 } from "./handover/survey.ts";
+export { LogFiles } from "./log-files.ts";
+export { LogOrdering } from "./log-ordering.ts";
+export { roomInRestartBlock } from "./replicated/charter-change.ts";
 export type { Anchoring } from "./reports/anchorer.ts";
+export type { BlockLog, LogStorage } from "./storage/log-storage.ts";
+export { StateStore } from "./storage/state-store.ts";

@@ -1,5 +1,10 @@
-import { type Bytes32, type Charter, LIMITS, type SignedCharter } from "@quorate/core";
-import { isExcusedSilence } from "@quorate/core/internal";
+import {
+  type Bytes32,
+  type Charter,
+  isExcusedSilence,
+  LIMITS,
+  type SignedCharter,
+} from "@quorate/core";
 import {
   type CharterProposal,
   type CharterProposals,
@@ -10,11 +15,11 @@ import {
   type TallyReader,
   type TallyRetirement,
   type TransactionsPage,
-} from "@quorate/ports";
-import { BlockStore } from "./storage/block-store.ts";
-import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
+} from "@quorate/core/ports";
 import { type Offered, PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
 import { type Head, type Violation, violationIdOf } from "./replicated/state.ts";
+import { BlockStore } from "./storage/block-store.ts";
+import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { StateStore } from "./storage/state-store.ts";
 
 type Port = TallyReader & CharterStore & CharterProposals;

@@ -1,11 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import { type Replica, restore } from "@quorate/consensus";
 import { assert, type Charter, LIMITS, type PeerId, type TxId } from "@quorate/core";
-import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
-import type { LogPorts } from "@quorate/ports/internal";
-import { checkOf, type Options, Problems, runTogether } from "@quorate/runtime";
-import { untilAborted } from "@quorate/runtime/internal";
+import type {
+  Check,
+  LogPorts,
+  LogStatus,
+  Ordering,
+  OrderingHost,
+  RecorderHooks,
+} from "@quorate/core/ports";
+import { checkOf, type Options, Problems, runTogether, untilAborted } from "@quorate/core/runtime";
+import { restore } from "../consensus/replica.ts";
+import type { Replica } from "../consensus/state.ts";
 import { Deliverer, type DelivererDependencies } from "./delivery/deliverer.ts";
 import { Exchange } from "./delivery/exchange.ts";
 import { Handover } from "./handover/handover.ts";

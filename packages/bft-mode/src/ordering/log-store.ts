@@ -1,16 +1,15 @@
 import type { Charter, PeerId, Receipt } from "@quorate/core";
-import type { Change, ChangeSet } from "@quorate/ports";
-import type { OrderedTally } from "@quorate/ports/internal";
-import { News } from "@quorate/runtime";
+import type { Change, ChangeSet, OrderedTally } from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 import { LogFiles, refused } from "./log-files.ts";
 import type { Mempool } from "./mempool/mempool.ts";
 import type { LocalLog } from "./peers/local-log.ts";
 import { Roster, type RosterDependencies } from "./peers/roster.ts";
-import type { LogStorage } from "./storage/log-storage.ts";
 import type { HeardVotes } from "./replicated/heard-votes.ts";
 import type { Head } from "./replicated/state.ts";
 import { ReplicatedTally } from "./replicated/tally.ts";
 import type { TallyDependencies } from "./replicated/tally-state.ts";
+import type { LogStorage } from "./storage/log-storage.ts";
 
 export interface LogStoreDependencies extends TallyDependencies, RosterDependencies {
   readonly storage?: LogStorage | undefined;

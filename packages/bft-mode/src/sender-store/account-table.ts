@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import type { Sender, SenderLease, SenderState } from "@quorate/ports";
+import type { Sender, SenderLease, SenderState } from "@quorate/core/ports";
 import { accountIdOf, refused, type SenderFile } from "./sender-file.ts";
 
 interface AccountRow {

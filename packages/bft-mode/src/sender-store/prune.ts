@@ -1,4 +1,4 @@
-import { IS_LIVE } from "@quorate/files/journals";
+import { IS_LIVE } from "@quorate/platform/journals";
 import type { SenderFile } from "./sender-file.ts";
 
 /**

@@ -1,7 +1,7 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
-import { SENDER_FILE } from "@quorate/files/journals";
-import { type Sender, StoreError } from "@quorate/ports";
-import { openSqlite, SqliteFileError } from "@quorate/sqlite";
+import { type Sender, StoreError } from "@quorate/core/ports";
+import { SENDER_FILE } from "@quorate/platform/journals";
+import { openSqlite, SqliteFileError } from "@quorate/platform/sqlite";
 
 /** An account's id in the SQLite file. */
 export const accountIdOf = ({ chainId, address }: Sender): string => `${chainId}/${address}`;

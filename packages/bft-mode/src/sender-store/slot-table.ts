@@ -7,7 +7,6 @@ import {
   SLOT_MOVES,
   type SlotState,
 } from "@quorate/core";
-import { IS_LIVE } from "@quorate/files/journals";
 import type {
   Attempt,
   FinalNonce,
@@ -16,7 +15,8 @@ import type {
   SenderStore,
   Slot,
   TakeRequest,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import { IS_LIVE } from "@quorate/platform/journals";
 import { refused, type SenderFile } from "./sender-file.ts";
 import type { MovingRow, SubmissionTable } from "./submission-table.ts";
 

@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { senderStoreContract, submissionRows } from "@quorate/testkit";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { SenderFile } from "./sender-file.ts";

@@ -8,7 +8,7 @@ import type {
   SenderState,
   TakeRefusal,
   TakeRequest,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { AccountTable } from "./account-table.ts";
 import { KEPT_ROWS, type KeptRows, pruneFinished } from "./prune.ts";
 import { accountIdOf, type Durability, SenderFile } from "./sender-file.ts";

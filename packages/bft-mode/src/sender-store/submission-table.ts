@@ -7,8 +7,8 @@ import {
   parseEpoch,
   parseJson,
   parseWideValue,
-  readCertificate,
   type ResultItem,
+  readCertificate,
   SUBMISSION_MOVES,
   SUBMISSION_STATES,
   type SubmissionState,
@@ -25,7 +25,7 @@ import type {
   Submission,
   SubmissionsPage,
   UnreadableBatch,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { accountIdOf, refused, type SenderFile } from "./sender-file.ts";
 
 /** The columns of a submission that change as its state advances. */

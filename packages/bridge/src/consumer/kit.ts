@@ -12,16 +12,16 @@ export {
   type ObservedLog,
   type Route,
   type SourceLog,
-} from "../bridge/consumer/ids.ts";
+} from "../chain/consumer/ids.ts";
 export {
   type PayableLog,
   payableLogs,
   type PayableLogsOptions,
-} from "../bridge/consumer/payable-logs.ts";
+} from "../chain/consumer/payable-logs.ts";
 export {
   type Block,
   type Cluster,
   recordedAttemptOf,
   resultOf,
   resultsOf,
-} from "../bridge/consumer/results.ts";
+} from "../chain/consumer/results.ts";

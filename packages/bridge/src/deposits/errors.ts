@@ -16,4 +16,4 @@ export class Doubt extends Error {
 
 export const isDoubt = (error: unknown): error is Doubt => error instanceof Doubt;
 
-export { messageOf } from "@quorate/core/internal";
+export { messageOf } from "@quorate/core";

@@ -1,6 +1,6 @@
 import type { Check } from "@quorate/api";
 import { LogPace } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 
 /**
  * Tracks the current problem of each health check, for `/ready`. A persistent problem is logged

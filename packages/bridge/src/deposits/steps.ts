@@ -1,5 +1,5 @@
-import type { Clock } from "@quorate/ports";
-import type { Task } from "@quorate/runtime/internal";
+import type { Clock } from "@quorate/core/ports";
+import type { Task } from "@quorate/core/runtime";
 
 /**
  * One iteration of a polling loop. It reports an outage to the health checks, and rejects on any

@@ -1,16 +1,12 @@
 import { createNodeClient, type NodeClient } from "@quorate/api";
-import type { Route } from "@quorate/chain-evm";
-import {
-  type AgreedSource,
-  composeSource,
-  type Environment,
-  filterOf,
-  Health,
-  routeOf,
-} from "@quorate/deposits/internal";
-import { roleOfToken } from "@quorate/http";
-import type { Hex } from "@quorate/ports";
-import { type ObserverSettings, readSecret } from "@quorate/settings";
+import type { Hex } from "@quorate/core/ports";
+import { roleOfToken } from "@quorate/platform/http";
+import { type ObserverSettings, readSecret } from "@quorate/platform/settings";
+import type { Route } from "../chain/consumer/ids.ts";
+import { Health } from "../deposits/health.ts";
+import { routeOf } from "../deposits/rules/route.ts";
+import type { AgreedSource } from "../deposits/source/agreed-source.ts";
+import { composeSource, type Environment, filterOf } from "../deposits/source/compose-source.ts";
 import { ObserverError } from "./errors.ts";
 import { type ObserverCounters, observerCounters } from "./metrics.ts";
 import { refuseSoleProvider } from "./sole-provider.ts";

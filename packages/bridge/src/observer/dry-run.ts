@@ -1,11 +1,13 @@
 import { ApiError } from "@quorate/api";
-import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
-import { Doubt, SCAN_LIMITS, withIds } from "@quorate/deposits/internal";
+import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "../chain/consumer/ids.ts";
+import { isKept } from "../chain/source/argument-filter.ts";
+import { Doubt } from "../deposits/errors.ts";
+import { SCAN_LIMITS } from "../deposits/limits.ts";
+import { withIds } from "../deposits/rules/route.ts";
 import type { Connections } from "./compose.ts";
 import type { SourceEvent } from "./state.ts";
-import { readStanding, readStatus, type IdStanding } from "./voting/standing.ts";
+import { type IdStanding, readStanding, readStatus } from "./voting/standing.ts";
 
 /** A source event, with the cluster's status for the newest attempt to vote on it. */
 export interface Finding extends SourceEvent, ObservedLog {

@@ -1,4 +1,4 @@
-import { type Counter, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { type Counter, type MetricsFactory, oneLabel } from "@quorate/core/ports";
 
 /** What the gauges read at each scrape. */
 export interface ObserverGauges {

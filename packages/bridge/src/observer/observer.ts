@@ -1,8 +1,10 @@
 import { ApiError } from "@quorate/api";
-import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
-import { isDoubt, ScanDriver, type Step, tasksOf } from "@quorate/deposits/internal";
-import type { Task } from "@quorate/runtime/internal";
-import type { ObserverSettings } from "@quorate/settings";
+import type { Task } from "@quorate/core/runtime";
+import { StallMonitor, stallGauges } from "@quorate/evm";
+import type { ObserverSettings } from "@quorate/platform/settings";
+import { isDoubt } from "../deposits/errors.ts";
+import { ScanDriver } from "../deposits/source/scan-driver.ts";
+import { type Step, tasksOf } from "../deposits/steps.ts";
 import type { Connections } from "./compose.ts";
 import { OBSERVER_LIMITS } from "./limits.ts";
 import { observerGauges } from "./metrics.ts";

@@ -1,28 +1,30 @@
 import { dirname } from "node:path";
 import { ApiError, type Check, type createNodeClient } from "@quorate/api";
-import { type Coverage, coverageOf, messageOf, nameOfRoute } from "@quorate/deposits/internal";
-import { roleOfToken } from "@quorate/http";
-import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
-import type { RouteSettings } from "@quorate/settings/internal";
-import { composeConnections, type Connections, type RouteEnvironment } from "./compose.ts";
+import { runTasks, type Task, untilAborted } from "@quorate/core/runtime";
+import { roleOfToken } from "@quorate/platform/http";
+import type { RouteSettings } from "@quorate/platform/settings";
+import { messageOf } from "../deposits/errors.ts";
+import { type Coverage, coverageOf } from "../deposits/rules/overlap.ts";
+import { nameOfRoute } from "../deposits/rules/route.ts";
+import { type Connections, composeConnections, type RouteEnvironment } from "./compose.ts";
 import { ObserverError } from "./errors.ts";
 import { observerGauges } from "./metrics.ts";
 import { Observer } from "./observer.ts";
 import { reportedFilter } from "./report/reported-filter.ts";
-import { explainStateError, ObserverState } from "./state.ts";
-import { readStatus } from "./voting/standing.ts";
 import { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 import { InstallationMonitor } from "./routes/installation-monitor.ts";
 import { ReorgMemory } from "./routes/reorg-memory.ts";
 import { type OverlapProblem, RouteAdmission } from "./routes/route-admission.ts";
 import { RouteHistory } from "./routes/route-history.ts";
-import type { Runner } from "./runner.ts";
 import {
   finalityProblem,
   type RouteVerdict,
   skippedBlocksProblem,
   verifyRoute,
 } from "./routes/verify-route.ts";
+import type { Runner } from "./runner.ts";
+import { explainStateError, ObserverState } from "./state.ts";
+import { readStatus } from "./voting/standing.ts";
 
 type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"]>[0][number];
 

@@ -1,19 +1,24 @@
-import { countRpcCalls, hasRpcHeaders, requireHeadersFile } from "@quorate/chain-evm/internal";
-import { eventTopicOf } from "@quorate/chain-evm/source";
-import { messageOf } from "@quorate/deposits/internal";
-import { createOpsServer } from "@quorate/http";
-import type { Clock, Logger } from "@quorate/ports";
-import { runTasks, type Task } from "@quorate/runtime/internal";
-import { type ObserverSettings, refuseExposures, VERSION } from "@quorate/settings";
-import type { RouteSettings, Routes } from "@quorate/settings/internal";
-import { createMetrics, systemClock } from "@quorate/telemetry";
+import type { Clock, Logger } from "@quorate/core/ports";
+import { runTasks, type Task } from "@quorate/core/runtime";
+import { countRpcCalls, hasRpcHeaders, requireHeadersFile } from "@quorate/evm";
+import { createOpsServer } from "@quorate/platform/http";
+import {
+  type ObserverSettings,
+  type RouteSettings,
+  type Routes,
+  refuseExposures,
+  VERSION,
+} from "@quorate/platform/settings";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
+import { eventTopicOf } from "../chain/source/event-topic.ts";
+import { messageOf } from "../deposits/errors.ts";
 import { ObserverError } from "./errors.ts";
 import { bridgeReporter } from "./report/bridge-reporter.ts";
 import { guardTasks } from "./report/guard-tasks.ts";
+import { RouteRunner } from "./route-runner.ts";
 import { RouteAdmission } from "./routes/route-admission.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
 import { WatchAdmission } from "./routes/watch-admission.ts";
-import { RouteRunner } from "./route-runner.ts";
 import type { Runner } from "./runner.ts";
 import { Inbox } from "./tracker/inbox.ts";
 import { TrackerRunner } from "./tracker/tracker-runner.ts";

@@ -1,8 +1,8 @@
-import { observerSchema } from "@quorate/settings";
+import { observerSchema } from "@quorate/platform/settings";
 import { expect, test } from "vitest";
 import { composeConnections } from "./compose.ts";
-import { composeWatch } from "./watch/compose-watch.ts";
 import { refuseSoleProvider } from "./sole-provider.ts";
+import { composeWatch } from "./watch/compose-watch.ts";
 
 const KEYS = ["one", "two", "three"].map((key) => `https://a.example/${key}`);
 const TWO = ["https://a.example", "https://b.example"];

@@ -1,5 +1,5 @@
 import { hostOf } from "@quorate/core";
-import { lacksSecondProvider } from "@quorate/ports/internal";
+import { lacksSecondProvider } from "@quorate/core/ports";
 import { ObserverError } from "./errors.ts";
 
 const DANGERS = {

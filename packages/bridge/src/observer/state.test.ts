@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test, vi } from "vitest";
+import { rawLog, word } from "../deposits/testing/entry.ts";
 import { setStage, voteOn } from "./testing/stage.ts";
 import { Agenda } from "./voting/agenda.ts";
 import { Intake } from "./voting/intake.ts";

@@ -1,16 +1,20 @@
 import type { DatabaseSync } from "node:sqlite";
+import type { Hex, Logger } from "@quorate/core/ports";
+import {
+  atomically,
+  openSqlite,
+  SqliteFileError,
+  type SqliteFormat,
+} from "@quorate/platform/sqlite";
+import { SCAN_LIMITS } from "../deposits/limits.ts";
+import { RouteScope, SCOPE_TABLE } from "../deposits/source/route-scope.ts";
 import {
   type Cursor,
   LEAD_QUEUE_INDEX,
-  RouteScope,
-  SCAN_LIMITS,
   SCAN_TABLES,
   ScanState,
-  SCOPE_TABLE,
   URGENT,
-} from "@quorate/deposits/internal";
-import type { Hex, Logger } from "@quorate/ports";
-import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+} from "../deposits/source/scan-state.ts";
 import { ObserverError } from "./errors.ts";
 
 /**

@@ -1,8 +1,8 @@
-import { AgreedChain } from "@quorate/chain-evm/internal";
 import { keccak256 } from "@quorate/core";
-import { Health } from "@quorate/deposits/internal";
+import { AgreedChain } from "@quorate/evm";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { Health } from "../deposits/health.ts";
 import { ChannelMonitor } from "./channel-monitor.ts";
 
 const [DVN, LIBRARY, ENDPOINT] = ["d1", "d2", "d3"].map((byte) => `0x${byte.repeat(20)}`);

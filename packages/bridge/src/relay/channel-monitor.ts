@@ -1,8 +1,9 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import { type LayerZeroChannel, openChannel } from "@quorate/chain-evm/internal/bridge";
-import type { Route } from "@quorate/chain-evm";
-import type { Cursor, Health } from "@quorate/deposits/internal";
-import { ChainError, type Clock } from "@quorate/ports";
+import { ChainError, type Clock } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
+import { type LayerZeroChannel, openChannel } from "../chain/adapters/layerzero-channel.ts";
+import type { Route } from "../chain/consumer/ids.ts";
+import type { Health } from "../deposits/health.ts";
+import type { Cursor } from "../deposits/source/scan-state.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 
 /** The name of the channel monitor's check in `/ready`. */

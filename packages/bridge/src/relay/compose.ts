@@ -1,19 +1,17 @@
-import { openKey, type Route } from "@quorate/chain-evm";
-import { AgreedChain, CallSender, outlastingLag, paymentPolicy } from "@quorate/chain-evm/internal";
-import { type ConsumerFacts, readConsumerFacts } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
+import { type AbortOptions, distinctEndpoints } from "@quorate/core/ports";
+import { AgreedChain, CallSender, openKey, outlastingLag, paymentPolicy } from "@quorate/evm";
+import { payerKeySourceOf, type RelaySettings, weiOfGwei } from "@quorate/platform/settings";
+import { type ConsumerFacts, readConsumerFacts } from "../chain/consumer/consumer-state.ts";
+import type { Route } from "../chain/consumer/ids.ts";
+import { Health } from "../deposits/health.ts";
+import { routeOf } from "../deposits/rules/route.ts";
 import {
   composeSource,
   type Environment,
   filterOf,
-  Health,
-  routeOf,
   type SourceConnection,
-} from "@quorate/deposits/internal";
-import type { AbortOptions } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
-import { payerKeySourceOf, weiOfGwei } from "@quorate/settings";
-import type { RelaySettings } from "@quorate/settings/internal";
+} from "../deposits/source/compose-source.ts";
 import { RelayError } from "./errors.ts";
 import { type RelayCounters, relayCounters } from "./metrics.ts";
 

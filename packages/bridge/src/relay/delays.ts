@@ -1,4 +1,4 @@
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import type { Entry, Finding } from "./entry.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 

@@ -1,5 +1,5 @@
-import type { ObservedLog } from "@quorate/chain-evm";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { ObservedLog } from "../chain/consumer/ids.ts";
 
 /**
  * The stages of a pending deposit. Each check of the destination chain may move the deposit to any

@@ -1,16 +1,22 @@
-import { logHashOf } from "@quorate/chain-evm";
-import type { AgreedChain, Call, CallSender, Ending } from "@quorate/chain-evm/internal";
+import { assert } from "@quorate/core";
 import {
-  type Adapter,
+  type AbortOptions,
+  type BlockRef,
+  ChainError,
+  type Clock,
+  type Hex,
+} from "@quorate/core/ports";
+import type { AgreedChain, Call, CallSender, Ending, ReadContract } from "@quorate/evm";
+import type { RelaySettings } from "@quorate/platform/settings";
+import type { Adapter } from "../chain/adapters/adapter.ts";
+import {
   ConsumerAt,
   type ConsumerFacts,
   encodePresentation,
-  type ReadContract,
-} from "@quorate/chain-evm/internal/bridge";
-import { assert } from "@quorate/core";
-import { type DepositStanding, isExcluded, StandingReader } from "@quorate/deposits/internal";
-import { type AbortOptions, type BlockRef, ChainError, type Clock, type Hex } from "@quorate/ports";
-import type { RelaySettings } from "@quorate/settings/internal";
+} from "../chain/consumer/consumer-state.ts";
+import { logHashOf } from "../chain/consumer/ids.ts";
+import { isExcluded } from "../deposits/rules/stage.ts";
+import { type DepositStanding, StandingReader } from "../deposits/standing/reader.ts";
 import type { Entry, Finding, Payment } from "./entry.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 import { parkMsAfter } from "./schedule.ts";

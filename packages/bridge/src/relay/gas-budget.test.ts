@@ -1,4 +1,4 @@
-import { relaySchema } from "@quorate/settings/internal";
+import { relaySchema } from "@quorate/platform/settings";
 import { prng, SimClock } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GasBudget } from "./gas-budget.ts";

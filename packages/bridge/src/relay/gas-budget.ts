@@ -1,5 +1,5 @@
-import type { Clock } from "@quorate/ports";
-import type { RelaySettings } from "@quorate/settings/internal";
+import type { Clock } from "@quorate/core/ports";
+import type { RelaySettings } from "@quorate/platform/settings";
 import type { Payment } from "./entry.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 import type { RelayState } from "./state.ts";

@@ -1,4 +1,3 @@
-// For Quorate's own packages. These names may change in any release.
 export { CHANNEL_CHECK } from "./channel-monitor.ts";
 export { composeRelay, type Connections, verifyConsumer } from "./compose.ts";
 export { DELAY_CHECKS } from "./delays.ts";

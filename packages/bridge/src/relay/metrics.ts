@@ -1,4 +1,4 @@
-import { type Counter, type Gauge, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { type Counter, type Gauge, type MetricsFactory, oneLabel } from "@quorate/core/ports";
 import { STAGES } from "./entry.ts";
 
 export interface RelayCounters {

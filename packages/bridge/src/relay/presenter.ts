@@ -1,18 +1,16 @@
-import type { Call, Ending } from "@quorate/chain-evm/internal";
-import {
-  type Adapter,
-  type AssetUnit,
-  attemptsToSearch,
-  type ConsumerFacts,
-  openAdapter,
-  readPaidToken,
-} from "@quorate/chain-evm/internal/bridge";
-import { hasTokenAmount, withWholeAmounts } from "@quorate/deposits/internal";
-import { type AbortOptions, ChainError } from "@quorate/ports";
-import type { RelaySettings } from "@quorate/settings/internal";
+import { type AbortOptions, ChainError } from "@quorate/core/ports";
+import type { Call, Ending } from "@quorate/evm";
+import type { RelaySettings } from "@quorate/platform/settings";
+import type { Adapter } from "../chain/adapters/adapter.ts";
+import { openAdapter } from "../chain/adapters/open-adapter.ts";
+import { attemptsToSearch } from "../chain/consumer/attempts.ts";
+import type { ConsumerFacts } from "../chain/consumer/consumer-state.ts";
+import type { AssetUnit } from "../chain/guard/assets.ts";
+import { readPaidToken } from "../chain/setup/route-assets.ts";
+import { hasTokenAmount, withWholeAmounts } from "../deposits/rules/amount.ts";
 import { type Connections, verifyConsumer } from "./compose.ts";
 import { Delays } from "./delays.ts";
-import { type Entry, type Finding, type Payment, type Stage, STAGES } from "./entry.ts";
+import { type Entry, type Finding, type Payment, STAGES, type Stage } from "./entry.ts";
 import { Examiner, type Outcome } from "./examiner.ts";
 import { type Charge, GasBudget } from "./gas-budget.ts";
 import { RELAY_LIMITS } from "./limits.ts";

@@ -1,8 +1,11 @@
-import { logKeyOf, type ObservedLog } from "@quorate/chain-evm";
-import { firstAttempts, isKept } from "@quorate/chain-evm/internal/bridge";
-import { explainNonDeposit, findTransaction, isAfterEnd } from "@quorate/deposits/internal";
-import { type Hex, isRetryable } from "@quorate/ports";
-import type { RelaySettings } from "@quorate/settings/internal";
+import { type Hex, isRetryable } from "@quorate/core/ports";
+import type { RelaySettings } from "@quorate/platform/settings";
+import { firstAttempts } from "../chain/consumer/attempts.ts";
+import { logKeyOf, type ObservedLog } from "../chain/consumer/ids.ts";
+import { isKept } from "../chain/source/argument-filter.ts";
+import { isAfterEnd } from "../deposits/rules/stage.ts";
+import { findTransaction } from "../deposits/source/find-transaction.ts";
+import { explainNonDeposit } from "../deposits/standing/explain-non-deposit.ts";
 import type { Connections } from "./compose.ts";
 import type { Entry, Finding } from "./entry.ts";
 import { RelayError } from "./errors.ts";

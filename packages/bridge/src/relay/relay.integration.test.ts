@@ -1,10 +1,10 @@
-import { logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { SILENT } from "@quorate/ports";
-import { createMetrics, systemClock } from "@quorate/telemetry";
+import { SILENT } from "@quorate/core/ports";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { scratchFile } from "@quorate/testkit";
 import { keccak256, parseTransaction, toFunctionSelector, toHex } from "viem";
 import { describe, expect, test } from "vitest";
+import { logHashOf, logKeyOf } from "../chain/consumer/ids.ts";
+import { guardCalls } from "../chain/guard/guard-calls.ts";
 import { composeRelay } from "./compose.ts";
 import { relayTransaction } from "./relay-transaction.ts";
 import {

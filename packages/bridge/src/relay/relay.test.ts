@@ -1,7 +1,8 @@
 // The relay's decisions, with scripted chains. relay.integration.test.ts covers real ones.
-import { TOPIC, word } from "@quorate/deposits/internal/testing";
-import { ChainError, SignerError } from "@quorate/ports";
+
+import { ChainError, SignerError } from "@quorate/core/ports";
 import { describe, expect, test } from "vitest";
+import { TOPIC, word } from "../deposits/testing/entry.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 import { DELAY_MS, GUARDIANS, POLL_MS, setScriptedStage } from "./testing/scripted-stage.ts";
 

@@ -1,25 +1,18 @@
-import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
-import {
-  type AssetUnit,
-  isKept,
-  JOB_TOPIC,
-  loggedTransferOf,
-  readDepositedAsset,
-  UNKNOWN_UNIT,
-} from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
-import {
-  formatAmount,
-  nameOfRoute,
-  ScanDriver,
-  type Step,
-  tasksOf,
-  type TransactionSink,
-  withIds,
-} from "@quorate/deposits/internal";
-import { ChainError, SignerError } from "@quorate/ports";
-import type { Task } from "@quorate/runtime/internal";
-import type { RelaySettings } from "@quorate/settings/internal";
+import { ChainError, SignerError } from "@quorate/core/ports";
+import type { Task } from "@quorate/core/runtime";
+import { StallMonitor, stallGauges } from "@quorate/evm";
+import type { RelaySettings } from "@quorate/platform/settings";
+import { JOB_TOPIC } from "../chain/adapters/open-adapter.ts";
+import { type AssetUnit, UNKNOWN_UNIT } from "../chain/guard/assets.ts";
+import { readDepositedAsset } from "../chain/setup/route-assets.ts";
+import { isKept } from "../chain/source/argument-filter.ts";
+import { loggedTransferOf } from "../chain/source/logged-transfer.ts";
+import { formatAmount } from "../deposits/rules/amount.ts";
+import { nameOfRoute, withIds } from "../deposits/rules/route.ts";
+import { ScanDriver } from "../deposits/source/scan-driver.ts";
+import type { TransactionSink } from "../deposits/source/scanner.ts";
+import { type Step, tasksOf } from "../deposits/steps.ts";
 import { ChannelMonitor } from "./channel-monitor.ts";
 import type { Connections } from "./compose.ts";
 import { type Entry, type Finding, STAGES } from "./entry.ts";

@@ -1,11 +1,10 @@
-import { countRpcCalls, hasRpcHeaders, requireHeadersFile } from "@quorate/chain-evm/internal";
-import { nameOfRoute } from "@quorate/deposits/internal";
-import { createOpsServer } from "@quorate/http";
-import type { Logger } from "@quorate/ports";
-import { runTasks } from "@quorate/runtime/internal";
-import { refuseExposures, VERSION } from "@quorate/settings";
-import type { RelaySettings } from "@quorate/settings/internal";
-import { createMetrics, systemClock } from "@quorate/telemetry";
+import type { Logger } from "@quorate/core/ports";
+import { runTasks } from "@quorate/core/runtime";
+import { countRpcCalls, hasRpcHeaders, requireHeadersFile } from "@quorate/evm";
+import { createOpsServer } from "@quorate/platform/http";
+import { type RelaySettings, refuseExposures, VERSION } from "@quorate/platform/settings";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
+import { nameOfRoute } from "../deposits/rules/route.ts";
 import { composeRelay } from "./compose.ts";
 import { Relay } from "./relay.ts";
 import { explainStateError, RelayState } from "./state.ts";

@@ -1,9 +1,9 @@
 // Computes when a pending deposit is examined next, and the latest valid values of its stored
 // timestamps.
 
-import { lookPauseMs } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
-import type { RelaySettings } from "@quorate/settings/internal";
+import type { RelaySettings } from "@quorate/platform/settings";
+import { lookPauseMs } from "../chain/consumer/attempts.ts";
 import type { Entry, Finding, Stage } from "./entry.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
-import { EVENT, postTo, Provider, VAULT } from "@quorate/deposits/internal/testing";
-import { relaySchema } from "@quorate/settings/internal";
+import { relaySchema } from "@quorate/platform/settings";
 import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { EVENT, Provider, postTo, VAULT } from "../deposits/testing/entry.ts";
 import { composeRelay } from "./compose.ts";
 import { Relay } from "./relay.ts";
 import { RelayState } from "./state.ts";

@@ -1,7 +1,7 @@
-import { word } from "@quorate/deposits/internal/testing";
-import { SqliteFileError } from "@quorate/sqlite";
+import { SqliteFileError } from "@quorate/platform/sqlite";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { word } from "../deposits/testing/entry.ts";
 import { explainStateError, RelayState } from "./state.ts";
 
 const logOf = (number) => ({

@@ -1,14 +1,14 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { ObservedLog } from "@quorate/chain-evm";
+import type { Hex } from "@quorate/core/ports";
 import {
-  LEAD_QUEUE_INDEX,
-  RouteScope,
-  SCAN_TABLES,
-  ScanState,
-  SCOPE_TABLE,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+  atomically,
+  openSqlite,
+  SqliteFileError,
+  type SqliteFormat,
+} from "@quorate/platform/sqlite";
+import type { ObservedLog } from "../chain/consumer/ids.ts";
+import { RouteScope, SCOPE_TABLE } from "../deposits/source/route-scope.ts";
+import { LEAD_QUEUE_INDEX, SCAN_TABLES, ScanState } from "../deposits/source/scan-state.ts";
 import type { Entry, Stage } from "./entry.ts";
 
 const FORMAT: SqliteFormat = {

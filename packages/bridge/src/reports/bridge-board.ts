@@ -7,7 +7,7 @@ import type {
   TrackedDeposit,
 } from "@quorate/api/internal";
 import { isoTime } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { overdueOf } from "./overdue-deposits.ts";
 import { FORGET_MS, SILENT_MS } from "./route-board.ts";
 

@@ -1,10 +1,10 @@
 import { NODE_API, refuse } from "@quorate/api";
-import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
-import type { ConsumerChain } from "@quorate/chain-evm/internal/bridge";
-import { RecentCache } from "@quorate/core/internal";
-import { type DepositCheck, DepositChecker } from "@quorate/deposits/internal";
-import { type OpsServer, serve } from "@quorate/http";
-import type { Clock, Hex, Logger } from "@quorate/ports";
+import { RecentCache } from "@quorate/core";
+import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import { AgreedChain, outlastingLag } from "@quorate/evm";
+import { type OpsServer, serve } from "@quorate/platform/http";
+import type { ConsumerChain } from "../chain/consumer/read-consumer.ts";
+import { type DepositCheck, DepositChecker } from "../deposits/standing/deposit-checker.ts";
 import type { BridgeBoard } from "./bridge-board.ts";
 
 const { routes } = NODE_API;

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { Trustee } from "./route-board.ts";
 import type { ObservedGuard } from "./watch-board.ts";
 

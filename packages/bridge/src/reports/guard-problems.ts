@@ -1,5 +1,5 @@
 import { type AlertName, type NodeStatus, type Problem, problemOf } from "@quorate/api";
-import { isDangerousCall } from "@quorate/chain-evm/internal/bridge";
+import { isDangerousCall } from "../chain/guard/dangerous-call.ts";
 import { isKnownGuard, type ObservedGuard, type ObservedWatch } from "./watch-board.ts";
 import { type Statement, wholeCallOf } from "./watch-words.ts";
 

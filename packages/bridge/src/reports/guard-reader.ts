@@ -1,6 +1,7 @@
-import { AgreedChain } from "@quorate/chain-evm/internal";
-import { type ConsumerChain, GuardReader } from "@quorate/chain-evm/internal/bridge";
-import { type Clock, SILENT } from "@quorate/ports";
+import { type Clock, SILENT } from "@quorate/core/ports";
+import { AgreedChain } from "@quorate/evm";
+import type { ConsumerChain } from "../chain/consumer/read-consumer.ts";
+import { GuardReader } from "../chain/guard/guard-reader.ts";
 
 const TIMEOUT_MS = 4_000;
 

@@ -1,6 +1,8 @@
-import { AgreedChain } from "@quorate/chain-evm/internal";
-import { type ConsumerChain, type Finding, Installation } from "@quorate/chain-evm/internal/bridge";
-import { ChainError, type Clock, SILENT } from "@quorate/ports";
+import { ChainError, type Clock, SILENT } from "@quorate/core/ports";
+import { AgreedChain } from "@quorate/evm";
+import type { Finding } from "../chain/adapters/installation/findings.ts";
+import { Installation } from "../chain/adapters/installation/installation.ts";
+import type { ConsumerChain } from "../chain/consumer/read-consumer.ts";
 
 export interface InstallationLook {
   readonly findings: Finding[];

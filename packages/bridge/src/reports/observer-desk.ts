@@ -1,13 +1,13 @@
 import { NODE_API } from "@quorate/api";
 import { guardOfBridge, type TrackedBridge } from "@quorate/api/internal";
+import { type Charter, isRecord, ok, type PeerId, parseJson } from "@quorate/core";
+import { type Clock, type Logger, SILENT } from "@quorate/core/ports";
+import { type OpsServer, serve } from "@quorate/platform/http";
 import {
   type ConsumerChain,
   type ConsumerLook,
   readConsumer,
-} from "@quorate/chain-evm/internal/bridge";
-import { type Charter, isRecord, ok, parseJson, type PeerId } from "@quorate/core";
-import { type OpsServer, serve } from "@quorate/http";
-import { type Clock, type Logger, SILENT } from "@quorate/ports";
+} from "../chain/consumer/read-consumer.ts";
 import { approvalsOf } from "./approval-words.ts";
 import { BridgeBoard } from "./bridge-board.ts";
 import { addDepositRoutes } from "./deposit-routes.ts";
@@ -19,8 +19,8 @@ import { type ObservedRoute, RouteBoard, type RouteReport } from "./route-board.
 import {
   isKnownGuard,
   type ObservedGuard,
-  WatchBoard,
   WATCHES_OF_A_TRUSTEE_MAX,
+  WatchBoard,
   type WatchReport,
 } from "./watch-board.ts";
 

@@ -1,5 +1,5 @@
-import type { ConsumerChain } from "@quorate/chain-evm/internal/bridge";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import type { ConsumerChain } from "../chain/consumer/read-consumer.ts";
 import { guardReaderAt } from "./guard-reader.ts";
 
 /**

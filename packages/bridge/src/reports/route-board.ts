@@ -1,6 +1,6 @@
 import type { Checked, NODE_API, NodeStatus } from "@quorate/api";
 import { isoTime, type PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 export type RouteReport = Checked<typeof NODE_API.routes.reportRoutes>["body"]["routes"][number];
 export type ObservedRoute = NonNullable<NodeStatus["routes"]>[number];

@@ -1,7 +1,7 @@
 import { text } from "node:stream/consumers";
 import { NODE_API, worstFirst } from "@quorate/api";
-import { createApiToken, createOpsServer } from "@quorate/http";
-import { createMetrics } from "@quorate/telemetry";
+import { createApiToken, createOpsServer } from "@quorate/platform/http";
+import { createMetrics } from "@quorate/platform/telemetry";
 import { loopbackServer, memoryLogger, SimClock, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { problemsOfGuards } from "./guard-problems.ts";

@@ -1,6 +1,6 @@
 import type { Checked, NODE_API, NodeStatus } from "@quorate/api";
 import { isoTime, type PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { FORGET_MS, type ObservedRoute, SILENT_MS, type Trustee } from "./route-board.ts";
 import { lapsesInWords, statementsOf } from "./watch-words.ts";
 

@@ -1,19 +1,17 @@
 // Reads and writes the public file that describes a bridge. Each validation error names a key and
 // its line.
 
-import { argumentFilterOf, passesChecksum } from "@quorate/chain-evm/internal/bridge";
-import { eventTopicOf } from "@quorate/chain-evm/source";
+import { argumentFilterOf, eventTopicOf, passesChecksum } from "@quorate/bridge/chain";
 import { isRecord, newerFormatMessage } from "@quorate/core";
-import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";
-import { lineOfKey } from "@quorate/files/internal";
-import type { Hex } from "@quorate/ports";
-import { replaceFile } from "@quorate/settings";
+import type { Hex } from "@quorate/core/ports";
+import { FILE_BYTES_MAX, lineOfKey, parseSavedJson, readText } from "@quorate/platform/files";
 import {
   BRIDGE_FORMAT,
   type Bridge,
   type BridgeProblem,
   parseBridge,
-} from "@quorate/settings/internal";
+  replaceFile,
+} from "@quorate/platform/settings";
 import { argument } from "../shell/command.ts";
 import { CliError, usageError } from "../shell/failure.ts";
 

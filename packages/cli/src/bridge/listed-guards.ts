@@ -1,12 +1,12 @@
 import { createNodeClient, type NodeStatus } from "@quorate/api";
-import { AgreedChain } from "@quorate/chain-evm/internal";
-import { GuardReader } from "@quorate/chain-evm/internal/bridge";
-import { toolDependencies } from "@quorate/provision";
-import type { NodeSettings } from "@quorate/settings";
+import { GuardReader } from "@quorate/bridge/chain";
+import { AgreedChain } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { accessTo } from "../shell/clients.ts";
+import { type ListedGuard } from "../shell/context.ts";
 import { CliError } from "../shell/failure.ts";
 import { peekConfig, urlIn } from "../shell/find-tokens.ts";
-import { type ListedGuard } from "../shell/context.ts";
 
 /**
  * Timeout in ms. It is short, because the list is only advisory, and must not delay an urgent

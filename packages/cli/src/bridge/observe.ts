@@ -1,9 +1,20 @@
-import { NewFiles } from "@quorate/files";
-import { composeConnections, dryRun, type Finding, type RunOptions } from "@quorate/observer";
-import { refuseTwins, runRoutes, verifyRoute } from "@quorate/observer/internal";
-import { describeProblems } from "@quorate/settings";
-import { loadRoutes, type RouteSettings, type Routes } from "@quorate/settings/internal";
-import { createLogger, createMetrics, systemClock } from "@quorate/telemetry";
+import {
+  composeConnections,
+  dryRun,
+  type Finding,
+  type RunOptions,
+  refuseTwins,
+  runRoutes,
+  verifyRoute,
+} from "@quorate/bridge/observer";
+import { NewFiles } from "@quorate/platform/files";
+import {
+  describeProblems,
+  loadRoutes,
+  type RouteSettings,
+  type Routes,
+} from "@quorate/platform/settings";
+import { createLogger, createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { command, flag, repeated, toggle } from "../shell/command.ts";
 import { CliError, describeError, EXIT, exitCodeIf, usageError } from "../shell/failure.ts";
 import { findProcessFile } from "../shell/find-tokens.ts";

@@ -1,9 +1,8 @@
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
-import { DEPOSIT_EVENT, deployBridge } from "@quorate/chain-evm";
-import { mockRecorderBytecode } from "@quorate/chain-evm/internal/bridge";
-import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
+import { DEPOSIT_EVENT, deployBridge, mockRecorderBytecode } from "@quorate/bridge/chain";
+import { askRpc, startAnvil, waitUntil } from "@quorate/dev/servers";
 import { scratchFile } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";
 import { failure, lineOf, quorate } from "../testing/fixtures.ts";

@@ -1,9 +1,13 @@
-import { NewFiles } from "@quorate/files";
-import type { Hex, Logger } from "@quorate/ports";
-import { composeRelay, type LogReport, relayTransaction, runRelay } from "@quorate/relay/internal";
-import { describeProblems, loadSettings } from "@quorate/settings";
-import { type RelaySettings, relaySchema } from "@quorate/settings/internal";
-import { createLogger, createMetrics, systemClock } from "@quorate/telemetry";
+import { composeRelay, type LogReport, relayTransaction, runRelay } from "@quorate/bridge/relay";
+import type { Hex, Logger } from "@quorate/core/ports";
+import { NewFiles } from "@quorate/platform/files";
+import {
+  describeProblems,
+  loadSettings,
+  type RelaySettings,
+  relaySchema,
+} from "@quorate/platform/settings";
+import { createLogger, createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, repeated, toggle } from "../shell/command.ts";
 import { CliError, EXIT, exitCodeIf, usageError } from "../shell/failure.ts";

@@ -1,11 +1,10 @@
 import { mkdir, rm, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
-import { RpcFailure } from "@quorate/chain-evm/internal";
 import { type Bytes32, formatValue } from "@quorate/core";
-import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
+import type { LedgerFiles } from "@quorate/core/ports";
 import { verifyOnce } from "@quorate/engine";
-import { parseSavedJson } from "@quorate/files";
+import { contractEventsAt, RpcFailure, recoverSigner } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import {
   type AuditOptions,
   type AuditReport,
@@ -14,15 +13,15 @@ import {
   sampleLedger,
   selfTest,
 } from "@quorate/ledger";
-import { auditIntoCopy, createLedgerDirectory, ledgerAt, openAuditIndex } from "@quorate/ledger-io";
-import type { LedgerFiles } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
-import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
+import { auditIntoCopy, createLedgerDirectory, ledgerAt, openAuditIndex } from "@quorate/ledger/io";
+import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/ledger/tlog";
+import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
+import { parseSavedJson } from "@quorate/platform/files";
 import { argument, command, flag, repeated, toggle } from "../shell/command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../shell/failure.ts";
 import { namedConfig } from "../shell/find-tokens.ts";
-import { table } from "../shell/table.ts";
 import { readSavedText } from "../shell/signed-files.ts";
+import { table } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
 import { charterServedAt, fingerprintOfFlag, namedCharter } from "./evidence/trusted-charters.ts";
 

@@ -1,5 +1,5 @@
 import type { NodeClient, TransactionView } from "@quorate/api";
-import { formatDuration } from "@quorate/settings/duration";
+import { formatDuration } from "@quorate/platform/settings/duration";
 import { nodeClientFrom } from "../shell/clients.ts";
 import { command, flag } from "../shell/command.ts";
 import { CliError } from "../shell/failure.ts";

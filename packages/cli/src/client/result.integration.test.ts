@@ -1,13 +1,13 @@
+import { bytesToHex, recordKeyOf } from "@quorate/core";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
 import {
   createCertificateSigner,
   createEvmChain,
   deployRecorder,
   recoverSigner,
   sendCall,
-} from "@quorate/chain-evm";
-import { bytesToHex, recordKeyOf } from "@quorate/core";
-import { askRpc, startAnvil } from "@quorate/devkit";
-import { toolDependencies } from "@quorate/localcluster";
+} from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { CHAIN_CLUSTER, deliveryOf, testCluster } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { failure, quorate } from "../testing/fixtures.ts";

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { createEvmChain } from "@quorate/chain-evm";
 import {
   type ClusterId,
   type EvmAddress,
@@ -12,22 +11,28 @@ import {
   recordKeyOf,
   type TxId,
 } from "@quorate/core";
-import { type Chain, ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
-import { lacksSecondProvider } from "@quorate/ports/internal";
-import { toolDependencies } from "@quorate/provision";
-import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
+import {
+  type Chain,
+  ChainError,
+  type ChainRecord,
+  type FinalityMode,
+  lacksSecondProvider,
+} from "@quorate/core/ports";
+import { createEvmChain } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import { chainIdAt, type Finality, finalityFrom, isDevelopmentChain } from "../shell/chains.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.ts";
+import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
+import { type CommandContext } from "../shell/context.ts";
 import { timeoutSeconds } from "../shell/duration-flags.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
-import { OWN_ENDPOINT } from "../shell/own-endpoint.ts";
 import { findConfigFile } from "../shell/find-tokens.ts";
 import { httpUrls, parsedBy, TX } from "../shell/options.ts";
-import { depositHint } from "./render/deposit-hint.ts";
+import { OWN_ENDPOINT } from "../shell/own-endpoint.ts";
 import { fields } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
-import { chainIdAt, type Finality, finalityFrom, isDevelopmentChain } from "../shell/chains.ts";
+import { depositHint } from "./render/deposit-hint.ts";
 import { waitFor } from "./voting/wait-for.ts";
-import { type CommandContext } from "../shell/context.ts";
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1_000;

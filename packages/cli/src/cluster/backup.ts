@@ -1,4 +1,7 @@
 import { resolve } from "node:path";
+import { parseClusterId } from "@quorate/core";
+import { parsePostgresUrl } from "@quorate/core/ports";
+import { locateEtcd, postgresClientEnvironment } from "@quorate/dev/servers";
 import {
   type EtcdRestore,
   etcdRestoreCommand,
@@ -10,27 +13,24 @@ import {
   restoreEtcdMember,
   restorePostgres,
   verifyBackup,
-} from "@quorate/backup";
-import { parseClusterId } from "@quorate/core";
-import { locateEtcd, postgresClientEnvironment } from "@quorate/devkit";
-import { parsePostgresUrl } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+} from "@quorate/etcd-mode/backup";
+import { schemaOf } from "@quorate/etcd-mode/postgres-store";
+import { toolDependencies } from "@quorate/founding";
 import {
   describeProblems,
   envNameOf,
   loadSettings,
+  peekEtcdSize,
   securityOf,
   submitterSchema,
   VERSION,
-} from "@quorate/settings";
-import { peekEtcdSize } from "@quorate/settings/internal";
-import { schemaOf } from "@quorate/store-postgres";
+} from "@quorate/platform/settings";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, group, required, toggle } from "../shell/command.ts";
 import { CliError, exitCodeIf, messageOf, usageError, usageErrors } from "../shell/failure.ts";
 import { httpUrl, httpUrls, parsedBy } from "../shell/options.ts";
-import { fields } from "../shell/table.ts";
 import { handlingSignals } from "../shell/signals.ts";
+import { fields } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
 
 const backup = command({

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { formatValue } from "@quorate/core";
-import { createReviewFile, reviewPathOf } from "@quorate/files/internal";
-import type { ReviewFile } from "@quorate/ports/internal";
-import { configFileOf, settingsIn } from "../shell/config/process-config.ts";
+import type { ReviewFile } from "@quorate/core/ports";
+import { createReviewFile, reviewPathOf } from "@quorate/platform/journals";
 import { command, flag, group, required } from "../shell/command.ts";
+import { configFileOf, settingsIn } from "../shell/config/process-config.ts";
 import { CliError, usageError } from "../shell/failure.ts";
 import { table } from "../shell/table.ts";
 

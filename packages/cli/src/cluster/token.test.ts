@@ -10,8 +10,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseTokenList } from "@quorate/http";
-import { createApiToken, formatTokenList, readTokensFile } from "@quorate/http/api-tokens";
+import { parseTokenList } from "@quorate/platform/http";
+import { createApiToken, formatTokenList, readTokensFile } from "@quorate/platform/http/api-tokens";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { accessTo } from "../shell/clients.ts";
 import { quorate, serve, useScratch } from "../testing/fixtures.ts";
@@ -96,7 +96,7 @@ it.each([
     Array.from({ length: count }, (_, i) => `t${i}`),
   );
   const before = readFileSync(file, "utf8");
-  const program = `import { createApiToken } from "@quorate/http/api-tokens";
+  const program = `import { createApiToken } from "@quorate/platform/http/api-tokens";
     import { changeTokens } from "./access/token-list.ts";
     await changeTokens(process.argv[1], (tokens) => ${changed});`;
   const node = [process.execPath, "--conditions=@quorate/source", "--input-type=module"];

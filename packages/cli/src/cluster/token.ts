@@ -4,7 +4,7 @@ import {
   createApiToken,
   isApiRole,
   isTokenName,
-} from "@quorate/http/api-tokens";
+} from "@quorate/platform/http/api-tokens";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, group, required } from "../shell/command.ts";
 import { CliError, usageError } from "../shell/failure.ts";

@@ -1,6 +1,13 @@
 import { assert, type EvmAddress, type ValueBits } from "@quorate/core";
-import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
-import { IDLE_POLL_MS } from "@quorate/settings/internal";
+import type {
+  BlockRef,
+  Chain,
+  Clock,
+  EndpointReport,
+  Fees,
+  FinalityMode,
+} from "@quorate/core/ports";
+import { IDLE_POLL_MS } from "@quorate/platform/settings";
 import {
   type DoctorCheck,
   PART_TIMEOUT_MS,

@@ -1,7 +1,6 @@
 import { reasonOf } from "@quorate/api";
 import { remedyFor } from "@quorate/api/internal";
-import { untilAborted } from "@quorate/ports";
-import { diagnosisOf } from "@quorate/ports/internal";
+import { diagnosisOf, untilAborted } from "@quorate/core/ports";
 
 /** A component's answer, or the reason why there is none. */
 export type Probe<T> =

@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /** The offset of another machine's clock from this machine's. */

@@ -1,5 +1,5 @@
-import { recorderAddressOf, WELL_KNOWN_FACTORY } from "@quorate/chain-evm";
 import { type Bytes32, parseEvmAddress, unwrap } from "@quorate/core";
+import { recorderAddressOf, WELL_KNOWN_FACTORY } from "@quorate/evm";
 import { testCluster } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { checkContract } from "./contract.ts";

@@ -1,6 +1,6 @@
-import { recorderAddressOf } from "@quorate/chain-evm";
-import type { Chain, ClusterConfig } from "@quorate/ports";
-import type { NodeSettings } from "@quorate/settings";
+import type { Chain, ClusterConfig } from "@quorate/core/ports";
+import { recorderAddressOf } from "@quorate/evm";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /**

@@ -1,6 +1,8 @@
-import { lookAtChain } from "@quorate/chain-evm";
 import { hostOf, parseClusterId, unwrap } from "@quorate/core";
-import { type Clock, SILENT } from "@quorate/ports";
+import { type Clock, SILENT } from "@quorate/core/ports";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { schemaState } from "@quorate/etcd-mode/postgres-store";
+import { lookAtChain } from "@quorate/evm";
 import {
   chainSchema,
   envNameOf,
@@ -8,32 +10,32 @@ import {
   loadSettings,
   type NodeSettings,
   nodeSchema,
-  postgresSchema,
   type ProcessSettings,
+  peekEtcdSize,
+  postgresSchema,
+  rpcHeadersSchema,
   SettingFileError,
   type SubmitterSettings,
   securityOf,
   settingsOf,
+  statePathsOf,
   submitterSchema,
-} from "@quorate/settings";
-import { peekEtcdSize, rpcHeadersSchema, statePathsOf } from "@quorate/settings/internal";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { schemaState } from "@quorate/store-postgres";
+} from "@quorate/platform/settings";
 import { kindOf } from "../shell/config/process-config.ts";
 import { peekConfig } from "../shell/find-tokens.ts";
 import type { ApiKind, Env } from "../shell/options.ts";
-import { checkCertificates } from "./tls/certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { checkEtcdMembers, findMemberFaults } from "./etcd-look.ts";
-import { checkHeads } from "./rpc/heads.ts";
 import { lookAtNode } from "./node-look.ts";
 import { checkOwners } from "./owners.ts";
-import { checkPlainText } from "./tls/plain-text.ts";
+import { checkHeads } from "./rpc/heads.ts";
 import { checkProviders } from "./rpc/providers.ts";
 import { askRpcCalls } from "./rpc/rpc-calls.ts";
 import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
-import { checkSubmitterCertificate } from "./tls/submitter-certificate.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
+import { checkCertificates } from "./tls/certificates.ts";
+import { checkPlainText } from "./tls/plain-text.ts";
+import { checkSubmitterCertificate } from "./tls/submitter-certificate.ts";
 import { checkNodeVersion } from "./versions/known-faults.ts";
 import { checkOpenLedger } from "./versions/open-ledger.ts";
 

@@ -1,5 +1,5 @@
-import { localOrigin } from "@quorate/ports";
-import type { NodeSettings } from "@quorate/settings";
+import { localOrigin } from "@quorate/core/ports";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 
 const MANUAL = "see docs/operate/hosting.md#behind-nat";

@@ -1,18 +1,17 @@
 import { remedyFor } from "@quorate/api/internal";
 import { hostOf, type PeerId } from "@quorate/core";
-import { askJson } from "@quorate/devkit";
 import {
   type Clock,
   type ClusterConfig,
+  type MemberFault,
   type Presence,
   SILENT,
   StoreError,
   type TallyStore,
-} from "@quorate/ports";
-import type { MemberFault } from "@quorate/ports/internal";
-import { type NodeSettings, securityOf, VERSION } from "@quorate/settings";
-import { peekEtcdSize } from "@quorate/settings/internal";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
+} from "@quorate/core/ports";
+import { askJson } from "@quorate/dev/servers";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { type NodeSettings, peekEtcdSize, securityOf, VERSION } from "@quorate/platform/settings";
 import { type DoctorCheck, notChecked, type Probe, probe, unasked, verdicts } from "./check.ts";
 import { checkClock, readClock } from "./clock.ts";
 import { apiFrom } from "./network.ts";

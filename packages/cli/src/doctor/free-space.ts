@@ -1,7 +1,7 @@
 import type { StatsFs } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
 import { hasNoRoom } from "@quorate/core";
-import { isNearlyFull } from "@quorate/telemetry";
+import { isNearlyFull } from "@quorate/platform/telemetry";
 import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { sizeOf } from "./storage.ts";
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { publicCheck } from "@quorate/api/internal";
-import { createApiToken } from "@quorate/http/api-tokens";
+import { createApiToken } from "@quorate/platform/http/api-tokens";
 import { expect, it } from "vitest";
 import { quorate, serve, useScratch } from "../testing/fixtures.ts";
 

@@ -1,7 +1,7 @@
 import { dirname, resolve } from "node:path";
 import type { Check } from "@quorate/api";
-import { certificateRefusal, fetchTrusting } from "@quorate/http/trust";
-import { plainTextRefusal, proxyAdvice } from "@quorate/ports";
+import { plainTextRefusal, proxyAdvice } from "@quorate/core/ports";
+import { certificateRefusal, fetchTrusting } from "@quorate/platform/http/trust";
 import { command, flag, toggle } from "../shell/command.ts";
 import { exitCodeIf, usageError } from "../shell/failure.ts";
 import {
@@ -12,7 +12,7 @@ import {
   tokensFileOf,
 } from "../shell/find-tokens.ts";
 import { trustFor } from "../shell/find-trust.ts";
-import { apiUrlFrom, type ApiKind, type Env, NODE, SUBMITTER } from "../shell/options.ts";
+import { type ApiKind, apiUrlFrom, type Env, NODE, SUBMITTER } from "../shell/options.ts";
 import { type Credentials, ownCredentials, UNVERIFIED } from "./own-api.ts";
 
 const TIMEOUT_MS = 5_000;

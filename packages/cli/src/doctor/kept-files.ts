@@ -1,32 +1,34 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { REMEDIES } from "@quorate/api";
-import {
-  FEED_FILE,
-  feedPathOf,
-  readStaleMark,
-  refuseCopiedJournals,
-  refuseLostJournals,
-  REVIEW_FILE,
-  reviewPathOf,
-} from "@quorate/files/internal";
+import { LogFiles } from "@quorate/bft-mode/ordering";
+import { findLedgerDamage } from "@quorate/ledger/io";
 import {
   ACCUSATIONS_REMEDY,
   bansPathOf,
+  FEED_FILE,
+  feedPathOf,
   hasRunBefore,
+  REVIEW_FILE,
   readAccusations,
+  readStaleMark,
+  refuseCopiedJournals,
+  refuseLostJournals,
+  refusePrecharterJournal,
+  reviewPathOf,
   SENDER_FILE,
   SPENT_INDEX,
   spentIndexPathOf,
   VOTE_JOURNAL,
   verifyDatabase,
   verifyOutcomeJournal,
-  refusePrecharterJournal,
-} from "@quorate/files/journals";
-import { findLedgerDamage } from "@quorate/ledger-io";
-import { LogFiles } from "@quorate/ordering/internal";
-import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate/settings";
-import { readEtcdSize } from "@quorate/settings/internal";
+} from "@quorate/platform/journals";
+import {
+  createCharterFile,
+  type NodeSettings,
+  readEtcdSize,
+  readFirstCharter,
+} from "@quorate/platform/settings";
 import { messageOf } from "../shell/failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
 import { checkFreeSpace } from "./free-space.ts";

@@ -1,16 +1,16 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { createEvmChain, openKey, readKeyFile } from "@quorate/chain-evm";
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
+import { LogFiles } from "@quorate/bft-mode/ordering";
 import { type Charter, type PeerId, valueBitsOf } from "@quorate/core";
-import { quorumSizeOf } from "@quorate/ordering";
-import { LogFiles } from "@quorate/ordering/internal";
 import {
   type BanEntry,
   type Clock,
   type ClusterConfig,
   type Presence,
   SILENT,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import { createEvmChain, openKey, readKeyFile } from "@quorate/evm";
 import {
   evmKeySourceOf,
   type NodeSettings,
@@ -18,16 +18,16 @@ import {
   payerKeySourceOf,
   readFirstCharter,
   weiOfGwei,
-} from "@quorate/settings";
+} from "@quorate/platform/settings";
 import { isDevelopmentChain } from "../shell/chains.ts";
 import { lookAtChain } from "./chain-look.ts";
 import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
 import { checkContract } from "./contract.ts";
 import { checkVersions, readClocks } from "./etcd-look.ts";
-import { checkChainLogs } from "./rpc/chain-logs.ts";
 import { checkSecretFile } from "./keys/key-file.ts";
 import { reach } from "./network.ts";
+import { checkChainLogs } from "./rpc/chain-logs.ts";
 import { RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
 /** The cluster's state according to a node's own files, in BFT mode. */

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { oneLine, problemList, unknownProblems } from "@quorate/api";
-import { listenProblem } from "@quorate/devkit";
-import { findUnservedAddress, httpOrigin, isLoopback, type Presence } from "@quorate/ports";
-import type { NodeSettings } from "@quorate/settings";
+import { findUnservedAddress, httpOrigin, isLoopback, type Presence } from "@quorate/core/ports";
+import { listenProblem } from "@quorate/dev/servers";
+import type { NodeSettings } from "@quorate/platform/settings";
 import type { ApiAddress } from "../shell/find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
 import { fetchOwn, fetchOwnReadiness, type OwnApi } from "./own-api.ts";

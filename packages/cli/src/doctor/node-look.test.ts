@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { freePort } from "@quorate/devkit";
+import { freePort } from "@quorate/dev/servers";
 import { describe, expect, it } from "vitest";
 import { lineOf, useScratch } from "../testing/fixtures.ts";
 import { probe } from "./check.ts";

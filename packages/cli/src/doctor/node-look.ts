@@ -1,8 +1,5 @@
 import { existsSync } from "node:fs";
-import { createEvmChain } from "@quorate/chain-evm";
 import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
-import { createVoteSigner, verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { bansInForce } from "@quorate/engine";
 import {
   type BanEntry,
   type Clock,
@@ -10,24 +7,27 @@ import {
   type Presence,
   SILENT,
   type TallyStore,
-} from "@quorate/ports";
-import { type NodeSettings, readSeed } from "@quorate/settings";
-import { checkChainLogs } from "./rpc/chain-logs.ts";
+} from "@quorate/core/ports";
+import { bansInForce } from "@quorate/engine";
+import { createEvmChain } from "@quorate/evm";
+import { createVoteSigner, verifyEd25519 as verify } from "@quorate/platform/crypto";
+import { type NodeSettings, readSeed } from "@quorate/platform/settings";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
-import { checkForeignKeys } from "./keys/foreign-keys.ts";
 import { checkKeptFiles } from "./kept-files.ts";
+import { checkForeignKeys } from "./keys/foreign-keys.ts";
 import {
   checkSecretFile,
   checkSubmitterToken,
   checkTokens,
   readSeedFile,
 } from "./keys/key-file.ts";
+import { checkPayerKey, checkTrusteeKey } from "./keys/trustee-key.ts";
 import { lookAtLog, readStoredLog } from "./log-look.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
-import { checkPayerKey, checkTrusteeKey } from "./keys/trustee-key.ts";
+import { checkChainLogs } from "./rpc/chain-logs.ts";
 import { checkSqliteVersion } from "./versions/known-faults.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { dirname, join } from "node:path";
-import { roleOfToken } from "@quorate/http/api-tokens";
-import { fetchTrusting, type ServerTrust, trustOnly } from "@quorate/http/trust";
-import { plainTextRefusal } from "@quorate/ports";
-import { readSecret, readSettingFile } from "@quorate/settings/setting-file";
+import { plainTextRefusal } from "@quorate/core/ports";
+import { roleOfToken } from "@quorate/platform/http/api-tokens";
+import { fetchTrusting, type ServerTrust, trustOnly } from "@quorate/platform/http/trust";
+import { readSecret, readSettingFile } from "@quorate/platform/settings/setting-file";
 import { type ApiAddress, ownApiUrl } from "../shell/find-tokens.ts";
 
 /**

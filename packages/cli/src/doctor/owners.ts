@@ -1,7 +1,7 @@
 import { readdirSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isRecord } from "@quorate/core";
-import { type Owner, ownerOfNewFiles } from "@quorate/files";
+import { type Owner, ownerOfNewFiles } from "@quorate/platform/files";
 import { shellWord } from "../shell/shell-word.ts";
 import { type DoctorCheck, verdicts } from "./check.ts";
 

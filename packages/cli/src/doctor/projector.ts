@@ -1,10 +1,9 @@
+import { type AuditLog, type Clock, CompactedError, type TallyStore } from "@quorate/core/ports";
 import {
-  recordedRollbackChecks,
   describeRollback,
   judgeContinuity,
-} from "@quorate/engine/internal";
-import type { AuditLog, Clock, TallyStore } from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
+  recordedRollbackChecks,
+} from "@quorate/etcd-mode/submitter";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /**

@@ -1,9 +1,12 @@
 import { remedyFor } from "@quorate/api/internal";
 import { type EvmAddress, isoTime, PENDING_STATES } from "@quorate/core";
-import type { Election, EndpointReport, SubmissionStore } from "@quorate/ports";
-import { diagnoseFreeze } from "@quorate/ports/internal";
-import type { SchemaState } from "@quorate/store-postgres";
-import { unknownTransactions } from "./postgres/differences.ts";
+import {
+  diagnoseFreeze,
+  type Election,
+  type EndpointReport,
+  type SubmissionStore,
+} from "@quorate/core/ports";
+import type { SchemaState } from "@quorate/etcd-mode/postgres-store";
 import { type ChainWorld, highestOf, lookAtChain, NO_KEY } from "./chain-look.ts";
 import {
   check,
@@ -14,6 +17,7 @@ import {
   unasked,
   verdicts,
 } from "./check.ts";
+import { unknownTransactions } from "./postgres/differences.ts";
 
 /** The components that a submitter needs to send transactions. Any of them may be offline. */
 export interface SenderWorld extends ChainWorld {

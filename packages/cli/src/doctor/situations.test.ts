@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket } from "node:tls";
-import { openAuthority } from "@quorate/devkit";
+import { openAuthority } from "@quorate/founding/pki";
 import { beforeAll, expect, test } from "vitest";
 import { lineOf, listen, quorate, serve, serveRpc, useScratch } from "../testing/fixtures.ts";
 

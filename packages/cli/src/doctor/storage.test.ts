@@ -1,4 +1,4 @@
-import { createMetrics, watchStorageGrowth } from "@quorate/telemetry";
+import { createMetrics, watchStorageGrowth } from "@quorate/platform/telemetry";
 import { expect, test } from "vitest";
 import { checkStorage } from "./storage.ts";
 

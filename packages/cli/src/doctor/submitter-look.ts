@@ -1,25 +1,28 @@
 import { valueBitsOf } from "@quorate/core";
-import { createEvmChain, openSigner, readKeyFile } from "@quorate/chain-evm";
-import { type Clock, SILENT } from "@quorate/ports";
-import { readSeed, type SubmitterSettings, securityOf, weiOfGwei } from "@quorate/settings";
-import type { EtcdTallyStore } from "@quorate/store-etcd";
+import { type Clock, SILENT } from "@quorate/core/ports";
+import type { EtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
 import {
   createAuditLog,
   createPool,
   createSubmissionStore,
+  inspectServer,
   schemaOf,
   schemaState,
-} from "@quorate/store-postgres";
-import {
-  inspectServer,
   tablesAheadOfSequences,
   unusedParameters,
-} from "@quorate/store-postgres/internal";
+} from "@quorate/etcd-mode/postgres-store";
+import { createEvmChain, openSigner, readKeyFile } from "@quorate/evm";
+import {
+  readSeed,
+  type SubmitterSettings,
+  securityOf,
+  weiOfGwei,
+} from "@quorate/platform/settings";
 import { isDevelopmentChain } from "../shell/chains.ts";
 import { type DoctorCheck, notChecked, probe } from "./check.ts";
 import { checkContract } from "./contract.ts";
-import { lookAtEtcd } from "./etcd-look.ts";
 import { checkRaftLogs } from "./etcd/raft-log.ts";
+import { lookAtEtcd } from "./etcd-look.ts";
 import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./keys/key-file.ts";
 import { askProcess, lookAtPorts } from "./network.ts";

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { type AppName, appCommand } from "@quorate/localcluster/apps";
-import { attachedEnvironment } from "@quorate/settings/internal/configure-node";
+import { type AppName, appCommand } from "@quorate/dev/apps";
+import { attachedEnvironment } from "@quorate/platform/settings/configure-node";
 import { exitCodeAfter, handlingSignals } from "./signals.ts";
 
 const APPS: Readonly<Record<string, AppName>> = {

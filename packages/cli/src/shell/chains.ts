@@ -1,6 +1,5 @@
-import { lookAtChain } from "@quorate/chain-evm";
-import { DevNode } from "@quorate/chain-evm/internal";
-import { type ClusterRequest, toolDependencies } from "@quorate/provision";
+import { DevNode, lookAtChain } from "@quorate/evm";
+import { type ClusterRequest, toolDependencies } from "@quorate/founding";
 import { InvalidArgumentError } from "commander";
 import { CliError, messageOf } from "./failure.ts";
 

@@ -6,10 +6,10 @@ import {
   type ExactNodeClient,
   type SubmitterClient,
 } from "@quorate/api";
-import { roleOfToken } from "@quorate/http/api-tokens";
-import { fetchTrusting } from "@quorate/http/trust";
-import type { LedgerAccess } from "@quorate/ledger-io";
-import { readSecret } from "@quorate/settings/setting-file";
+import type { LedgerAccess } from "@quorate/ledger/io";
+import { roleOfToken } from "@quorate/platform/http/api-tokens";
+import { fetchTrusting } from "@quorate/platform/http/trust";
+import { readSecret } from "@quorate/platform/settings/setting-file";
 import { CliError, usageError } from "./failure.ts";
 import {
   clusterTokens,

@@ -1,4 +1,4 @@
-import { INSTALLATION } from "@quorate/localcluster/apps";
+import { INSTALLATION } from "@quorate/dev/apps";
 import { shellWord } from "./shell-word.ts";
 
 /** What the user must type to run `quorate` again from this directory. Used in printed hints. */

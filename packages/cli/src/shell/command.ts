@@ -1,8 +1,8 @@
-import { NewFiles } from "@quorate/files";
+import { NewFiles } from "@quorate/platform/files";
 import { Argument, type Command, Option } from "commander";
+import { type CommandContext } from "./context.ts";
 import { EXIT } from "./failure.ts";
 import { type Output, outputOf } from "./terminal.ts";
-import { type CommandContext } from "./context.ts";
 
 /**
  * A command's argument or flag. `declare` adds it to the command, and returns a getter for the

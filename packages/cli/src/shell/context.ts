@@ -1,4 +1,4 @@
-import type { NodeSettings } from "@quorate/settings";
+import type { NodeSettings } from "@quorate/platform/settings";
 import type { Terminal } from "./terminal.ts";
 
 /** The process that runs a command. */

@@ -1,4 +1,8 @@
-import { DURATION_FORM, type DurationUnit, parseDuration } from "@quorate/settings/duration";
+import {
+  DURATION_FORM,
+  type DurationUnit,
+  parseDuration,
+} from "@quorate/platform/settings/duration";
 import { InvalidArgumentError } from "commander";
 
 /**

@@ -1,5 +1,5 @@
 import type { Result } from "@quorate/core";
-import { proxyAdvice } from "@quorate/ports";
+import { proxyAdvice } from "@quorate/core/ports";
 
 /** Exit codes of the command. */
 export const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
@@ -61,7 +61,7 @@ export function must<T>(result: Result<T, string>): T {
   throw new CliError(result.error);
 }
 
-export { messageOf } from "@quorate/core/internal";
+export { messageOf } from "@quorate/core";
 
 /** The error's `code`, such as ENOENT, or "unknown". */
 export const codeOf = (error: unknown): string =>

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { type ServerTrust, trustOnly } from "@quorate/http/trust";
-import { readSettingFile } from "@quorate/settings/setting-file";
+import { type ServerTrust, trustOnly } from "@quorate/platform/http/trust";
+import { readSettingFile } from "@quorate/platform/settings/setting-file";
 import { clusterConfigs, kindIn, peekConfig, urlIn } from "./find-tokens.ts";
 import type { Env } from "./options.ts";
 

@@ -25,7 +25,7 @@ export async function handlingSignals<T>(
 
 /**
  * Runs a task that the first signal aborts, with the error from `onSignal`. A second signal exits
- * the process at once, and devkit then kills the remaining child processes.
+ * the process at once, and `dev/servers` then kills the remaining child processes.
  */
 export function interruptible<T>(
   onSignal: (name: NodeJS.Signals) => Error,

@@ -1,5 +1,5 @@
 import type { Charter } from "@quorate/core";
-import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/files";
+import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/platform/files";
 import { CliError, must } from "./failure.ts";
 
 /**

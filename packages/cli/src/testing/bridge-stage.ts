@@ -3,19 +3,21 @@
 import { writeFileSync } from "node:fs";
 import {
   attemptIdOf,
-  createCertificateSigner,
-  createEvmChain,
   DEPOSIT_EVENT,
-  deployRecorder,
+  deployGuardedBridge,
   logHashOf,
   logKeyOf,
+} from "@quorate/bridge/chain";
+import { bytesToHex } from "@quorate/core";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
+import {
+  createCertificateSigner,
+  createEvmChain,
+  deployRecorder,
   recoverSigner,
   sendCall,
-} from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { bytesToHex } from "@quorate/core";
-import { askRpc, startAnvil } from "@quorate/devkit";
-import { toolDependencies } from "@quorate/localcluster";
+} from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { CHAIN_CLUSTER, deliveryOf, testCluster } from "@quorate/testkit";
 import { afterAll, expect } from "vitest";
 import { quorate, useScratch } from "./fixtures.ts";

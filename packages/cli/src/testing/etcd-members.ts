@@ -1,4 +1,4 @@
-import { freePort, type LoggedProcess, locateEtcd, spawnLogged } from "@quorate/devkit";
+import { freePort, type LoggedProcess, locateEtcd, spawnLogged } from "@quorate/dev/servers";
 import { beforeAll, expect } from "vitest";
 
 /**

@@ -7,9 +7,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { parseClusterId, unwrap } from "@quorate/core";
-import { stopAll } from "@quorate/devkit";
-import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
-import { appCommand } from "@quorate/localcluster/apps";
+import { appCommand } from "@quorate/dev/apps";
+import type { LocalServers, StartClusterParameters } from "@quorate/dev/cluster";
+import { stopAll } from "@quorate/dev/servers";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from "vitest";
 import type { DoctorCheck } from "../doctor/check.ts";
 import { run } from "../program.ts";
@@ -102,7 +102,7 @@ export async function startWorld(
     servers: LocalServers,
   ) => Omit<StartClusterParameters, "servers" | "directory" | "clusterId">,
 ) {
-  const { startCluster, startLocalServers } = await import("@quorate/localcluster");
+  const { startCluster, startLocalServers } = await import("@quorate/dev/cluster");
   const scratch = mkdtempSync(join(tmpdir(), "quorate-cli-"));
   const servers = await startLocalServers({ directory: join(scratch, "servers"), etcdMembers: 1 });
   const [directory, clusterId] = [join(scratch, "cluster"), unwrap(parseClusterId("test"))];

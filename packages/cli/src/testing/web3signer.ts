@@ -1,8 +1,8 @@
 import { createECDH } from "node:crypto";
 import { json } from "node:stream/consumers";
-import { createCertificateSigner, createLocalSigner } from "@quorate/chain-evm";
 import { bytesToHex, hexToBytes, keccak256, PROBE_DOCUMENT, signingDigest } from "@quorate/core";
-import { makeEvmKey } from "@quorate/provision";
+import { createCertificateSigner, createLocalSigner } from "@quorate/evm";
+import { makeEvmKey } from "@quorate/founding";
 import { serve } from "./fixtures.ts";
 
 /**

@@ -16,7 +16,7 @@ import {
   wordOfHash,
   wordOfNumber,
 } from "../typed-data.ts";
-import { type ValueBits, valueBitsOf } from "../vote/value.ts";
+import { type ValueBits, valueBitsOf } from "../value.ts";
 
 /** One member: the operator's name, its network key and its EVM account. */
 export interface Trustee {

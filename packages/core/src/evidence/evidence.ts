@@ -6,7 +6,7 @@ import { decodeFrame } from "../vote/frame.ts";
 import { type VerifiedVote, type Verify, verifyFrame, verifyVote } from "../vote/verify.ts";
 import { decodeVote, type SignedVote, type Vote } from "../vote/vote.ts";
 import { type VoteJson, voteFromJson, voteToJson } from "../vote/vote-json.ts";
-import { fitsValueBits, valueBitsOf } from "../vote/value.ts";
+import { fitsValueBits, valueBitsOf } from "../value.ts";
 
 /**
  * A signed gossip message, whose signature proves who published `data`. All fields except `topic`

@@ -1,4 +1,4 @@
-import type { NodeId, TxId } from "@quorate/core";
+import type { NodeId, TxId } from "../ids.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 /**

@@ -1,17 +1,11 @@
-import type {
-  Epoch,
-  NodeId,
-  PeerId,
-  Receipt,
-  ReputationState,
-  TxId,
-  Value,
-  Violation,
-  Vote,
-} from "@quorate/core";
+import type { Receipt } from "../evidence/receipt.ts";
+import type { ReputationState } from "../evidence/reputation.ts";
+import type { Epoch, NodeId, PeerId, TxId, Value } from "../ids.ts";
+import type { Violation } from "../tally/tally.ts";
+import type { Vote } from "../vote/vote.ts";
 import type { LedgerAppend } from "./ledger.ts";
-import type { HistoryContinuity, Rollback } from "./servers/continuity.ts";
 import type { AbortOptions } from "./lifecycle.ts";
+import type { HistoryContinuity, Rollback } from "./servers/continuity.ts";
 
 interface Revised {
   /** The etcd revision that made the change. */

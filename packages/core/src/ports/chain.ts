@@ -1,15 +1,9 @@
-import type {
-  Bytes32,
-  Charter,
-  Epoch,
-  EvmAddress,
-  FeeOffer,
-  ResultCertificate,
-  SignedCharter,
-  SigningDomain,
-  TxId,
-  Value,
-} from "@quorate/core";
+import type { ResultCertificate } from "../chain/certificate.ts";
+import type { FeeOffer } from "../chain/fees.ts";
+import type { Charter } from "../charter/charter.ts";
+import type { SignedCharter } from "../charter/charter-file.ts";
+import type { Bytes32, Epoch, EvmAddress, TxId, Value } from "../ids.ts";
+import type { SigningDomain } from "../typed-data.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 
 /** 0x-prefixed lower-case hexadecimal. */

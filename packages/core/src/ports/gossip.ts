@@ -1,4 +1,4 @@
-import type { PeerId } from "@quorate/core";
+import type { PeerId } from "../ids.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 
 /**

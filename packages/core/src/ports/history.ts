@@ -1,4 +1,6 @@
-import type { Absence, NodeId, TxId, Violation } from "@quorate/core";
+import type { Absence } from "../evidence/absence.ts";
+import type { NodeId, TxId } from "../ids.ts";
+import type { Violation } from "../tally/tally.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 export interface ViolationQuery {

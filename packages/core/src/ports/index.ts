@@ -5,13 +5,14 @@ export type {
   AuditRow,
   BanRow,
   HistoryLineage,
+  PartRow,
   ReceiptRow,
   ReputationRow,
   TransactionRow,
   ViolationRow,
-  PartRow,
   VoteRow,
 } from "./audit-log.ts";
+export type { FindRecords, ReadAnchorAt, RecordPlace } from "./chain-reports.ts";
 export {
   type BlockRef,
   type Chain,
@@ -26,8 +27,8 @@ export {
   type FinalityMode,
   type Hex,
   type ReadOptions,
-  type RecordEvent,
   type RecordedKeys,
+  type RecordEvent,
   SEND_OUTCOMES,
   type SendOutcome,
   type SignedTerms,
@@ -53,21 +54,68 @@ export type {
 export type { HistoryPruning, PastViolation, PruneQuery, ViolationHistory } from "./history.ts";
 export type { Accusation, AccusationJournal } from "./journals/accusation-journal.ts";
 export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
+export type { ChainCursor, CursorFile, KnownBlock } from "./journals/cursor-file.ts";
+export type {
+  FeedEntry,
+  FeedFile,
+  FeedOutcome,
+  FeedPlace,
+  FeedRewind,
+  FeedTrailStart,
+  FinalRecord,
+} from "./journals/feed-file.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
+export type { ReviewFile, ReviewProgress, SuspectRecord } from "./journals/review-file.ts";
+export type { SpentCoverage, SpentIndex, SpentKey } from "./journals/spent-index.ts";
+export type { StaleMark } from "./journals/stale-mark.ts";
 export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
+export type {
+  Anchor,
+  AnchorReader,
+  CheckpointExchange,
+  ContractEvent,
+  ContractEvents,
+  LedgerAppend,
+  LedgerDatabase,
+  LedgerFiles,
+  LedgerHead,
+  LedgerPosition,
+  LedgerStore,
+  PastVotes,
+  RewindableLedgerStore,
+  SendAnchor,
+} from "./ledger.ts";
 export { type AbortOptions, abortReasonOf, type Lifecycle, untilAborted } from "./lifecycle.ts";
-export { type LogFields, type Logger, SILENT } from "./telemetry/logger.ts";
-export {
-  type Counter,
-  type Gauge,
-  type Histogram,
-  type Labels,
-  type MetricOptions,
-  type MetricsFactory,
-  oneLabel,
-} from "./telemetry/metrics.ts";
+export type { BlockTrace, BlockTracing } from "./ordering/block-tracing.ts";
+export type {
+  BatchSignatures,
+  Courier,
+  CourierCheck,
+  OpenOutcomes,
+  OpenResult,
+  Payer,
+  SignatureRequests,
+} from "./ordering/courier.ts";
+export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";
+export type {
+  CastOutcome,
+  CharterRepairs,
+  CharterStore,
+  Check,
+  LogStatus,
+  NodeCharters,
+  NodeFeed,
+  NodeObservation,
+  NodeTally,
+  Ordering,
+  OrderingHost,
+  RecorderHooks,
+  TallyRepairs,
+  VoteRecorder,
+} from "./ordering/ordering.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, RetentionStore } from "./retention.ts";
+export type { RetirementMark, TallyRetirement } from "./retirement.ts";
 export {
   findUnservedAddress,
   httpOrigin,
@@ -75,9 +123,14 @@ export {
   localOrigin,
   withoutBrackets,
 } from "./servers/addresses.ts";
+export { CompactedError } from "./servers/compacted-error.ts";
+export type { ContinuityState, Rollback, SeenEtcd, TallyContinuity } from "./servers/continuity.ts";
+export { diagnoseFreeze, DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
+export { distinctEndpoints, lacksSecondProvider } from "./servers/distinct-endpoints.ts";
 export { proxyAdvice, proxyEnvOf } from "./servers/egress-proxy.ts";
 export { isTransientStatus } from "./servers/http-status.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
+export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
 export {
   allowsPlainText,
   describeExposure,
@@ -89,8 +142,12 @@ export {
   plainHostsOf,
   plainTextRefusal,
 } from "./servers/plain-text.ts";
-export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
-export type { ServerSecurity } from "./servers/security.ts";
+export {
+  parsePostgresUrl,
+  type PostgresAddress,
+  postgresParameters,
+} from "./servers/postgres-url.ts";
+export { currentSecurity, type ServerSecurity } from "./servers/security.ts";
 export { tlsProblemOf } from "./servers/tls-problem.ts";
 export {
   type CertificateSigner,
@@ -106,20 +163,20 @@ export type {
   EnqueueOutcome,
   FencedOutcome,
   FinalizedItem,
-  NewAttempt,
   FinalNonce,
   Loss,
+  NewAttempt,
   NewSubmission,
+  OwnSenderStore,
   Sender,
   SenderLease,
   SenderState,
   SenderStore,
-  OwnSenderStore,
-  SubmissionsPage,
   Slot,
   SlotTransition,
   Submission,
   SubmissionDetail,
+  SubmissionsPage,
   SubmissionStore,
   TakeRefusal,
   TakeRequest,
@@ -135,18 +192,20 @@ export type {
   ClusterConfig,
   CommitOutcome,
   Election,
-  OpenTransaction,
   NodeFormats,
+  OpenTransaction,
   Presence,
-  SignedFormats,
   PurgeLevel,
   PurgeOutcome,
   PurgeRequest,
   ReadConfigOptions,
+  SignatureAnswers,
   SignatureExchange,
+  SignedFormats,
   StandaloneViolation,
   TallyFeed,
   TallyMaintenance,
+  TallyReader,
   TallyRecorder,
   TallyStorage,
   TallyStore,
@@ -155,24 +214,16 @@ export type {
   ViolationsPage,
   WatchOptions,
 } from "./tally-store.ts";
-export type { NodeReports, SignatureAnswers, TallyReader } from "./tally-store.ts";
-export type {
-  CastOutcome,
-  CharterRepairs,
-  CharterStore,
-  Check,
-  NodeCharters,
-  NodeFeed,
-  NodeObservation,
-  LogStatus,
-  NodeTally,
-  Ordering,
-  OrderingHost,
-  RecorderHooks,
-  RecorderMetrics,
-  TallyRepairs,
-  VoteRecorder,
-} from "./ordering/ordering.ts";
+export { type LogFields, type Logger, SILENT } from "./telemetry/logger.ts";
+export {
+  type Counter,
+  type Gauge,
+  type Histogram,
+  type Labels,
+  type MetricOptions,
+  type MetricsFactory,
+  oneLabel,
+} from "./telemetry/metrics.ts";
 export {
   type KnownSpan,
   noTracer,
@@ -184,23 +235,6 @@ export {
   type Tracer,
 } from "./telemetry/tracer.ts";
 export type {
-  Anchor,
-  AnchorReader,
-  CheckpointExchange,
-  ContractEvent,
-  ContractEvents,
-  DueResult,
-  LedgerAppend,
-  LedgerDatabase,
-  LedgerFiles,
-  LedgerHead,
-  LedgerPosition,
-  LedgerStore,
-  PastVotes,
-  RewindableLedgerStore,
-  SendAnchor,
-} from "./ledger.ts";
-export type {
   IndexRepair,
   ListedTransaction,
   OpenIndex,
@@ -208,14 +242,3 @@ export type {
   TransactionLists,
   TransactionsPage,
 } from "./transaction-lists.ts";
-export type { SpentCoverage, SpentIndex, SpentKey } from "./journals/spent-index.ts";
-export type { RetirementMark, TallyRetirement } from "./retirement.ts";
-export type {
-  BatchSignatures,
-  Courier,
-  CourierCheck,
-  OpenResult,
-  OpenOutcomes,
-  SignatureRequests,
-} from "./ordering/courier.ts";
-export type { FindRecords, ReadAnchorAt, RecordPlace } from "./chain-reports.ts";

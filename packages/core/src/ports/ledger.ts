@@ -1,4 +1,7 @@
-import type { Bytes32, Charter, NodeId, Signature, SignedVote, TxId, Value } from "@quorate/core";
+import type { Charter } from "../charter/charter.ts";
+import type { Bytes32, NodeId, TxId, Value } from "../ids.ts";
+import type { Signature } from "../signature.ts";
+import type { SignedVote } from "../vote/vote.ts";
 import type { Hex } from "./chain.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 

@@ -1,4 +1,4 @@
-import type { TxId, Value } from "@quorate/core";
+import type { TxId, Value } from "../ids.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 import type { PurgeLevel } from "./tally-store.ts";
 

@@ -1,4 +1,4 @@
-import type { TxId } from "@quorate/core";
+import type { TxId } from "../ids.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 /**

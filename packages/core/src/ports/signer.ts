@@ -1,10 +1,7 @@
-import {
-  type EvmAddress,
-  type Signature,
-  type SigningDomain,
-  signingDigest,
-  type TypedDocument,
-} from "@quorate/core";
+import type { TypedDocument } from "../chain/typed-document.ts";
+import type { EvmAddress } from "../ids.ts";
+import type { Signature } from "../signature.ts";
+import { type SigningDomain, signingDigest } from "../typed-data.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 /**

@@ -1,16 +1,6 @@
-import type {
-  AttemptKind,
-  Bytes32,
-  Certificate,
-  Epoch,
-  EvmAddress,
-  ResultCertificate,
-  ResultItem,
-  SlotState,
-  SubmissionState,
-  TxId,
-  Value,
-} from "@quorate/core";
+import type { Certificate, ResultCertificate, ResultItem } from "../chain/certificate.ts";
+import type { AttemptKind, SlotState, SubmissionState } from "../chain/submission-fsm.ts";
+import type { Bytes32, Epoch, EvmAddress, TxId, Value } from "../ids.ts";
 import type { ChainReceipt, Fees, Hex, SignedTransaction } from "./chain.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 

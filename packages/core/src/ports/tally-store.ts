@@ -1,30 +1,24 @@
+import type { Batch } from "../chain/certificate.ts";
+import type { Charter, Charters } from "../charter/charter.ts";
+import type { SignedCharter } from "../charter/charter-file.ts";
+import type { Receipt } from "../evidence/receipt.ts";
+import type { EvidenceGrade } from "../evidence/violation.ts";
+import type { Bytes32, EvmAddress, NodeId, PeerId, TxId, Value } from "../ids.ts";
+import type { Signature } from "../signature.ts";
 import type {
   Ban,
-  Batch,
-  Bytes32,
-  Charter,
-  Charters,
-  EvidenceGrade,
-  EvmAddress,
   FinalDecision,
-  NodeId,
-  PeerId,
-  Receipt,
-  Signature,
-  SignedCharter,
-  SignedVote,
-  TxId,
   TxRecord,
   TxSnapshot,
-  TxStatus,
   TxWrites,
-  Value,
-  VerifiedVote,
   Violation,
-} from "@quorate/core";
+} from "../tally/tally.ts";
+import type { TxStatus } from "../tally/vote-fsm.ts";
+import type { VerifiedVote } from "../vote/verify.ts";
+import type { SignedVote } from "../vote/vote.ts";
 import type { StoreError } from "./errors.ts";
-import type { TallyContinuity } from "./servers/continuity.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
+import type { TallyContinuity } from "./servers/continuity.ts";
 import type { OpenIndex, TransactionLists } from "./transaction-lists.ts";
 
 /** An id's snapshot, with the version that guards a commit based on it. */

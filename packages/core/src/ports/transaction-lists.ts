@@ -1,4 +1,6 @@
-import type { TxId, TxRecord, TxStatus } from "@quorate/core";
+import type { TxId } from "../ids.ts";
+import type { TxRecord } from "../tally/tally.ts";
+import type { TxStatus } from "../tally/vote-fsm.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 export interface ListedTransaction {

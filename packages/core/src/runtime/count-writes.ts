@@ -1,5 +1,6 @@
-import type { TxStatus, TxWrites } from "@quorate/core";
-import type { RecorderMetrics } from "@quorate/ports";
+import type { RecorderMetrics } from "../ports/ordering/ordering.ts";
+import type { TxWrites } from "../tally/tally.ts";
+import type { TxStatus } from "../tally/vote-fsm.ts";
 
 /**
  * Updates the metrics for a commit's violations, threshold and abort. Only one node calls it for

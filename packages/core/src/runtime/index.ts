@@ -1,4 +1,5 @@
 export { checkOf } from "./check-of.ts";
+export { countWrites } from "./count-writes.ts";
 export { FencedError, throwIfFenced } from "./fenced-error.ts";
 export { FundsError } from "./funds-error.ts";
 export {
@@ -12,9 +13,6 @@ export {
   untilDone,
 } from "./job.ts";
 export { News } from "./news.ts";
-export { type Need, NEEDS, type Problem, Problems } from "./problems.ts";
+export { errorOf, firstDiagnosis, type Need, NEEDS, type Problem, Problems } from "./problems.ts";
 export { systemErrorCode, TelemetryError } from "./system-errors.ts";
-export { countWrites } from "./count-writes.ts";
-
-// Re-exported because release 0.2.0 exported it here. New code imports it from `core`.
-export { conflictOf } from "@quorate/core/internal";
+export { runTasks, type Task, Tasks, untilAborted } from "./tasks.ts";

@@ -1,5 +1,5 @@
-import { backoffMs } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import { backoffMs } from "../backoff.ts";
+import type { Clock } from "../ports/clock.ts";
 import { FencedError } from "./fenced-error.ts";
 import { News } from "./news.ts";
 import { errorOf, type Problems } from "./problems.ts";

@@ -1,4 +1,4 @@
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "../ports/lifecycle.ts";
 
 /**
  * A wake-up signal: lets a loop or a request sleep until `tell` is called. Polling timers would use

@@ -1,6 +1,7 @@
-import { ChainError, StoreError } from "@quorate/ports";
 import { type MemoryLogger, memoryLogger, SimClock } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
+import { ChainError } from "../ports/chain.ts";
+import { StoreError } from "../ports/errors.ts";
 import { ReadableProblems } from "./testing/readable-problems.ts";
 
 let clock: SimClock;

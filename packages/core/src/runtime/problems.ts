@@ -1,13 +1,10 @@
-import { LogPace } from "@quorate/core";
-import {
-  ChainError,
-  type Check,
-  type Clock,
-  type Logger,
-  SignerError,
-  StoreError,
-} from "@quorate/ports";
-import { type Diagnosis, diagnosisOf } from "@quorate/ports/internal";
+import { LogPace } from "../log-pace.ts";
+import { ChainError, SignerError } from "../ports/chain.ts";
+import type { Clock } from "../ports/clock.ts";
+import { StoreError } from "../ports/errors.ts";
+import type { Check } from "../ports/ordering/ordering.ts";
+import { type Diagnosis, diagnosisOf } from "../ports/servers/diagnosis.ts";
+import type { Logger } from "../ports/telemetry/logger.ts";
 import { checkOf } from "./check-of.ts";
 import { FundsError } from "./funds-error.ts";
 

@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "../ports/telemetry/logger.ts";
 import type { Options } from "./job.ts";
 import { News } from "./news.ts";
 

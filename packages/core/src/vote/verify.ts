@@ -12,7 +12,7 @@ import {
 } from "./frame.ts";
 import { leafHash, rootFromPath, wholeTree } from "./merkle.ts";
 import { knownRootOf } from "./tree-proof.ts";
-import { fitsValueBits, valueBitsOf } from "./value.ts";
+import { fitsValueBits, valueBitsOf } from "../value.ts";
 import {
   decodeVote,
   encodeVotes,

@@ -16,7 +16,7 @@ declare const INSTALLED_IN: string | undefined;
  */
 export const INSTALLATION: string | null = typeof INSTALLED_IN === "string" ? INSTALLED_IN : null;
 
-const CHECKOUT = join(import.meta.dirname, "..", "..", "..");
+const CHECKOUT = join(import.meta.dirname, "../../../..");
 const bundles = new Map<string, string>();
 
 /** The arguments to pass to `node` to run a trustee's node, the submitter or the command line. */
@@ -24,7 +24,8 @@ export function appCommand(app: AppName | "@quorate/cli"): readonly string[] {
   const name = app.slice("@quorate/".length);
   if (INSTALLATION !== null)
     return [join(INSTALLATION, `${name === "cli" ? "quorate" : name}.cjs`)];
-  return [bundleOf(join(CHECKOUT, "packages", name, "src", "main.ts"))];
+  const folder = name === "submitter" ? "etcd-mode/src/submitter-program" : `${name}/src`;
+  return [bundleOf(join(CHECKOUT, "packages", folder, "main.ts"))];
 }
 
 /**

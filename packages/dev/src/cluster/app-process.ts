@@ -1,5 +1,6 @@
-import { type LoggedProcess, spawnLogged, waitReady } from "@quorate/devkit";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
+import { waitReady } from "../servers/server.ts";
+import { type LoggedProcess, spawnLogged } from "../servers/spawn-logged.ts";
 import { cleanEnvironment } from "./app-command.ts";
 import { LocalClusterError } from "./errors.ts";
 import { StartProgress } from "./start-progress.ts";

@@ -1,8 +1,9 @@
-import { deployRecorder } from "@quorate/chain-evm";
 import type { Charter, EvmAddress } from "@quorate/core";
-import { type AnvilServer, askRpc } from "@quorate/devkit";
-import type { AbortOptions } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import type { AbortOptions } from "@quorate/core/ports";
+import { deployRecorder } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import type { AnvilServer } from "../servers/anvil/start-anvil.ts";
+import { askRpc } from "../servers/server.ts";
 import { LocalClusterError } from "./errors.ts";
 
 /** The address of a cluster's contract, and the block of its deployment. */

@@ -1,4 +1,4 @@
-import { LocalClusterError } from "@quorate/provision";
+import { LocalClusterError } from "@quorate/founding";
 
 export { LocalClusterError };
 

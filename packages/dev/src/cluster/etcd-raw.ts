@@ -1,5 +1,5 @@
-import { askJson } from "@quorate/devkit";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
+import { askJson } from "../servers/server.ts";
 import { LocalClusterError } from "./errors.ts";
 
 /** One key as etcd holds it. */

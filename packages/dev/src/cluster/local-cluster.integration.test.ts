@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { makeCharter, parseClusterId, parseTxId, parseValue, unwrap } from "@quorate/core";
-import { initCluster } from "@quorate/provision";
+import { initCluster } from "@quorate/founding";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { readEtcdPrefix } from "./etcd-raw.ts";
 import { startCluster } from "./local-cluster.ts";

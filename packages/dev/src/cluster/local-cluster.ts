@@ -5,15 +5,14 @@ import {
   type Charter,
   type ClusterId,
   DEFAULT_RULES,
-  RULES_VERSION,
   type EvmAddress,
   type NodeId,
   type PeerId,
+  RULES_VERSION,
   type Rules,
   type ValueBits,
 } from "@quorate/core";
-import { freePort, type LoggedProcess, type ProcessExit, startTogether } from "@quorate/devkit";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import {
   type ClusterPlace,
   type ClusterRequest,
@@ -22,11 +21,14 @@ import {
   loopbackAddresses,
   makeEvmKey,
   type NodeAddresses,
-  planCluster,
   type PlannedFile,
+  planCluster,
   secretFile,
   writeCluster,
-} from "@quorate/provision";
+} from "@quorate/founding";
+import { freePort } from "../servers/free-port.ts";
+import { startTogether } from "../servers/server.ts";
+import type { LoggedProcess, ProcessExit } from "../servers/spawn-logged.ts";
 import { type AppName, appCommand } from "./app-command.ts";
 import { awaitReady, type ReadyOptions, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";

@@ -1,16 +1,11 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  type AnvilServer,
-  type EtcdCluster,
-  type PostgresServer,
-  startAnvil,
-  startEtcd,
-  startPostgres,
-  startTogether,
-  stopEach,
-} from "@quorate/devkit";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
+import { type AnvilServer, startAnvil } from "../servers/anvil/start-anvil.ts";
+import { stopEach } from "../servers/child-registry.ts";
+import { type EtcdCluster, startEtcd } from "../servers/etcd/start-etcd.ts";
+import { type PostgresServer, startPostgres } from "../servers/postgres/start-postgres.ts";
+import { startTogether } from "../servers/server.ts";
 import { lacking } from "./errors.ts";
 
 export interface StartLocalServersParameters {

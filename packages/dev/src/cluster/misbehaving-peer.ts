@@ -8,9 +8,9 @@ import {
   type TxId,
   type Value,
 } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import type { AbortOptions } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import type { AbortOptions } from "@quorate/core/ports";
+import { toolDependencies } from "@quorate/founding";
+import { createVoteSigner } from "@quorate/platform/crypto";
 import { LocalClusterError } from "./errors.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 
@@ -36,7 +36,7 @@ export async function startMisbehavingPeer(
   const privateKeySeed = hexToBytes(key.trim());
   const signer = createVoteSigner(privateKeySeed);
   // Import libp2p lazily, because loading it takes a second and few commands need it.
-  const { createGossip } = await import("@quorate/network-libp2p");
+  const { createGossip } = await import("@quorate/node/network");
   const listen = ["/ip4/127.0.0.1/tcp/0"];
   const gossip = createGossip({ clusterId, privateKeySeed, listen }, toolDependencies());
   gossip.setAuthors(nodes.map(({ peerId }) => peerId));

@@ -1,5 +1,5 @@
 import { ATTEMPT_KINDS } from "@quorate/core";
-import { type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
+import { type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/core/ports";
 
 export type DeliveryMetrics = ReturnType<typeof deliveryMetrics>;
 

@@ -7,7 +7,7 @@ import type {
   OpenResult,
   Sender,
   SenderStore,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { Options } from "../shared/uses.ts";
 
 export interface DueResultsDependencies {

@@ -7,32 +7,32 @@ import {
   type MetricsFactory,
   type OpenOutcomes,
   type OwnSenderStore,
+  type Payer,
   type SenderLease,
   type SenderStore,
   type SignatureRequests,
   SignerError,
-} from "@quorate/ports";
-import type { Payer } from "@quorate/ports/internal";
-import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/core/runtime";
+import { submitterMetrics } from "../shared/monitoring/metrics.ts";
+import type { Options } from "../shared/uses.ts";
+import { LeastCost } from "../shared/util/least-cost.ts";
+import { recoverOnce } from "../shared/util/verify-once.ts";
 import { BatchSize } from "./certifying/batch-size.ts";
 import {
   BatchCertifier,
   type CertifierOptions,
   type CertifierQueue,
 } from "./certifying/certifier.ts";
-import type { SubmitterUses } from "./uses.ts";
-import type { Options } from "../shared/uses.ts";
-import { type AccountDependencies, leadAccount, refreshAccount } from "./sending/account.ts";
-import { Finality } from "./sending/finality.ts";
-import { type SenderOptions, SubmissionSender } from "./sending/submission-sender.ts";
 import { type DeliveryMetrics, deliveryMetrics } from "./delivery-metrics.ts";
-import { LeastCost } from "../shared/util/least-cost.ts";
-import { submitterMetrics } from "../shared/monitoring/metrics.ts";
-import { recoverOnce } from "../shared/util/verify-once.ts";
 import { DueResults } from "./due-results.ts";
 import { RequestedBatches } from "./requested-batches.ts";
 import { RollbackResponse, type Rollbacks } from "./rollback-response.ts";
+import { type AccountDependencies, leadAccount, refreshAccount } from "./sending/account.ts";
+import { Finality } from "./sending/finality.ts";
+import { type SenderOptions, SubmissionSender } from "./sending/submission-sender.ts";
 import { withSenderSpans } from "./submission-spans.ts";
+import type { SubmitterUses } from "./uses.ts";
 
 export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
   readonly clusterId: ClusterId;

@@ -1,5 +1,5 @@
-import { type Batch, batchIdOf, type Bytes32, type ClusterId } from "@quorate/core";
-import type { AskedBatch, BatchSignatures, SignatureRequests } from "@quorate/ports";
+import { type Batch, type Bytes32, batchIdOf, type ClusterId } from "@quorate/core";
+import type { AskedBatch, BatchSignatures, SignatureRequests } from "@quorate/core/ports";
 import type { CertifierExchange } from "./certifying/certifier.ts";
 
 type OnSigned = (id: Bytes32, signatures: BatchSignatures) => void;

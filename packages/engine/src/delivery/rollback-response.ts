@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
-import type { OpenOutcomes, SenderLease, SenderStore } from "@quorate/ports";
-import { Job, type Running } from "@quorate/runtime";
+import type { OpenOutcomes, SenderLease, SenderStore } from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../shared/uses.ts";
 
 /** What a node's follower of the contract's records knows about rollbacks. Nothing reads the chain. */

@@ -1,5 +1,11 @@
 import { parseBytes32, type TxId, unwrap } from "@quorate/core";
-import type { Attempt, SenderLease, Slot, SpanAttributes, SubmissionStore } from "@quorate/ports";
+import type {
+  Attempt,
+  SenderLease,
+  Slot,
+  SpanAttributes,
+  SubmissionStore,
+} from "@quorate/core/ports";
 import { SimClock } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { SEVEN, tx } from "../testing/fixtures.ts";

@@ -9,7 +9,7 @@ import type {
   SubmissionStore,
   TakeRefusal,
   Tracer,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { overriding } from "../shared/util/port-overrides.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { ClusterId } from "@quorate/core";
-import type { AuditLog, ChainSigner, SenderLease, SubmissionStore } from "@quorate/ports";
+import type { AuditLog, ChainSigner, SenderLease, SubmissionStore } from "@quorate/core/ports";
 import type { TrustedCharters } from "../shared/contract/trusted-charters.ts";
 import type { SubmitterMetrics } from "../shared/monitoring/metrics.ts";
 import type { Common } from "../shared/uses.ts";

@@ -1,6 +1,6 @@
 import type { Recover, Verify } from "@quorate/core";
-import type { Chain, Clock, ClusterConfig, Logger, TallyStore } from "@quorate/ports";
-import type { Problems } from "@quorate/runtime";
+import type { Chain, Clock, ClusterConfig, Logger, TallyStore } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import type { TallyView } from "./tally/tally-view.ts";
 
 /**

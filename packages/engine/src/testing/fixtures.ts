@@ -9,32 +9,32 @@ import {
   unwrap,
   type VerifiedVote,
 } from "@quorate/core";
-import type { Chain, Change, StandaloneViolation } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import type { Chain, Change, StandaloneViolation } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import {
   createMemorySubmissionStore,
-  memoryCharterFile,
   type MemoryLogger,
+  memoryCharterFile,
   memoryLogger,
   memoryMetrics,
   nodeAt,
+  SimClock,
   signedEnvelope,
   signedFrame,
-  SimClock,
+  type TestCluster,
   tamper,
   testCluster,
-  type TestCluster,
   txIdOf,
   valueOf,
   vote,
 } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
-import { provenOffence } from "../shared/evidence/verify-violation.ts";
 import {
   type TrustDependencies,
   TrustedCharters,
   type TrustOptions,
 } from "../shared/contract/trusted-charters.ts";
+import { provenOffence } from "../shared/evidence/verify-violation.ts";
 import { nodeMetrics } from "../shared/monitoring/metrics.ts";
 
 export const CLUSTER: TestCluster = testCluster({ trustees: 5, threshold: 4 });

@@ -6,32 +6,32 @@ import {
   type Rules,
   type VerifiedVote,
 } from "@quorate/core";
-import type { BanEntry, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import type { BanEntry, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import {
-  onlySet,
-  memoryAccusationJournal,
   type MemoryAccusationJournal,
+  type MemoryTallyStore,
+  memoryAccusationJournal,
   memoryLogger,
   memoryMetrics,
-  type MemoryTallyStore,
   nodeAt,
+  onlySet,
   type TallyFault,
   type TallyOperation,
   testCluster,
   vote,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
-import { Accusations } from "../trustee/byzantine/accusations.ts";
+import { VotePipeline } from "../../../etcd-mode/src/ordering/pipeline/vote-pipeline.ts";
+import type { PipelineOptions } from "../../../etcd-mode/src/ordering/pipeline/vote-pipeline-options.ts";
+import { BATCHING } from "../../../etcd-mode/src/ordering/wire-etcd.ts";
 import { Muted } from "../shared/evidence/muted.ts";
-import { TallyView } from "../shared/tally/tally-view.ts";
 import { nodeMetrics } from "../shared/monitoring/metrics.ts";
+import { TallyView } from "../shared/tally/tally-view.ts";
+import { Accusations } from "../trustee/byzantine/accusations.ts";
 import { VoteSpans } from "../trustee/monitoring/vote-spans.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "../trustee/voting/deadline-monitor.ts";
 import { rendezvousRank } from "../trustee/voting/rendezvous.ts";
-import type { PipelineOptions } from "../etcd/pipeline/vote-pipeline-options.ts";
-import { BATCHING } from "../etcd/wire-etcd.ts";
-import { VotePipeline } from "../etcd/pipeline/vote-pipeline.ts";
 import { faultAt, tx, votesOf } from "./fixtures.ts";
 import { Tally, type TallyFaults } from "./tally.ts";
 

@@ -1,4 +1,4 @@
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 
 export class ReadableProblems extends Problems {
   /** All of them in one line, or null when nothing is known. */

@@ -7,7 +7,7 @@ import {
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import type { Attempt, FinalityMode, SenderLease, Slot } from "@quorate/ports";
+import type { Attempt, FinalityMode, SenderLease, Slot } from "@quorate/core/ports";
 import {
   type ChainFault,
   type ChainOperation,
@@ -16,15 +16,15 @@ import {
   memoryLogger,
   memoryMetrics,
   SimClock,
-  testCluster,
   type TestCluster,
+  testCluster,
 } from "@quorate/testkit";
 import { expect } from "vitest";
+import { LostDeliveries } from "../../../etcd-mode/src/submitter/lost-deliveries.ts";
 import { BatchSize } from "../delivery/certifying/batch-size.ts";
 import { Finality } from "../delivery/sending/finality.ts";
 import { type SenderOptions, SubmissionSender } from "../delivery/sending/submission-sender.ts";
 import { submitterMetrics } from "../shared/monitoring/metrics.ts";
-import { LostDeliveries } from "../submitter/lost-deliveries.ts";
 import {
   ADDRESS,
   type DatabaseFault,

@@ -7,7 +7,7 @@ import {
   type TxStatus,
   type TxWrites,
 } from "@quorate/core";
-import type { ChangeSet, ClusterConfig, PurgeLevel } from "@quorate/ports";
+import type { ChangeSet, ClusterConfig, PurgeLevel } from "@quorate/core/ports";
 import {
   allStored,
   castVotes,

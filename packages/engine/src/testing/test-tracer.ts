@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { KnownSpan, SpanAttributes, SpanName, Tracer } from "@quorate/ports";
+import type { KnownSpan, SpanAttributes, SpanName, Tracer } from "@quorate/core/ports";
 
 export interface TestSpan {
   readonly name: SpanName;

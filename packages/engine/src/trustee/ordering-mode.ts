@@ -1,7 +1,6 @@
 // What a node and its ordering mode give each other. The node's program chooses the mode.
 
 import type { Ban, ClusterId, NodeId, TxId, Value, Vote } from "@quorate/core";
-import type { LedgerError } from "@quorate/ledger";
 import type {
   AbortOptions,
   ChangeSet,
@@ -9,6 +8,7 @@ import type {
   Lifecycle,
   MetricsFactory,
   NodeFeed,
+  OrderedTally,
   Ordering,
   OutcomeJournal,
   SignatureAnswers,
@@ -16,9 +16,9 @@ import type {
   TallyRepairs,
   TrusteeSigner,
   VoteJournal,
-} from "@quorate/ports";
-import type { OrderedTally } from "@quorate/ports/internal";
-import type { Running } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import type { Running } from "@quorate/core/runtime";
+import type { LedgerError } from "@quorate/ledger";
 import type { TrustedCharters } from "../shared/contract/trusted-charters.ts";
 import type { Muted } from "../shared/evidence/muted.ts";
 import type { NodeMetrics } from "../shared/monitoring/metrics.ts";

@@ -1,5 +1,5 @@
 import type { Charters } from "@quorate/core";
-import type { Gossip, VoteSigner } from "@quorate/ports";
+import type { Gossip, VoteSigner } from "@quorate/core/ports";
 import type { NodeMetrics } from "../shared/monitoring/metrics.ts";
 import type { Common } from "../shared/uses.ts";
 import type { VoteSpans } from "./monitoring/vote-spans.ts";

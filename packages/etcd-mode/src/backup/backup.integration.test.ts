@@ -12,34 +12,32 @@ import {
   startEtcd,
   startPostgres,
   stopAll,
-} from "@quorate/devkit";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import {
-  createAuditLog,
-  createPool,
-  createSubmissionStore,
-  lastBackupSeconds,
-  migrate,
-  schemaOf,
-} from "@quorate/store-postgres";
+} from "@quorate/dev/servers";
 import {
   castVotes,
   certifiedBatch,
+  realClock as clock,
   memoryLogger,
   nodeAt,
-  realClock as clock,
   testCluster,
   txIdOf,
   vote,
 } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { findRestoreTool } from "./restore-tool.ts";
+import { createEtcdTallyStore } from "../etcd-store/etcd-tally-store.ts";
+import { createAuditLog } from "../postgres-store/audit-log.ts";
+import { lastBackupSeconds } from "../postgres-store/backup/backup-log.ts";
+import { migrate } from "../postgres-store/migrate.ts";
+import { createPool } from "../postgres-store/pool.ts";
+import { schemaOf } from "../postgres-store/schema-name.ts";
+import { createSubmissionStore } from "../postgres-store/submission-store.ts";
 import { createFile } from "./files.ts";
 import { type MakeBackupParameters, makeBackup } from "./make-backup.ts";
 import { MANIFEST_FILE, manifestText } from "./manifest.ts";
 import { freshToken, restoreEtcdMember } from "./restore-etcd.ts";
 import { type RestorePostgresParameters, restorePostgres } from "./restore-postgres.ts";
+import { findRestoreTool } from "./restore-tool.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
 const env = await postgresClientEnvironment();

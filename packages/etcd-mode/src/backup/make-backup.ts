@@ -10,9 +10,11 @@ import {
   type Logger,
   type ServerSecurity,
   StoreError,
-} from "@quorate/ports";
-import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
-import { dumpPostgres, recordBackup } from "@quorate/store-postgres";
+} from "@quorate/core/ports";
+import { withEtcdSnapshot } from "../etcd-store/admin/backup.ts";
+import { createEtcdTallyStore } from "../etcd-store/etcd-tally-store.ts";
+import { recordBackup } from "../postgres-store/backup/backup-log.ts";
+import { dumpPostgres } from "../postgres-store/backup/dump.ts";
 import { BackupError, notGood } from "./errors.ts";
 import { createFile, syncDirectory, writeFileFrom } from "./files.ts";
 import {

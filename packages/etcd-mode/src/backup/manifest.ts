@@ -9,10 +9,10 @@ import {
   ok,
   parseClusterId,
   parseJson,
-  type Result,
   precharterMessage,
+  type Result,
 } from "@quorate/core";
-import type { DumpFacts } from "@quorate/store-postgres";
+import type { DumpFacts } from "../postgres-store/backup/dump.ts";
 
 /** The only format so far. Raise the number for any change that an older release would misread. */
 export const BACKUP_FORMAT = "quorate/backup/v1";

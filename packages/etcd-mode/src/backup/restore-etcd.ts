@@ -5,7 +5,7 @@ import { basename, join, resolve } from "node:path";
 import { promisify } from "node:util";
 
 import type { ClusterId } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { BackupError } from "./errors.ts";
 import { ETCD_FILE } from "./manifest.ts";
 

@@ -1,8 +1,9 @@
 import { resolve } from "node:path";
 
 import type { ClusterId } from "@quorate/core";
-import type { AbortOptions, Clock, ServerSecurity } from "@quorate/ports";
-import { loadPostgres, schemaOf } from "@quorate/store-postgres";
+import type { AbortOptions, Clock, ServerSecurity } from "@quorate/core/ports";
+import { loadPostgres } from "../postgres-store/backup/load.ts";
+import { schemaOf } from "../postgres-store/schema-name.ts";
 import { goodBackup } from "./verify-backup.ts";
 
 export interface RestorePostgresParameters extends AbortOptions {

@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
 
 import type { ClusterId } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { BackupError, notGood } from "./errors.ts";
 import {
   type FileEntry,

@@ -7,20 +7,21 @@ import {
   type Clock,
   type Election,
   type Logger,
+  type MemberHealth,
   type MetricsFactory,
   type OpenIndex,
   type PastVotes,
   type SignatureExchange,
   StoreError,
+  type TallyContinuity,
   type TallyMaintenance,
   type TallyRetirement,
   type TallyStore,
   type TransactionLists,
-} from "@quorate/ports";
-import type { MemberHealth, TallyContinuity } from "@quorate/ports/internal";
+} from "@quorate/core/ports";
 import { mayRaiseDataVersion, raiseDataVersion } from "./admin/data-version.ts";
-import { maintenanceOf } from "./admin/maintenance.ts";
 import { LoadBalancers } from "./admin/load-balancers.ts";
+import { maintenanceOf } from "./admin/maintenance.ts";
 import { findMemberFaults } from "./admin/member-faults.ts";
 import { findUsableHosts } from "./admin/members.ts";
 import { Bookmarks } from "./client/bookmarks.ts";
@@ -32,17 +33,16 @@ import {
 } from "./client/etcd-hosts.ts";
 import { keyBytes } from "./client/ops.ts";
 import { refused, storeErrorOf } from "./client/store-error.ts";
-import { type LineagePin, watchRevisions } from "./client/watch.ts";
 import { changesOfEvents, type Etcd } from "./layout/changes.ts";
 import { dataKeysOf, keysOf } from "./layout/keys.ts";
+import { LostProofs } from "./layout/lost-proofs.ts";
 import { announcePresence } from "./presence/announce.ts";
 import { campaign, readQueue } from "./presence/election.ts";
 import {
-  readSubmitters,
   type RunningSubmitter,
+  readSubmitters,
   type SubmitterFormats,
 } from "./presence/submitters.ts";
-import { LostProofs } from "./layout/lost-proofs.ts";
 import { abortRequestsIn } from "./tally/abort-requests.ts";
 import { chartersIn } from "./tally/cluster-config.ts";
 import { commitsIn } from "./tally/commit.ts";
@@ -52,6 +52,7 @@ import { receiptsIn } from "./tally/receipts.ts";
 import { retirementIn } from "./tally/retire.ts";
 import { batchesIn, ledgerIn, proposalsIn } from "./tally/signing.ts";
 import { violationsIn } from "./tally/violations.ts";
+import { type LineagePin, watchRevisions } from "./watch.ts";
 
 export interface EtcdTallyStoreOptions extends HostsOptions {
   readonly clusterId: ClusterId;

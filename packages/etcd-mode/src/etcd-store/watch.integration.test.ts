@@ -1,8 +1,8 @@
 import { Watched } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { newCluster, useEtcd } from "../testing/use-etcd.ts";
-import { REPLY_BYTES_MAX } from "./endpoint.ts";
-import { put } from "./ops.ts";
+import { newCluster, useEtcd } from "./testing/use-etcd.ts";
+import { REPLY_BYTES_MAX } from "./client/endpoint.ts";
+import { put } from "./client/ops.ts";
 
 const { endpoints } = await useEtcd();
 const VALUE = "x".repeat(1_000_000);

@@ -1,15 +1,14 @@
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { LogPace } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
+import { CompactedError, StoreError } from "@quorate/core/ports";
 import type { Etcd3, ICallable, IWatchCreateRequest } from "etcd3";
-import type { Etcd } from "../layout/changes.ts";
-import type { Bookmarks } from "./bookmarks.ts";
-import type { StreamHost } from "./etcd-hosts.ts";
-import { keyBytes, rangeEnd } from "./ops.ts";
-import { isTooLarge, lasting, storeErrorOf } from "./store-error.ts";
-import { readWatchResponse, type WatchEvent, type WatchResponse } from "./watch-response.ts";
+import type { Bookmarks } from "./client/bookmarks.ts";
+import type { StreamHost } from "./client/etcd-hosts.ts";
+import { keyBytes, rangeEnd } from "./client/ops.ts";
+import { isTooLarge, lasting, storeErrorOf } from "./client/store-error.ts";
+import { readWatchResponse, type WatchEvent, type WatchResponse } from "./client/watch-response.ts";
+import type { Etcd } from "./layout/changes.ts";
 
 /** All events of one revision. Empty for a progress notification. */
 export interface Revision {

@@ -7,12 +7,11 @@ import type {
   OrderingHost,
   RecorderHooks,
   VoteRecorder,
-} from "@quorate/ports";
-import { checkOf } from "@quorate/runtime";
-import { MemberProbe } from "../shared/monitoring/member-probe.ts";
-import { StoreProbe } from "../shared/monitoring/store-probe.ts";
-import type { PipelineDependencies, PipelineOptions } from "./pipeline/vote-pipeline-options.ts";
+} from "@quorate/core/ports";
+import { checkOf } from "@quorate/core/runtime";
+import { MemberProbe, StoreProbe } from "@quorate/engine";
 import { VotePipeline } from "./pipeline/vote-pipeline.ts";
+import type { PipelineDependencies, PipelineOptions } from "./pipeline/vote-pipeline-options.ts";
 
 export interface EtcdOrderingDependencies
   extends Omit<PipelineDependencies, "onConflict" | "onRefused"> {

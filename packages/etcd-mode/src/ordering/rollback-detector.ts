@@ -1,14 +1,13 @@
 import {
   type AbortOptions,
   type Check,
+  type SeenEtcd,
   type SpentIndex,
   StoreError,
   type TallyFeed,
-} from "@quorate/ports";
-import type { SeenEtcd } from "@quorate/ports/internal";
-import { Job, type Running, runTogether } from "@quorate/runtime";
-import { rollbackChecks } from "../shared/monitoring/rollback-checks.ts";
-import type { Options, Uses } from "../shared/uses.ts";
+} from "@quorate/core/ports";
+import { Job, type Running, runTogether } from "@quorate/core/runtime";
+import { type Options, rollbackChecks, type Uses } from "@quorate/engine";
 
 export interface RollbackDependencies extends Uses<"clock" | "logger" | "problems"> {
   readonly store: Pick<TallyFeed, "lineage" | "bookmark" | "findRollback" | "readBeacon">;

@@ -1,7 +1,5 @@
-import type { SignatureAnswers, TallyStore } from "@quorate/ports";
-import { withVerifiedViolations } from "../shared/evidence/verified-violations.ts";
-import { overriding } from "../shared/util/port-overrides.ts";
-import type { WireOrdering } from "../trustee/ordering-mode.ts";
+import type { SignatureAnswers, TallyStore } from "@quorate/core/ports";
+import { overriding, type WireOrdering, withVerifiedViolations } from "@quorate/engine";
 import { EtcdOrdering } from "./etcd-ordering.ts";
 import type { PipelineOptions } from "./pipeline/vote-pipeline-options.ts";
 import { RetiredIds } from "./retirement/retired-ids.ts";

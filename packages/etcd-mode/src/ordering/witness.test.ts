@@ -1,14 +1,15 @@
 import { parseBytes32, toBase64, unwrap } from "@quorate/core";
+import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/core/ports";
 import {
   type Claim,
   cosignerKey,
   createMemoryLedgerStore,
   LedgerCopy,
-  rollCallBytes,
   Round,
+  rollCallBytes,
   voteClaims,
 } from "@quorate/ledger";
-import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/ports";
+import { cosignNote, formatNote } from "@quorate/ledger/tlog";
 import {
   addressOf,
   nodeAt,
@@ -21,9 +22,8 @@ import {
   valueOf,
   vote,
 } from "@quorate/testkit";
-import { cosignNote, formatNote } from "@quorate/tlog";
 import { expect, onTestFinished, test } from "vitest";
-import { quietly } from "../testing/fixtures.ts";
+import { quietly } from "../../../engine/src/testing/fixtures.ts";
 import { RollCall } from "../submitter/ledger/certification.ts";
 import { Witness } from "./witness.ts";
 

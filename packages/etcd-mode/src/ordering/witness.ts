@@ -11,30 +11,6 @@ import {
   type Value,
 } from "@quorate/core";
 import {
-  beginsWith,
-  type Claim,
-  cosignCheckpoint,
-  cosignerKey,
-  headIn,
-  type HealthDependencies,
-  isBefore,
-  isLonger,
-  LedgerCopy,
-  LedgerError,
-  LedgerHealth,
-  parseRequest,
-  policyOf,
-  positionAfter,
-  type ReadEntry,
-  readText,
-  type Reply,
-  type Request,
-  rollCallBytes,
-  Shard,
-  type ShardHead,
-  shardsOf,
-} from "@quorate/ledger";
-import {
   type AnchorReader,
   type Chain,
   type ChangeSet,
@@ -44,14 +20,42 @@ import {
   type RewindableLedgerStore,
   signDocument,
   type TrusteeSigner,
-} from "@quorate/ports";
-import { Job } from "@quorate/runtime";
-import { formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
-import type { Options } from "../shared/uses.ts";
-import type { NodeUses } from "../trustee/uses.ts";
-import type { Check } from "../shared/monitoring/readiness.ts";
-import { ClaimFeed, isLost, type OrderSource } from "../shared/ledger/claim-feed.ts";
-import { Sources } from "../shared/ledger/sources.ts";
+} from "@quorate/core/ports";
+import { Job } from "@quorate/core/runtime";
+import {
+  type Check,
+  ClaimFeed,
+  isLost,
+  type NodeUses,
+  type Options,
+  type OrderSource,
+  Sources,
+} from "@quorate/engine";
+import {
+  beginsWith,
+  type Claim,
+  cosignCheckpoint,
+  cosignerKey,
+  type HealthDependencies,
+  headIn,
+  isBefore,
+  isLonger,
+  LedgerCopy,
+  LedgerError,
+  LedgerHealth,
+  parseRequest,
+  policyOf,
+  positionAfter,
+  type ReadEntry,
+  type Reply,
+  type Request,
+  readText,
+  rollCallBytes,
+  Shard,
+  type ShardHead,
+  shardsOf,
+} from "@quorate/ledger";
+import { formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/ledger/tlog";
 
 /** What a node needs to take part in the ledger. */
 export interface WitnessPorts {

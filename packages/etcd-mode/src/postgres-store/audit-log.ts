@@ -1,4 +1,4 @@
-import type { AuditBatch, AuditLog, AuditRow, HistoryLineage } from "@quorate/ports";
+import type { AuditBatch, AuditLog, AuditRow, HistoryLineage } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import { foldAbsences } from "./audit/absences.ts";
 import { putBookmark, putRollback, readContinuity, readNewestIds } from "./audit/continuity.ts";

@@ -1,4 +1,4 @@
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import { numberOf } from "./row.ts";
 import { Database } from "./session.ts";

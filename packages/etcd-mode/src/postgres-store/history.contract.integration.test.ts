@@ -1,8 +1,8 @@
 import type { TxId } from "@quorate/core";
-import type { AuditRow } from "@quorate/ports";
+import type { AuditRow } from "@quorate/core/ports";
 import {
-  auditLogContract,
   type AuditRecords,
+  auditLogContract,
   auditRows,
   retentionContract,
   submissionRows,

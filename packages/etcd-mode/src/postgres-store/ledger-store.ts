@@ -1,7 +1,7 @@
 import { assert, parseBytes32, parseTxId, parseWideValue, unwrap, utf8 } from "@quorate/core";
+import type { LedgerAppend, LedgerDatabase, LedgerHead } from "@quorate/core/ports";
 import { judgeAppend, tileIn } from "@quorate/ledger";
-import type { LedgerAppend, LedgerDatabase, LedgerHead } from "@quorate/ports";
-import { cutTile, newPartOf } from "@quorate/tlog";
+import { cutTile, newPartOf } from "@quorate/ledger/tlog";
 import type { Pool } from "pg";
 import { bigintOf, columnsOf, textOf, textOrNull } from "./row.ts";
 import { Database, type Queries, withSession } from "./session.ts";

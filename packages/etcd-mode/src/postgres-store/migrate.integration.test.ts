@@ -1,4 +1,4 @@
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import { expect, test } from "vitest";
 import { migrate, schemaState } from "./migrate.ts";
 import { SCHEMA_VERSION } from "./migrations.ts";

@@ -1,5 +1,5 @@
 import { LogPace, precharterMessage } from "@quorate/core";
-import type { AbortOptions, Logger, StoreError } from "@quorate/ports";
+import type { AbortOptions, Logger, StoreError } from "@quorate/core/ports";
 import { Pool } from "pg";
 import { type TaskParameters, withConnection } from "./connect/one-connection.ts";
 import {

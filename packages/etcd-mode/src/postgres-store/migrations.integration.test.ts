@@ -3,8 +3,8 @@ import { readdirSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { dumpPostgres } from "./backup/dump.ts";
@@ -46,7 +46,7 @@ test("released SQL keeps its statements, and each file of sql/migrations is the 
   expect(hash("sha256", statements)).toBe(
     "7ade2df5c08560338f8cb4fa3d885aa9d809e960432800071b9440f0b500838e",
   );
-  const files = readdirSync(new URL("../../../sql/migrations", import.meta.url)).toSorted();
+  const files = readdirSync(new URL("../../../../sql/migrations", import.meta.url)).toSorted();
   const numbers = files.map((file) => Number.parseInt(file, 10));
   expect(numbers).toEqual(files.map((_, i) => BASE_VERSION + 1 + i));
   expect(numbers.at(-1)).toBe(SCHEMA_VERSION);

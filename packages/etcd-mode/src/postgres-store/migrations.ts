@@ -9,10 +9,10 @@ export const BASE_VERSION = 4;
  * Each path is spelled out, so that the bundler can embed the file.
  */
 const SCRIPTS: readonly string[] = [
-  readFileSync(new URL("../../../sql/schema.sql", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../sql/migrations/005-history.sql", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../sql/migrations/006-wide-values.sql", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../sql/migrations/007-frame-parts.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../sql/schema.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../sql/migrations/005-history.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../sql/migrations/006-wide-values.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../sql/migrations/007-frame-parts.sql", import.meta.url), "utf8"),
 ];
 
 /**
@@ -22,8 +22,8 @@ const SCRIPTS: readonly string[] = [
  * from a backup.
  */
 const ADDITIONS: readonly string[] = [
-  readFileSync(new URL("../../../sql/additions.sql", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../sql/additions-2-reopening.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../sql/additions.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../sql/additions-2-reopening.sql", import.meta.url), "utf8"),
 ];
 
 export const ADDITIONS_VERSION: number = ADDITIONS.length;

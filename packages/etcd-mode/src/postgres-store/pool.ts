@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import { type Logger, StoreError } from "@quorate/ports";
+import { type Logger, StoreError } from "@quorate/core/ports";
 import {
   type Client,
   type ClientBase,

@@ -1,4 +1,4 @@
-import type { MetricsFactory } from "@quorate/ports";
+import type { MetricsFactory } from "@quorate/core/ports";
 import type { Pool } from "pg";
 
 /** Registers gauges for the connection pool, which are read at each scrape. */

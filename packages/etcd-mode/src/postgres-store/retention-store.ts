@@ -1,4 +1,4 @@
-import type { PurgeLevel, RetentionStore } from "@quorate/ports";
+import type { PurgeLevel, RetentionStore } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import { bigintOrNull, numberOf, textOf, txIdOf, valueOf } from "./row.ts";
 import { Database } from "./session.ts";

@@ -10,7 +10,7 @@ import {
   parseWideValue,
   type Result,
 } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { lasting } from "./store-error.ts";
 
 /** An unvalidated row from pg. Read its columns with the readers below. */

@@ -1,5 +1,5 @@
 import { parseClusterId, unwrap } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { expect, test } from "vitest";
 
 import { checkSchemaName, schemaOf } from "./schema-name.ts";

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { postgresClientEnvironment } from "@quorate/devkit";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { expect, test } from "vitest";
 import { insertReceipts } from "./audit/rows.ts";
 import { tablesAheadOfSequences } from "./sequences.ts";
@@ -12,7 +12,7 @@ import { usePostgres } from "./testing/database.ts";
 
 const server = await usePostgres();
 const SEQUENCES = "pg_class WHERE relkind = 'S' AND relnamespace = current_schema()::regnamespace";
-const RAISE = fileURLToPath(new URL("../../../sql/raise-sequences.sql", import.meta.url));
+const RAISE = fileURLToPath(new URL("../../../../sql/raise-sequences.sql", import.meta.url));
 const SEQUENCE_BEHIND = { diagnosis: "postgres-sequences" };
 
 /** As logical replication leaves them. */

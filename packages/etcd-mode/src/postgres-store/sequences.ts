@@ -1,4 +1,4 @@
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import { booleanOf, textOf } from "./row.ts";
 import { withSession } from "./session.ts";

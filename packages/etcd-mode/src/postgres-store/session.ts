@@ -1,5 +1,5 @@
 import { addAbortListener } from "node:events";
-import { type AbortOptions, StoreError, untilAborted } from "@quorate/ports";
+import { type AbortOptions, StoreError, untilAborted } from "@quorate/core/ports";
 import type { Pool, PoolClient } from "pg";
 
 import { checkFence, connect } from "./pool.ts";

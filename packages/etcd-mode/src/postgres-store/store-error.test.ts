@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { expect, test } from "vitest";
 
 import { toStoreError } from "./store-error.ts";

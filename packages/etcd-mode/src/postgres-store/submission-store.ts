@@ -1,4 +1,4 @@
-import type { SubmissionStore } from "@quorate/ports";
+import type { SubmissionStore } from "@quorate/core/ports";
 import type { Pool } from "pg";
 
 import { Calls } from "./submission/calls.ts";

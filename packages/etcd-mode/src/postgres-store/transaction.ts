@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import type { Row } from "./row.ts";
 
 /** Runs one statement. `doing` describes its purpose, for error messages. */

@@ -1,8 +1,8 @@
 import { openApiDocument, SUBMITTER_API } from "@quorate/api";
 import { recordKeyOf, SPOTLESS, scoreAt } from "@quorate/core";
-import { createApiToken, createOpsServer } from "@quorate/http";
-import { StoreError } from "@quorate/ports";
-import { createMetrics } from "@quorate/telemetry";
+import { StoreError } from "@quorate/core/ports";
+import { createApiToken, createOpsServer } from "@quorate/platform/http";
+import { createMetrics } from "@quorate/platform/telemetry";
 import {
   assertDocumented,
   certifiedBatch,

@@ -21,20 +21,21 @@ import {
   scoreAt,
   unwrap,
 } from "@quorate/core";
-import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/http";
 import {
   type AbortOptions,
   type AuditLog,
   type Chain,
   ChainError,
   type Clock,
+  diagnoseFreeze,
+  diagnosisOf,
   type FinalityMode,
   StoreError,
   type Submission,
   type SubmissionStore,
   type ViolationHistory,
-} from "@quorate/ports";
-import { diagnoseFreeze, diagnosisOf } from "@quorate/ports/internal";
+} from "@quorate/core/ports";
+import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/platform/http";
 import { jsonOf } from "./json-of.ts";
 
 const { routes } = SUBMITTER_API;

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
-import { expiresSoon } from "@quorate/http/internal";
-import type { Check, ServerSecurity } from "@quorate/ports";
+import type { Check, ServerSecurity } from "@quorate/core/ports";
+import { expiresSoon } from "@quorate/platform/http";
 
 /**
  * One failing check while the API's certificate expires soon or has expired, and otherwise none. It

@@ -1,5 +1,4 @@
-import { createApiToken } from "@quorate/http";
-import { createHttpServer } from "@quorate/http/internal";
+import { createApiToken, createHttpServer } from "@quorate/platform/http";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { withoutFormerTrustees } from "./compose-access.ts";

@@ -1,8 +1,11 @@
-import { type TokenFileDependencies, type TokenSource, tokensOf } from "@quorate/http";
-import { TRUSTEE_TOKEN_PREFIX } from "@quorate/http/api-tokens";
-import type { HttpServerOptions } from "@quorate/http/internal";
-import type { SubmitterSettings } from "@quorate/settings";
-import { rotatingSecurityOf } from "@quorate/settings/internal";
+import {
+  type HttpServerOptions,
+  type TokenFileDependencies,
+  type TokenSource,
+  tokensOf,
+} from "@quorate/platform/http";
+import { TRUSTEE_TOKEN_PREFIX } from "@quorate/platform/http/api-tokens";
+import { rotatingSecurityOf, type SubmitterSettings } from "@quorate/platform/settings";
 
 /** What `api.port` and `ledger.port` have in common. */
 export type Access = Omit<HttpServerOptions, "port">;

@@ -2,19 +2,24 @@
 
 import { randomUUID } from "node:crypto";
 import { DEFAULT_RETENTION } from "@quorate/core";
-import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
+import type { Chain, Clock, Logger } from "@quorate/core/ports";
+import {
+  createLedgerFileServer,
+  type LedgerReader,
+  ledgerAt,
+  signAsWriter,
+} from "@quorate/ledger/io";
+import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
+import type { HttpServer } from "@quorate/platform/http";
+import type { SubmitterSettings } from "@quorate/platform/settings";
+import { createLedgerDatabase } from "../postgres-store/ledger-store.ts";
+import { createRetentionStore } from "../postgres-store/retention-store.ts";
 import {
   type CollectorDependencies,
   GarbageCollector,
-  Retirer,
-  type SubmitterDependencies,
-} from "@quorate/engine";
-import type { HttpServer } from "@quorate/http/internal";
-import { ledgerAt, signAsWriter } from "@quorate/ledger-io";
-import { createLedgerFileServer, type LedgerReader } from "@quorate/ledger-io/internal";
-import type { Chain, Clock, Logger } from "@quorate/ports";
-import type { SubmitterSettings } from "@quorate/settings";
-import { createLedgerDatabase, createRetentionStore } from "@quorate/store-postgres";
+} from "../submitter/history/garbage-collector.ts";
+import { Retirer } from "../submitter/history/retirer.ts";
+import type { SubmitterDependencies } from "../submitter/submitter-service.ts";
 import type { Access } from "./compose-access.ts";
 import type { Stores } from "./compose-stores.ts";
 import type { AnchorPorts } from "./thread/main-methods.ts";

@@ -1,10 +1,15 @@
 import { DATA_VERSIONS, RULES_VERSION } from "@quorate/core";
-import type { Clock, Logger, MetricsFactory } from "@quorate/ports";
-import type { SubmitterSettings } from "@quorate/settings";
-import { keepingEtcdSize, rotatingSecurityOf } from "@quorate/settings/internal";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { createPool, SCHEMA_VERSION, schemaOf } from "@quorate/store-postgres";
-import { CONNECTIONS_SPARED } from "@quorate/store-postgres/internal";
+import type { Clock, Logger, MetricsFactory } from "@quorate/core/ports";
+import {
+  keepingEtcdSize,
+  rotatingSecurityOf,
+  type SubmitterSettings,
+} from "@quorate/platform/settings";
+import { createEtcdTallyStore } from "../etcd-store/etcd-tally-store.ts";
+import { CONNECTIONS_SPARED } from "../postgres-store/connect/pool-size.ts";
+import { SCHEMA_VERSION } from "../postgres-store/migrations.ts";
+import { createPool } from "../postgres-store/pool.ts";
+import { schemaOf } from "../postgres-store/schema-name.ts";
 
 /** One thread's share of the process's connections to PostgreSQL. */
 export interface PoolShare {

@@ -1,35 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { problemsOfChecks, SUBMITTER_API } from "@quorate/api";
-import {
-  createAnchorReader,
-  createAnchorSender,
-  createEvmChain,
-  openSigner,
-  readKeyFile,
-  recorderAddressOf,
-  recoverSigner,
-} from "@quorate/chain-evm";
-import {
-  countRpcCalls,
-  hasRpcHeaders,
-  requireHeadersFile,
-  stallGauges,
-  StallMonitor,
-} from "@quorate/chain-evm/internal";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { dashboardAssets } from "@quorate/dashboard";
-import {
-  type CollectorDependencies,
-  SubmitterGauges,
-  type SubmitterDependencies,
-  SubmitterService,
-  TrustedCharters,
-} from "@quorate/engine";
-import { historyStallGauge } from "@quorate/engine/internal";
-import { addStaticPage, createOpsServer } from "@quorate/http";
-import { serveNoLedger } from "@quorate/ledger-io";
-import { ledgerReader, serveLedger } from "@quorate/ledger-io/internal";
 import type {
   AbortOptions,
   AuditLog,
@@ -39,9 +10,27 @@ import type {
   SignatureExchange,
   SubmissionStore,
   TallyStore,
-} from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
-import { Tasks } from "@quorate/runtime/internal";
+} from "@quorate/core/ports";
+import { Problems, Tasks } from "@quorate/core/runtime";
+import { dashboardAssets } from "@quorate/dashboard";
+import { historyStallGauge, TrustedCharters } from "@quorate/engine";
+import {
+  countRpcCalls,
+  createAnchorReader,
+  createAnchorSender,
+  createEvmChain,
+  hasRpcHeaders,
+  openSigner,
+  readKeyFile,
+  recorderAddressOf,
+  recoverSigner,
+  requireHeadersFile,
+  StallMonitor,
+  stallGauges,
+} from "@quorate/evm";
+import { ledgerReader, serveLedger, serveNoLedger } from "@quorate/ledger/io";
+import { verifyEd25519 } from "@quorate/platform/crypto";
+import { addStaticPage, createOpsServer } from "@quorate/platform/http";
 import {
   type App,
   createCharterFile,
@@ -50,17 +39,7 @@ import {
   StartUp,
   type SubmitterSettings,
   weiOfGwei,
-} from "@quorate/settings";
-import {
-  createAuditLog,
-  createHistoryPruning,
-  createSubmissionStore,
-  createViolationHistory,
-  databaseBytes,
-  lastBackupSeconds,
-  migrate,
-  postgresMetrics,
-} from "@quorate/store-postgres";
+} from "@quorate/platform/settings";
 import {
   createLogger,
   createMetrics,
@@ -68,7 +47,18 @@ import {
   systemClock,
   tokenMetrics,
   watchStorageGrowth,
-} from "@quorate/telemetry";
+} from "@quorate/platform/telemetry";
+import { createViolationHistory } from "../postgres-store/audit/violation-history.ts";
+import { createAuditLog } from "../postgres-store/audit-log.ts";
+import { lastBackupSeconds } from "../postgres-store/backup/backup-log.ts";
+import { databaseBytes } from "../postgres-store/database-size.ts";
+import { migrate } from "../postgres-store/migrate.ts";
+import { postgresMetrics } from "../postgres-store/postgres-metrics.ts";
+import { createHistoryPruning } from "../postgres-store/pruning.ts";
+import { createSubmissionStore } from "../postgres-store/submission-store.ts";
+import type { CollectorDependencies } from "../submitter/history/garbage-collector.ts";
+import { SubmitterGauges } from "../submitter/submitter-gauges.ts";
+import { type SubmitterDependencies, SubmitterService } from "../submitter/submitter-service.ts";
 import { addSubmitterRoutes } from "./api.ts";
 import { certificateChecks } from "./certificate-checks.ts";
 import { composeAccess } from "./compose-access.ts";
@@ -81,8 +71,8 @@ import {
 } from "./compose-history.ts";
 import { composeStores, connectionsOf } from "./compose-stores.ts";
 import { formerTrusteesJob } from "./former-trustees.ts";
-import { pruningJobs } from "./prune-history.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
+import { pruningJobs } from "./prune-history.ts";
 import { HistoryThread } from "./thread/history-thread.ts";
 import { mainMethods } from "./thread/main-methods.ts";
 import type { PoolCounts } from "./thread/protocol.ts";

@@ -1,8 +1,8 @@
+import type { Clock, Logger } from "@quorate/core/ports";
+import { Job, type Options, type Problems } from "@quorate/core/runtime";
 import type { TrustedCharters } from "@quorate/engine";
-import type { Clock, Logger } from "@quorate/ports";
-import { Job, type Options, type Problems } from "@quorate/runtime";
-import { type SubmitterSettings, securityOf } from "@quorate/settings";
-import { removeNodeUsers } from "@quorate/store-etcd";
+import { type SubmitterSettings, securityOf } from "@quorate/platform/settings";
+import { removeNodeUsers } from "../etcd-store/admin/secure-etcd.ts";
 
 interface FormerTrusteesDependencies {
   readonly charters: Pick<TrustedCharters, "formerTrustees">;

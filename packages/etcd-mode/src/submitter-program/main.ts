@@ -1,5 +1,5 @@
 import { isMainThread, workerData } from "node:worker_threads";
-import { adviseOnState, runMain, submitterSchema, VERSION } from "@quorate/settings";
+import { adviseOnState, runMain, submitterSchema, VERSION } from "@quorate/platform/settings";
 import { composeThreadedSubmitter } from "./compose.ts";
 import { runHistory } from "./thread/run-history.ts";
 

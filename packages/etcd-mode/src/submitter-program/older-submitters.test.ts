@@ -1,5 +1,5 @@
-import { SCHEMA_VERSION } from "@quorate/store-postgres";
 import { expect, test } from "vitest";
+import { SCHEMA_VERSION } from "../postgres-store/migrations.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
 
 const submitter = (name, schema) => ({ name, formats: { data: 2, rules: 1, schema } });

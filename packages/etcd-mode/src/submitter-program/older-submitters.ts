@@ -1,6 +1,6 @@
-import { StoreError } from "@quorate/ports";
-import type { RunningSubmitter } from "@quorate/store-etcd";
-import { SCHEMA_VERSION } from "@quorate/store-postgres";
+import { StoreError } from "@quorate/core/ports";
+import type { RunningSubmitter } from "../etcd-store/presence/submitters.ts";
+import { SCHEMA_VERSION } from "../postgres-store/migrations.ts";
 
 /**
  * Blocks a migration while a submitter runs that does not know the new schema. Such a process

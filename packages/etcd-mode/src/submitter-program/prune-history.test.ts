@@ -1,4 +1,4 @@
-import { Problems, runTogether } from "@quorate/runtime";
+import { Problems, runTogether } from "@quorate/core/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { pruningJobs } from "./prune-history.ts";

@@ -1,5 +1,5 @@
-import type { Clock, HistoryPruning, Logger } from "@quorate/ports";
-import { Job, type Options, type Problems } from "@quorate/runtime";
+import type { Clock, HistoryPruning, Logger } from "@quorate/core/ports";
+import { Job, type Options, type Problems } from "@quorate/core/runtime";
 
 /**
  * The pruning interval and the retention periods, in ms. Without a period, those rows are kept for

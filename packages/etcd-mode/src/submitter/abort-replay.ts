@@ -1,14 +1,13 @@
-import { batchIdOf, type Bytes32, type Certificate, signingDigest, type TxId } from "@quorate/core";
+import { type Bytes32, batchIdOf, type Certificate, signingDigest, type TxId } from "@quorate/core";
 import {
   type AbortRequests,
   type Chain,
   type SignatureExchange,
   StoreError,
   type SubmissionStore,
-} from "@quorate/ports";
-import { Job, type Running } from "@quorate/runtime";
-import type { SubmitterUses } from "../delivery/uses.ts";
-import type { Options } from "../shared/uses.ts";
+} from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
+import type { Options, SubmitterUses } from "@quorate/engine";
 
 export interface AbortReplayDependencies
   extends SubmitterUses<"clock" | "logger" | "problems" | "recover" | "charters"> {

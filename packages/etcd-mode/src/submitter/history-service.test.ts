@@ -1,10 +1,10 @@
 // The service's modes, with an election that the test decides.
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 import { createMemoryAuditLog, memoryLogger, memoryMetrics } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { submitterMetrics } from "../../shared/monitoring/metrics.ts";
-import { CLUSTER } from "../../testing/fixtures.ts";
-import { Tally } from "../../testing/tally.ts";
+import { submitterMetrics } from "../../../engine/src/shared/monitoring/metrics.ts";
+import { CLUSTER } from "../../../engine/src/testing/fixtures.ts";
+import { Tally } from "../../../engine/src/testing/tally.ts";
 import { HistoryService } from "./history-service.ts";
 
 const POLL_MS = 2_000;

@@ -6,28 +6,30 @@ import type {
   FinalityMode,
   MetricsFactory,
   TallyStore,
-} from "@quorate/ports";
-import { Tasks, untilAborted } from "@quorate/runtime/internal";
-import type { SubmitterUses } from "../../delivery/uses.ts";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
-import type { SubmitterMetrics } from "../../shared/monitoring/metrics.ts";
-import { checkOf } from "../../shared/monitoring/readiness.ts";
-import type { Options } from "../../shared/uses.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
+} from "@quorate/core/ports";
+import { Tasks, untilAborted } from "@quorate/core/runtime";
+import {
+  checkOf,
+  type Options,
+  overriding,
+  type SubmitterMetrics,
+  type SubmitterUses,
+  type TrustedCharters,
+} from "@quorate/engine";
+import { beaconWriter } from "./history/beacon.ts";
+import { recordedRollbackChecks } from "./history/continuity.ts";
+import type { History, HistoryStatus } from "./history/history.ts";
+import { HistoryLag } from "./history/history-lag.ts";
+import { TASK as PROJECTING, Projector } from "./history/projector.ts";
+import type { Retirer } from "./history/retirer.ts";
+import { SharedWatch } from "./history/shared-watch.ts";
 import {
   LedgerWriter,
   type WriterDependencies,
   type WriterOptions,
-} from "../ledger/ledger-writer.ts";
-import { ReputationKeeper } from "../reputation-keeper.ts";
-import { type CandidateOptions, holdRole, type Role } from "../role.ts";
-import { beaconWriter } from "./beacon.ts";
-import { recordedRollbackChecks } from "./continuity.ts";
-import type { History, HistoryStatus } from "./history.ts";
-import { HistoryLag } from "./history-lag.ts";
-import { Projector, TASK as PROJECTING } from "./projector.ts";
-import type { Retirer } from "./retirer.ts";
-import { SharedWatch } from "./shared-watch.ts";
+} from "./ledger/ledger-writer.ts";
+import { ReputationKeeper } from "./reputation-keeper.ts";
+import { type CandidateOptions, holdRole, type Role } from "./role.ts";
 
 export interface HistoryOptions extends CandidateOptions {
   readonly finality: FinalityMode;

@@ -2,7 +2,7 @@
 import { LIMITS } from "@quorate/core";
 import { SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { quietly, testScope } from "../testing/fixtures.ts";
+import { quietly, testScope } from "../../../engine/src/testing/fixtures.ts";
 import { HELD_IN_A_ROW, LostDeliveries } from "./lost-deliveries.ts";
 
 test("a comparison reads on, page by page, until enough results in a row are held", async () => {

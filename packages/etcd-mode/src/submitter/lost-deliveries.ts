@@ -1,8 +1,7 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { Chain, SenderLease, Submission, SubmissionStore } from "@quorate/ports";
-import { Job, type Running, throwIfFenced } from "@quorate/runtime";
-import { agreedHead } from "../shared/contract/read-spent.ts";
-import type { Options, Uses } from "../shared/uses.ts";
+import type { Chain, SenderLease, Submission, SubmissionStore } from "@quorate/core/ports";
+import { Job, type Running, throwIfFenced } from "@quorate/core/runtime";
+import { agreedHead, type Options, type Uses } from "@quorate/engine";
 
 export interface LostDeliveriesDependencies extends Uses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "finalizedHead" | "transactionCount" | "recordsOf">;

@@ -1,18 +1,18 @@
 import { REPUTATION } from "@quorate/core";
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 import {
   auditRows,
   createMemoryAuditLog,
   memoryLogger,
   memoryMetrics,
   nodeAt,
-  testCluster,
   type TestNode,
+  testCluster,
 } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
-import { submitterMetrics } from "../shared/monitoring/metrics.ts";
-import { CLUSTER, names, nextOf, tx } from "../testing/fixtures.ts";
-import { Tally } from "../testing/tally.ts";
+import { submitterMetrics } from "../../../engine/src/shared/monitoring/metrics.ts";
+import { CLUSTER, names, nextOf, tx } from "../../../engine/src/testing/fixtures.ts";
+import { Tally } from "../../../engine/src/testing/tally.ts";
 import { ReputationKeeper } from "./reputation-keeper.ts";
 
 function stage() {

@@ -1,6 +1,6 @@
 import { SPOTLESS, scoreAt, type Trustee } from "@quorate/core";
-import type { AbortOptions, AuditLog, ClusterConfig, TallyFeed } from "@quorate/ports";
-import type { SubmitterUses } from "../delivery/uses.ts";
+import type { AbortOptions, AuditLog, ClusterConfig, TallyFeed } from "@quorate/core/ports";
+import type { SubmitterUses } from "@quorate/engine";
 
 export interface ReputationKeeperDependencies
   extends SubmitterUses<"clock" | "metrics" | "problems"> {

@@ -1,5 +1,5 @@
-import type { Election } from "@quorate/ports";
-import type { Options, Uses } from "../shared/uses.ts";
+import type { Election } from "@quorate/core/ports";
+import type { Options, Uses } from "@quorate/engine";
 
 export interface CandidateOptions {
   /** This process's name in leader elections. It must be unique. */

@@ -12,32 +12,43 @@ import type {
   TallyStore,
   Tracer,
   TransactionLists,
-} from "@quorate/ports";
-import { FencedError, Job, type Problems, runTogether, untilDone } from "@quorate/runtime";
-import { Tasks } from "@quorate/runtime/internal";
-import { BatchSize } from "./delivery/certifying/batch-size.ts";
-import { leadAccount, refreshAccount } from "./delivery/sending/account.ts";
-import { Finality } from "./delivery/sending/finality.ts";
-import { SubmissionSpans, withSpans } from "./delivery/submission-spans.ts";
-import type { SubmitterUses } from "./delivery/uses.ts";
-import { readChangedConfig } from "./shared/contract/changed-config.ts";
-import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
-import { Muted } from "./shared/evidence/muted.ts";
-import { SeenVotes } from "./shared/evidence/seen-votes.ts";
-import { withVerifiedViolations } from "./shared/evidence/verified-violations.ts";
-import type { SubmitterMetrics } from "./shared/monitoring/metrics.ts";
-import { followTally, type TallyFollower } from "./shared/tally/follow-tally.ts";
-import { pagesAtStart } from "./shared/tally/open-index.ts";
-import { TallyView } from "./shared/tally/tally-view.ts";
-import type { Options } from "./shared/uses.ts";
-import { AbortReplay, type AbortReplayDependencies } from "./submitter/abort-replay.ts";
-import { unfinishedSweep } from "./submitter/claims/unfinished-sweep.ts";
-import type { History } from "./submitter/history/history.ts";
-import { LostCommitsError } from "./submitter/history/lost-commits.ts";
-import type { Retirer } from "./submitter/history/retirer.ts";
-import { type CandidateOptions, holdRole, type Role } from "./submitter/role.ts";
-import { withVerifiedVotes } from "./submitter/verified-changes.ts";
-import { VoteEvictor } from "./submitter/vote-evictor.ts";
+} from "@quorate/core/ports";
+import {
+  FencedError,
+  Job,
+  type Problems,
+  runTogether,
+  Tasks,
+  untilDone,
+} from "@quorate/core/runtime";
+import {
+  BatchSize,
+  Finality,
+  followTally,
+  leadAccount,
+  Muted,
+  type Options,
+  pagesAtStart,
+  readChangedConfig,
+  refreshAccount,
+  SeenVotes,
+  SubmissionSpans,
+  type SubmitterMetrics,
+  type SubmitterUses,
+  type TallyFollower,
+  TallyView,
+  type TrustedCharters,
+  withSpans,
+  withVerifiedViolations,
+} from "@quorate/engine";
+import { AbortReplay, type AbortReplayDependencies } from "./abort-replay.ts";
+import { unfinishedSweep } from "./claims/unfinished-sweep.ts";
+import type { History } from "./history/history.ts";
+import { LostCommitsError } from "./history/lost-commits.ts";
+import type { Retirer } from "./history/retirer.ts";
+import { type CandidateOptions, holdRole, type Role } from "./role.ts";
+import { withVerifiedVotes } from "./verified-changes.ts";
+import { VoteEvictor } from "./vote-evictor.ts";
 import { type SubmitterParts, type WiringOptions, wireSubmitter } from "./wire-submitter.ts";
 
 export interface DeliveryOptions extends WiringOptions, CandidateOptions {

@@ -1,8 +1,8 @@
 import { memoryChainSigner } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import { ADDRESS } from "../testing/fixtures.ts";
-import { ETHER, SenderWorld } from "../testing/sender-world.ts";
-import { FundsError } from "../delivery/sending/funds.ts";
+import { ADDRESS } from "../../../engine/src/testing/fixtures.ts";
+import { ETHER, SenderWorld } from "../../../engine/src/testing/sender-world.ts";
+import { FundsError } from "../../../engine/src/delivery/sending/funds.ts";
 import { SubmitterGauges } from "./submitter-gauges.ts";
 
 const BACKUP = "backup_last_success_timestamp_seconds";

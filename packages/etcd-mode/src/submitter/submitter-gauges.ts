@@ -9,9 +9,9 @@ import {
   type MetricsFactory,
   oneLabel,
   type SubmissionStore,
-} from "@quorate/ports";
-import type { Need, Problems } from "@quorate/runtime";
-import { LeastCost, type LeastCostDependencies } from "../shared/util/least-cost.ts";
+} from "@quorate/core/ports";
+import type { Need, Problems } from "@quorate/core/runtime";
+import { LeastCost, type LeastCostDependencies } from "@quorate/engine";
 
 const WATCHED = ["chain", "postgres", "backup"] as const;
 

@@ -1,11 +1,14 @@
-import type { TallyStore } from "@quorate/ports";
-import { NEEDS, type Problem } from "@quorate/runtime";
-import { firstDiagnosis } from "@quorate/runtime/internal";
-import type { TrustedCharters } from "../shared/contract/trusted-charters.ts";
-import { MemberProbe } from "../shared/monitoring/member-probe.ts";
-import { type Check, checkOf } from "../shared/monitoring/readiness.ts";
-import { StoreProbe } from "../shared/monitoring/store-probe.ts";
-import type { Options, Uses } from "../shared/uses.ts";
+import type { TallyStore } from "@quorate/core/ports";
+import { firstDiagnosis, NEEDS, type Problem } from "@quorate/core/runtime";
+import {
+  type Check,
+  checkOf,
+  MemberProbe,
+  type Options,
+  StoreProbe,
+  type TrustedCharters,
+  type Uses,
+} from "@quorate/engine";
 import type { History } from "./history/history.ts";
 
 export interface HealthDependencies extends Uses<"clock" | "problems"> {

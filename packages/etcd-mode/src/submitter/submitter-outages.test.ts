@@ -1,4 +1,4 @@
-import { type Chain, ChainError, SignerError } from "@quorate/ports";
+import { type Chain, ChainError, SignerError } from "@quorate/core/ports";
 import {
   createMemoryAuditLog,
   createMemorySubmissionStore,
@@ -9,12 +9,18 @@ import {
   nodeVerify,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { overriding } from "../../../engine/src/shared/util/port-overrides.ts";
+import {
+  ADDRESS,
+  CLUSTER,
+  chartersOf,
+  MINUTE_MS,
+  queuedRow,
+} from "../../../engine/src/testing/fixtures.ts";
+import { ETHER, GWEI } from "../../../engine/src/testing/sender-world.ts";
+import { Tally } from "../../../engine/src/testing/tally.ts";
+import { TestTrustees } from "../../../engine/src/testing/test-trustees.ts";
 import { SubmitterService } from "./submitter-service.ts";
-import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS, queuedRow } from "./testing/fixtures.ts";
-import { ETHER, GWEI } from "./testing/sender-world.ts";
-import { Tally } from "./testing/tally.ts";
-import { TestTrustees } from "./testing/test-trustees.ts";
-import { overriding } from "./shared/util/port-overrides.ts";
 
 const OUTAGE_MS = 10 * MINUTE_MS;
 const BLOCK_MS = 4_000;

@@ -1,4 +1,3 @@
-import type { LedgerError } from "@quorate/ledger";
 import type {
   AbortOptions,
   Check,
@@ -7,24 +6,23 @@ import type {
   SignatureExchange,
   TallyStore,
   Tracer,
-} from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
-import { Tasks } from "@quorate/runtime/internal";
-import type { SubmitterUses } from "./delivery/uses.ts";
-import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
-import { submitterMetrics } from "./shared/monitoring/metrics.ts";
-import type { TallyView } from "./shared/tally/tally-view.ts";
-import { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
-import type { AbortReplayDependencies } from "./submitter/abort-replay.ts";
-import type { History } from "./submitter/history/history.ts";
+} from "@quorate/core/ports";
+import { Problems, Tasks } from "@quorate/core/runtime";
 import {
-  type Collector,
-  HistoryService,
-  type LedgerSetup,
-} from "./submitter/history/history-service.ts";
-import type { Retirer } from "./submitter/history/retirer.ts";
-import { SubmitterHealth } from "./submitter/submitter-health.ts";
+  recoverOnce,
+  type SubmitterUses,
+  submitterMetrics,
+  type TallyView,
+  type TrustedCharters,
+  verifyOnce,
+} from "@quorate/engine";
+import type { LedgerError } from "@quorate/ledger";
+import type { AbortReplayDependencies } from "./abort-replay.ts";
+import type { History } from "./history/history.ts";
+import type { Retirer } from "./history/retirer.ts";
+import { type Collector, HistoryService, type LedgerSetup } from "./history-service.ts";
 import { type DeliveryOptions, SubmitterDelivery } from "./submitter-delivery.ts";
+import { SubmitterHealth } from "./submitter-health.ts";
 
 export type SubmitterOptions = DeliveryOptions;
 

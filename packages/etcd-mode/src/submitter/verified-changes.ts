@@ -1,5 +1,5 @@
 import { type Charters, type Verify, verifyByFrame } from "@quorate/core";
-import type { ChangeSet } from "@quorate/ports";
+import type { ChangeSet } from "@quorate/core/ports";
 
 /**
  * Returns the change set with its genuine votes marked as verified, so that later checks of them

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { names } from "../testing/fixtures.ts";
+import { names } from "../../../engine/src/testing/fixtures.ts";
 import { VoteEvictor } from "./vote-evictor.ts";
 
 test("old confirmed ids are forgotten, but not on etcd's word alone", async () => {

@@ -1,5 +1,5 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { AbortOptions, Chain, ChangeSet } from "@quorate/ports";
+import type { AbortOptions, Chain, ChangeSet } from "@quorate/core/ports";
 
 interface VoteEvictorDependencies {
   readonly chain: Pick<Chain, "recordsOf">;

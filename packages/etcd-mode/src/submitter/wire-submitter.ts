@@ -1,25 +1,20 @@
-import type { SenderLease } from "@quorate/ports";
-import { AbortReview, type AbortReviewDependencies } from "./submitter/claims/abort-review.ts";
+import type { SenderLease } from "@quorate/core/ports";
 import {
   BatchCertifier,
   type CertifierDependencies,
   type CertifierOptions,
-} from "./delivery/certifying/certifier.ts";
-import {
-  ExpiredClaims,
-  type ExpiredClaimsDependencies,
-} from "./submitter/claims/expired-claims.ts";
+  type SenderDependencies,
+  type SenderOptions,
+  SubmissionSender,
+} from "@quorate/engine";
+import { AbortReview, type AbortReviewDependencies } from "./claims/abort-review.ts";
+import { ExpiredClaims, type ExpiredClaimsDependencies } from "./claims/expired-claims.ts";
 import {
   type ClaimsDependencies,
   type ClaimsOptions,
   SubmissionClaims,
-} from "./submitter/claims/submission-claims.ts";
-import {
-  type SenderDependencies,
-  type SenderOptions,
-  SubmissionSender,
-} from "./delivery/sending/submission-sender.ts";
-import { LostDeliveries } from "./submitter/lost-deliveries.ts";
+} from "./claims/submission-claims.ts";
+import { LostDeliveries } from "./lost-deliveries.ts";
 
 /** How often an idle submitter checks that its highest final block is still on the chain, in ms. */
 const IDLE_CHECK_MS = 60_000;

@@ -1,7 +1,7 @@
 import { ordinaryCap } from "@quorate/core";
-import { type AbortOptions, ChainError, type Fees, type Hex } from "@quorate/ports";
+import { type AbortOptions, ChainError, type Fees, type Hex } from "@quorate/core/ports";
 import { dataFeeWei } from "../client/data-fee.ts";
-import { type EndpointPool, passing, type PoolDependencies } from "../client/endpoint-pool.ts";
+import { type EndpointPool, type PoolDependencies, passing } from "../client/endpoint-pool.ts";
 import { createMarketReader, feesFor, type Market, priceOf } from "../client/fees.ts";
 import { max } from "../rpc/figures.ts";
 import { nullOn } from "../rpc/json-rpc.ts";

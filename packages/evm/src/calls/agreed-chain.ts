@@ -1,4 +1,4 @@
-import type { AbortOptions, BlockRef, FinalityMode, Hex } from "@quorate/ports";
+import type { AbortOptions, BlockRef, FinalityMode, Hex } from "@quorate/core/ports";
 import {
   middleOf,
   readAgreed,
@@ -8,11 +8,11 @@ import {
   waitForWorking,
 } from "../client/agreement.ts";
 import * as reads from "../client/chain-reads.ts";
-import { EndpointPool, passing, type PoolDependencies } from "../client/endpoint-pool.ts";
-import type { ReadContract } from "../rpc/read-contract.ts";
-import { contractReaderOf } from "../rpc/contract-reader.ts";
+import { EndpointPool, type PoolDependencies, passing } from "../client/endpoint-pool.ts";
 import type { Rank } from "../rpc/budget.ts";
+import { contractReaderOf } from "../rpc/contract-reader.ts";
 import type { Quorum } from "../rpc/quorum.ts";
+import type { ReadContract } from "../rpc/read-contract.ts";
 import { readHeight } from "../rpc/rpc-shapes.ts";
 
 export interface AgreedChainOptions {

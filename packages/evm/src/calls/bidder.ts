@@ -1,6 +1,5 @@
-import { bumpFees, capFees } from "@quorate/core";
-import { chooseReplacement } from "@quorate/core/internal";
-import type { AbortOptions, Fees } from "@quorate/ports";
+import { bumpFees, capFees, chooseReplacement } from "@quorate/core";
+import type { AbortOptions, Fees } from "@quorate/core/ports";
 import { transferGas } from "../client/gas.ts";
 import type { Account } from "./account.ts";
 import type { SendPolicy } from "./policies.ts";

@@ -7,7 +7,7 @@ import type {
   Hex,
   Logger,
   SendOutcome,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { bytesToHex } from "viem";
 import { dataFeeWei } from "../client/data-fee.ts";
 import type { PoolDependencies } from "../client/endpoint-pool.ts";

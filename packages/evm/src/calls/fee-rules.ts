@@ -2,7 +2,7 @@
 // transaction.
 
 import { bumpFees, highestOffer, ordinaryCap } from "@quorate/core";
-import type { AbortOptions, Fees } from "@quorate/ports";
+import type { AbortOptions, Fees } from "@quorate/core/ports";
 import { priceOf, raisedMaxFee } from "../client/fees.ts";
 import { max, min } from "../rpc/figures.ts";
 import { type Account, unlessFailed } from "./account.ts";

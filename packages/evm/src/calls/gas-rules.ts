@@ -1,6 +1,6 @@
 // How a sender chooses gas limits, at first and when it signs a call again.
 
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { middleOf, readAgreed } from "../client/agreement.ts";
 import type { Work } from "../client/endpoint-pool.ts";
 import { gatherEstimates } from "../client/gas.ts";

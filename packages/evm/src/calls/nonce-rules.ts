@@ -1,7 +1,7 @@
 // The rules by which a sender chooses nonces, and learns which transaction used them.
 
 import { LIMITS } from "@quorate/core";
-import type { AbortOptions, ChainReceipt, Hex } from "@quorate/ports";
+import type { AbortOptions, ChainReceipt, Hex } from "@quorate/core/ports";
 import { middleOf, readAgreed, readSeveral } from "../client/agreement.ts";
 import { canonicalReceipt, transactionCountAt } from "../client/chain-reads.ts";
 import { max } from "../rpc/figures.ts";

@@ -2,7 +2,7 @@
 // endpoints that are offline or stalled, but no single endpoint can overrule another that is up to
 // date.
 
-import type { AbortOptions, ChainReceipt, Hex } from "@quorate/ports";
+import type { AbortOptions, ChainReceipt, Hex } from "@quorate/core/ports";
 import { middleOf, readAgreed, readAvailable } from "../client/agreement.ts";
 import { canonicalReceipt, newestBlock } from "../client/chain-reads.ts";
 import { type EndpointPool, passing, type Work } from "../client/endpoint-pool.ts";

@@ -7,20 +7,9 @@ import {
   type Hex,
   type SendOutcome,
   SignerError,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { getContractAddress } from "viem";
-import { AgreedChain } from "./agreed-chain.ts";
-import {
-  CallSender,
-  COST_CAP_ADVICE,
-  type Ending,
-  type Quote,
-  type Unmined,
-} from "./call-sender.ts";
-import { plausibleEstimate } from "./plausible.ts";
-import { commandPolicy } from "./policies.ts";
-import { type Call, transactionOf } from "./simulate.ts";
-import { lasting, passing, type PoolDependencies } from "../client/endpoint-pool.ts";
+import { lasting, type PoolDependencies, passing } from "../client/endpoint-pool.ts";
 import { LONE_CAP_WEI } from "../client/fees.ts";
 import {
   blockGas,
@@ -32,6 +21,17 @@ import {
 import { max, min } from "../rpc/figures.ts";
 import { addressHex, toEvmAddress } from "../rpc/hex.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
+import { AgreedChain } from "./agreed-chain.ts";
+import {
+  CallSender,
+  COST_CAP_ADVICE,
+  type Ending,
+  type Quote,
+  type Unmined,
+} from "./call-sender.ts";
+import { plausibleEstimate } from "./plausible.ts";
+import { commandPolicy } from "./policies.ts";
+import { type Call, transactionOf } from "./simulate.ts";
 
 /** The account that pays for a one-off transaction, and the endpoints to send it through. */
 export interface PayerOptions {

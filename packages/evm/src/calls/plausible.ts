@@ -3,7 +3,7 @@
 // used.
 
 import { LIMITS } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { blockGasLimit, estimateGas, transactionCountAt } from "../client/chain-reads.ts";
 import { malformed, type RpcCall } from "../rpc/json-rpc.ts";
 

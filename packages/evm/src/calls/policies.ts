@@ -1,6 +1,6 @@
 // The four uses of `CallSender`. Each combines a rule for nonces, one for fees and one for gas.
 
-import type { AbortOptions, Fees } from "@quorate/ports";
+import type { AbortOptions, Fees } from "@quorate/core/ports";
 import type { Rank } from "../rpc/budget.ts";
 import type { Account } from "./account.ts";
 import {

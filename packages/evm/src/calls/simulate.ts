@@ -1,5 +1,5 @@
 import type { EvmAddress } from "@quorate/core";
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
 import type { estimateGas } from "../client/chain-reads.ts";
 import type { EndpointPool } from "../client/endpoint-pool.ts";
 import { chooseEstimate, gatherEstimates } from "../client/gas.ts";

@@ -1,4 +1,4 @@
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
 import { middleOf, readSeveral } from "../client/agreement.ts";
 import type { EndpointPool } from "../client/endpoint-pool.ts";
 import { estimateResultGas } from "../client/result-gas.ts";

@@ -1,6 +1,5 @@
-import { highestOffer } from "@quorate/core";
-import { type Reaction, REACTIONS } from "@quorate/core/internal";
-import type { Fees, Hex, SendOutcome } from "@quorate/ports";
+import { highestOffer, REACTIONS, type Reaction } from "@quorate/core";
+import type { Fees, Hex, SendOutcome } from "@quorate/core/ports";
 import type { Call } from "./simulate.ts";
 
 /** What a transaction carries, apart from its nonce and its fees. */

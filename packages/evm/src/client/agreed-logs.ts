@@ -1,5 +1,5 @@
-import { BlockSpan } from "@quorate/core/internal";
-import type { AbortOptions } from "@quorate/ports";
+import { BlockSpan } from "@quorate/core";
+import type { AbortOptions } from "@quorate/core/ports";
 import { listLogs } from "../logs/list-logs.ts";
 import { type Page, pageLogs } from "../logs/log-pages.ts";
 import type { BlockRange, ChainLog, LogFilter } from "../logs/log-shapes.ts";

@@ -1,9 +1,9 @@
-import type { Chain } from "@quorate/ports";
+import type { Chain } from "@quorate/core/ports";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import * as on from "../testing/scripted-chain.ts";
 import { type Answer, refusal, type Script } from "../testing/scripted-rpc.ts";
 import { hex, shown } from "../testing/test-world.ts";
-import * as on from "../testing/scripted-chain.ts";
 
 const { AGREED, BUSY, block, CONTRACT, chainOf, DEAD, DISAGREE, failure, HASH, receipt } = on;
 const OTHER_HASH = `0x${"ee".repeat(32)}`;

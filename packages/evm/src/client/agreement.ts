@@ -1,13 +1,13 @@
 import { assert, LIMITS } from "@quorate/core";
-import type { AbortOptions, BlockRef } from "@quorate/ports";
+import type { AbortOptions, BlockRef } from "@quorate/core/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
+import type { AgreeOptions } from "../rpc/panel.ts";
+import { answersOf, failuresOf, type Reply } from "../rpc/replies.ts";
 import type { Work } from "./chain-endpoint.ts";
 import { summarize } from "./chain-errors.ts";
 import { blockByNumber } from "./chain-reads.ts";
 import type { EndpointPool } from "./endpoint-pool.ts";
-import type { AgreeOptions } from "../rpc/panel.ts";
-import { answersOf, failuresOf, type Reply } from "../rpc/replies.ts";
 
 // One endpoint may lie, lag or follow a fork. A fact with permanent consequences (a nonce is final,
 // a record is absent) is therefore taken only from a quorum.

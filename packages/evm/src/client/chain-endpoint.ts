@@ -1,4 +1,4 @@
-import type { AbortOptions, Clock } from "@quorate/ports";
+import type { AbortOptions, Clock } from "@quorate/core/ports";
 import { chainIdOf } from "../rpc/common-reads.ts";
 import {
   nullOn,

@@ -1,6 +1,6 @@
 // Turns the failures of endpoints into the error codes that the `Chain` port promises.
 
-import { ChainError } from "@quorate/ports";
+import { ChainError } from "@quorate/core/ports";
 import { RpcFailure } from "../rpc/json-rpc.ts";
 import { type Failure, failuresOf, nameOf, type Reply } from "../rpc/replies.ts";
 

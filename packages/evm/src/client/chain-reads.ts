@@ -5,7 +5,7 @@ import {
   type ChainReceipt,
   type FinalityMode,
   type Hex,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { decodeRecordEvent, IN_FORCE } from "../recorder/recorder-codec.ts";
 import { isRefusal, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import {

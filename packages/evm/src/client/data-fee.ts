@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { bytesToHex, encodeFunctionData, parseAbi } from "viem";
 import { isRefusal } from "../rpc/json-rpc.ts";
 import { quantityOrNull } from "../rpc/rpc-shapes.ts";

@@ -1,5 +1,5 @@
 import { type EvmAddress, recordKeyOf } from "@quorate/core";
-import type { AbortOptions, ChainReceipt, Delivery, Hex } from "@quorate/ports";
+import type { AbortOptions, ChainReceipt, Delivery, Hex } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
 import { parseTransaction } from "viem";
 import { encodeDelivery, recordsView } from "../recorder/recorder-codec.ts";

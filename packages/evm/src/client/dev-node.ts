@@ -1,7 +1,7 @@
 import { type EvmAddress, isRecord } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
-import { createRpcEndpoint, isRefusal, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import type { Clock } from "@quorate/core/ports";
 import { addressHex } from "../rpc/hex.ts";
+import { createRpcEndpoint, isRefusal, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
 import { codeAt } from "./chain-reads.ts";
 import { passing } from "./endpoint-pool.ts";

@@ -3,20 +3,17 @@ import {
   type AbortOptions,
   ChainError,
   type Clock,
+  distinctEndpoints,
   type Hex,
   type Logger,
   type SendOutcome,
-} from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+} from "@quorate/core/ports";
 import type { Rank } from "../rpc/budget.ts";
 import { gather } from "../rpc/gather.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
 import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
-import { pairOf, type Quorum } from "../rpc/quorum.ts";
-import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
-import { ChainEndpoint, type Work } from "./chain-endpoint.ts";
-import { noQuorumError, summarize, USELESS } from "./chain-errors.ts";
 import { type AskOptions, type Fault, type FaultKind, Panel } from "../rpc/panel.ts";
+import { pairOf, type Quorum } from "../rpc/quorum.ts";
 import {
   answersOf,
   type EndpointIndex,
@@ -24,11 +21,14 @@ import {
   failuresOf,
   type Reply,
 } from "../rpc/replies.ts";
+import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
+import { ChainEndpoint, type Work } from "./chain-endpoint.ts";
+import { noQuorumError, summarize, USELESS } from "./chain-errors.ts";
 import { TipMemory } from "./tip-memory.ts";
 
+export { answersOf, type EndpointIndex, failuresOf, nameOf, type Reply } from "../rpc/replies.ts";
 export type { Work } from "./chain-endpoint.ts";
 export { lasting, passing, summarize } from "./chain-errors.ts";
-export { answersOf, type EndpointIndex, failuresOf, nameOf, type Reply } from "../rpc/replies.ts";
 
 /** After these errors the next endpoint may do better: it may be on the right chain, or keep old state. */
 const ELSEWHERE_BETTER: readonly ChainError["code"][] = [...USELESS, "STATE_PRUNED"];

@@ -1,4 +1,4 @@
-import type { AbortOptions, EndpointReport, FinalityMode } from "@quorate/ports";
+import type { AbortOptions, EndpointReport, FinalityMode } from "@quorate/core/ports";
 
 import * as reads from "./chain-reads.ts";
 import type { EndpointPool, Work } from "./endpoint-pool.ts";

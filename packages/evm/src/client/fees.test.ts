@@ -1,14 +1,14 @@
-import type { Chain } from "@quorate/ports";
+import type { Chain } from "@quorate/core/ports";
 import { realClock, SimClock } from "@quorate/testkit";
+import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
+import * as on from "../testing/scripted-chain.ts";
 import { type Answer, http, refusal, type Script } from "../testing/scripted-rpc.ts";
 import { hex, KEY, transaction } from "../testing/test-world.ts";
 import { feesFor, readMarket } from "./fees.ts";
 import { TipMemory } from "./tip-memory.ts";
-import fc from "fast-check";
-import * as on from "../testing/scripted-chain.ts";
 
 const { BUSY, block, chainOf, failure } = on;
 const GWEI = 1_000_000_000n;

@@ -1,5 +1,5 @@
 import { isRecord } from "@quorate/core";
-import type { AbortOptions, Fees } from "@quorate/ports";
+import type { AbortOptions, Fees } from "@quorate/core/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { malformed, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { pairOf } from "../rpc/quorum.ts";

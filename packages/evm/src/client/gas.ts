@@ -1,4 +1,4 @@
-import { type AbortOptions, ChainError, type ChainReceipt } from "@quorate/ports";
+import { type AbortOptions, ChainError, type ChainReceipt } from "@quorate/core/ports";
 import { max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
 import { isRefusal, nullOn } from "../rpc/json-rpc.ts";

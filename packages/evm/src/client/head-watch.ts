@@ -1,6 +1,7 @@
-import type { AbortOptions, BlockRef, ChainError, Hex } from "@quorate/ports";
+import type { AbortOptions, BlockRef, ChainError, Hex } from "@quorate/core/ports";
 
 import type { HeadPoller } from "../heads/head-poller.ts";
+import { gather } from "../rpc/gather.ts";
 import { newestBlock } from "./chain-reads.ts";
 import {
   type EndpointIndex,
@@ -10,7 +11,6 @@ import {
   summarize,
   type Work,
 } from "./endpoint-pool.ts";
-import { gather } from "../rpc/gather.ts";
 
 // Polls every endpoint for the chain's head, so that one stalled endpoint can't stall the
 // submitter.

@@ -1,6 +1,5 @@
-import { isRecord } from "@quorate/core";
-import { BlockSpan } from "@quorate/core/internal";
-import type { AbortOptions, Clock } from "@quorate/ports";
+import { BlockSpan, isRecord } from "@quorate/core";
+import type { AbortOptions, Clock } from "@quorate/core/ports";
 import { encodeEventTopics } from "viem";
 import { blockUpTo, heightOf, receiptIn, transactionsOf } from "../logs/blocks.ts";
 import { listLogs } from "../logs/list-logs.ts";

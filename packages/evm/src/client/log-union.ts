@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
 import { blockUpTo, heightOf, receiptIn, transactionsOf } from "../logs/blocks.ts";
 import { CUT_LOGS, listLogs } from "../logs/list-logs.ts";
 import {

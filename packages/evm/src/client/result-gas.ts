@@ -1,4 +1,4 @@
-import { ChainError, type Hex } from "@quorate/ports";
+import { ChainError, type Hex } from "@quorate/core/ports";
 import { concatHex, keccak256, toHex } from "viem";
 import { isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
 import { estimateGas } from "./chain-reads.ts";

@@ -1,6 +1,5 @@
-import { isRecord } from "@quorate/core";
-import { clipText } from "@quorate/core/internal";
-import type { Hex } from "@quorate/ports";
+import { clipText, isRecord } from "@quorate/core";
+import type { Hex } from "@quorate/core/ports";
 import { decodeErrorResult, parseAbi } from "viem";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import { parseHex } from "../rpc/hex.ts";

@@ -1,5 +1,5 @@
 import { isRecord } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 
 // An endpoint that is still syncing answers from an old block, with a missing contract, an old

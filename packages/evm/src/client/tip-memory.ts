@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 // A learnt minimum tip expires after this many ms, because governance changes minimums, and a full
 // mempool raises them only temporarily.

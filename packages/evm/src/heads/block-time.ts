@@ -1,7 +1,7 @@
 // Estimates a chain's block time, which paces the polls of an idle reader. Each doubt results in
 // "unknown", for which the reader polls at its normal rate.
 
-import type { BlockRef } from "@quorate/ports";
+import type { BlockRef } from "@quorate/core/ports";
 
 /** How many steps between heads an estimate needs, and how many recent ones it uses. */
 const STEPS = { min: 3, max: 8 } as const;

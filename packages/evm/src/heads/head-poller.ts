@@ -1,4 +1,4 @@
-import type { AbortOptions, BlockRef, Clock } from "@quorate/ports";
+import type { AbortOptions, BlockRef, Clock } from "@quorate/core/ports";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { readBlock } from "../rpc/rpc-shapes.ts";
 import { BlockTime } from "./block-time.ts";

@@ -1,7 +1,7 @@
 // Reads blocks and their receipts from one endpoint, for the readers of logs.
 
 import { isRecord } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { keccakOfHex, parseHex } from "../rpc/hex.ts";
 import { isRefusal, malformed, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isPruned, isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";

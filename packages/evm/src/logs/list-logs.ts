@@ -1,6 +1,6 @@
 // The one place that asks an endpoint for `eth_getLogs`.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { isRefusal, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isBlockMissing, isOversized, isPruned, isRateLimited } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";

@@ -1,5 +1,5 @@
-import type { BlockSpan } from "@quorate/core/internal";
-import { ChainError } from "@quorate/ports";
+import type { BlockSpan } from "@quorate/core";
+import { ChainError } from "@quorate/core/ports";
 import { RpcFailure } from "../rpc/json-rpc.ts";
 import { isAboutRate } from "./list-logs.ts";
 import type { BlockRange } from "./log-shapes.ts";

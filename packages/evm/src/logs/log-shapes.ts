@@ -2,7 +2,7 @@
 // from the standard are accepted.
 
 import { isRecord } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { parseHex } from "../rpc/hex.ts";
 import { malformed } from "../rpc/json-rpc.ts";
 import {

@@ -1,5 +1,5 @@
 import type { ValueBits } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { type ContractConstructorArgs, encodeDeployData } from "viem";
 import { recorderAbi, recorderBytecode } from "./recorder.generated.ts";
 import { recorder256Abi, recorder256Bytecode } from "./recorder256.generated.ts";

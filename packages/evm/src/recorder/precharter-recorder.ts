@@ -1,5 +1,5 @@
 import type { EvmAddress } from "@quorate/core";
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
 import { decodeFunctionResult, encodeFunctionData, parseAbi } from "viem";
 import { requireBlock } from "../rpc/common-reads.ts";
 import { addressHex } from "../rpc/hex.ts";

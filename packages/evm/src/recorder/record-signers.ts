@@ -1,5 +1,5 @@
 import { allFitValueBits, parseWideValue, unwrap } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import {
   decodeFunctionData,
   getAbiItem,

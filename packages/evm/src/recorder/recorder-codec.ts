@@ -14,7 +14,7 @@ import {
   unwrap,
   type ValueBits,
 } from "@quorate/core";
-import type { ChainRecord, CharterInForce, Delivery, Hex, RecordEvent } from "@quorate/ports";
+import type { ChainRecord, CharterInForce, Delivery, Hex, RecordEvent } from "@quorate/core/ports";
 import { decodeFunctionResult, encodeEventTopics, encodeFunctionData } from "viem";
 import { addressHex } from "../rpc/hex.ts";
 import { malformed } from "../rpc/json-rpc.ts";

@@ -8,16 +8,16 @@ import {
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { concatHex, decodeFunctionResult, keccak256, numberToHex, stringToHex } from "viem";
 import { describe, expect, test } from "vitest";
 import { parseHex } from "../rpc/hex.ts";
 import { useAnvilWorld } from "../testing/anvil-world.ts";
 import { type Batch, nextCharter, recorderStage, revertOf } from "../testing/recorder-stage.ts";
 import { item, items, mirrored } from "../testing/test-world.ts";
-import { charterStruct, recordsView } from "./recorder-codec.ts";
-import { recorderAbi, recorderRuntimeBytecode } from "./recorder.generated.ts";
 import { recorderCreationCode } from "./creation-code.ts";
+import { recorderAbi, recorderRuntimeBytecode } from "./recorder.generated.ts";
+import { charterStruct, recordsView } from "./recorder-codec.ts";
 
 // The contract itself, on a real EVM, as somebody sees it who means it harm.
 

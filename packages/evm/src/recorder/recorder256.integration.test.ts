@@ -1,11 +1,11 @@
 import { LIMITS, recordKeyOf } from "@quorate/core";
-import { startAnvil } from "@quorate/devkit";
+import { startAnvil } from "@quorate/dev/servers";
 import { deliveryOf } from "@quorate/testkit";
 import { createPublicClient, http, keccak256, toHex } from "viem";
 import { expect, onTestFinished, test } from "vitest";
-import { lookAtChain } from "../records/look-at-chain.ts";
-import { deployRecorder } from "../deploy.ts";
 import { sendCall } from "../calls/payer.ts";
+import { deployRecorder } from "../deploy.ts";
+import { lookAtChain } from "../records/look-at-chain.ts";
 import { evmCluster, useAnvilWorld } from "../testing/anvil-world.ts";
 import { revertOf } from "../testing/recorder-stage.ts";
 import { parts } from "../testing/test-world.ts";

@@ -1,4 +1,4 @@
-import type { Chain } from "@quorate/ports";
+import type { Chain } from "@quorate/core/ports";
 import { chainContract } from "@quorate/testkit";
 import { useAnvilWorld } from "../testing/anvil-world.ts";
 import { hex } from "../testing/test-world.ts";

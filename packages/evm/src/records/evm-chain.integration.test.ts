@@ -1,8 +1,7 @@
-import { freePort } from "@quorate/devkit";
-import type { Chain } from "@quorate/ports";
+import type { Chain } from "@quorate/core/ports";
+import { freePort } from "@quorate/dev/servers";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { readRecordedEvents } from "./read-events.ts";
 import { useAnvilWorld } from "../testing/anvil-world.ts";
 import {
   AGREED,
@@ -14,6 +13,7 @@ import {
 } from "../testing/scripted-chain.ts";
 import { type Script, serve } from "../testing/scripted-rpc.ts";
 import { hex, item, items, parts } from "../testing/test-world.ts";
+import { readRecordedEvents } from "./read-events.ts";
 
 const world = await useAnvilWorld();
 

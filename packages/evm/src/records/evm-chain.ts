@@ -6,44 +6,50 @@ import {
   LogPace,
   recordKeyOf,
 } from "@quorate/core";
-import { type BlockRef, type Chain, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+import {
+  type BlockRef,
+  type Chain,
+  ChainError,
+  distinctEndpoints,
+  type Hex,
+  type ReadOptions,
+} from "@quorate/core/ports";
 import { bytesToHex } from "viem";
-import { idleIntervalMs } from "../heads/block-time.ts";
-import { HeadPoller } from "../heads/head-poller.ts";
-import { chainIdOf } from "../rpc/common-reads.ts";
-import { addressHex } from "../rpc/hex.ts";
-import { RpcFailure } from "../rpc/json-rpc.ts";
-import { pairOf } from "../rpc/quorum.ts";
-import { isIndexing } from "../rpc/rpc-errors.ts";
-import { quantity } from "../rpc/rpc-shapes.ts";
 import {
   type AccountCounts,
   nonceFloorOf,
   readAgreed,
   readAgreedFinal,
 } from "../client/agreement.ts";
+import { requireChainId } from "../client/chain-endpoint.ts";
+import * as reads from "../client/chain-reads.ts";
+import { dataFeeWei } from "../client/data-fee.ts";
+import { DeliveryGas } from "../client/delivery-gas.ts";
 import {
   answersOf,
   EndpointPool,
   failuresOf,
   lasting,
-  passing,
   type PoolDependencies,
+  passing,
   summarize,
   type Work,
 } from "../client/endpoint-pool.ts";
-import { requireChainId } from "../client/chain-endpoint.ts";
-import { dataFeeWei } from "../client/data-fee.ts";
-import { DeliveryGas } from "../client/delivery-gas.ts";
 import { reportEndpoints } from "../client/endpoint-reports.ts";
 import { createMarketReader, type FeePolicy, feesFor } from "../client/fees.ts";
-import { createHeadWatch } from "../client/head-watch.ts";
-import { recordedIn } from "./recorded-in.ts";
-import { checkNotSyncing } from "../client/sync-status.ts";
-import * as codec from "../recorder/recorder-codec.ts";
-import * as reads from "../client/chain-reads.ts";
 import * as gas from "../client/gas.ts";
+import { createHeadWatch } from "../client/head-watch.ts";
+import { checkNotSyncing } from "../client/sync-status.ts";
+import { idleIntervalMs } from "../heads/block-time.ts";
+import { HeadPoller } from "../heads/head-poller.ts";
+import * as codec from "../recorder/recorder-codec.ts";
+import { chainIdOf } from "../rpc/common-reads.ts";
+import { addressHex } from "../rpc/hex.ts";
+import { RpcFailure } from "../rpc/json-rpc.ts";
+import { pairOf } from "../rpc/quorum.ts";
+import { isIndexing } from "../rpc/rpc-errors.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
+import { recordedIn } from "./recorded-in.ts";
 
 export interface EvmChainOptions {
   /** JSON-RPC endpoints over http(s), preferred first. They may hold secrets: only host and port are ever logged. */

@@ -1,12 +1,12 @@
 import type { ValueBits } from "@quorate/core";
-import { type AbortOptions, type Clock, isTransientStatus } from "@quorate/ports";
+import { type AbortOptions, type Clock, isTransientStatus } from "@quorate/core/ports";
 
 import { blockByNumber, finalBlock, newestBlock } from "../client/chain-reads.ts";
-import { createRpcEndpoint, type RpcCall, RpcFailure, withOptions } from "../rpc/json-rpc.ts";
-import { chainIdOf } from "../rpc/common-reads.ts";
 import { lasting, passing } from "../client/endpoint-pool.ts";
-import { probeRecorderSupport, type RecorderSupport } from "./recorder-support.ts";
 import { checkCaughtUp } from "../client/sync-status.ts";
+import { chainIdOf } from "../rpc/common-reads.ts";
+import { createRpcEndpoint, type RpcCall, RpcFailure, withOptions } from "../rpc/json-rpc.ts";
+import { probeRecorderSupport, type RecorderSupport } from "./recorder-support.ts";
 
 /** An endpoint's description of its chain, from which a cluster's settings are chosen. */
 export interface ChainLook {

@@ -1,17 +1,16 @@
-import { type EvmAddress, isRecord, type Value } from "@quorate/core";
-import { BlockSpan } from "@quorate/core/internal";
-import type { AbortOptions, Clock, ContractEvent, ContractEvents, Hex } from "@quorate/ports";
+import { BlockSpan, type EvmAddress, isRecord, type Value } from "@quorate/core";
+import type { AbortOptions, Clock, ContractEvent, ContractEvents, Hex } from "@quorate/core/ports";
 import { encodeEventTopics } from "viem";
 import { checkCaughtUp } from "../client/sync-status.ts";
 import { listLogs } from "../logs/list-logs.ts";
 import { pageLogs } from "../logs/log-pages.ts";
 import type { ChainLog } from "../logs/log-shapes.ts";
+import { signersIn } from "../recorder/record-signers.ts";
+import { recorderAbi as abi } from "../recorder/recorder.generated.ts";
+import { decodeRecordEvent } from "../recorder/recorder-codec.ts";
 import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import { parseHex } from "../rpc/hex.ts";
 import { createRpcEndpoint, withOptions } from "../rpc/json-rpc.ts";
-import { decodeRecordEvent } from "../recorder/recorder-codec.ts";
-import { signersIn } from "../recorder/record-signers.ts";
-import { recorderAbi as abi } from "../recorder/recorder.generated.ts";
 
 export interface ReadRecordedEventsOptions {
   readonly rpcUrl: string;

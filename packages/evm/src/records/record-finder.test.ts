@@ -1,4 +1,4 @@
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import { SimClock, txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { CLUSTER, CONTRACT } from "../testing/scripted-chain.ts";

@@ -8,15 +8,15 @@ import {
   type Hex,
   type RecordPlace,
   untilAborted,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
 import { searchLogs } from "../client/agreed-logs.ts";
 import { EndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
-import type { EvmChainOptions } from "./evm-chain.ts";
 import type { ChainLog } from "../logs/log-shapes.ts";
 import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { nullOn } from "../rpc/json-rpc.ts";
+import type { EvmChainOptions } from "./evm-chain.ts";
 import { eventOf } from "./read-events.ts";
 
 /**

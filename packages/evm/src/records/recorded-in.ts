@@ -1,8 +1,8 @@
-import type { Hex, RecordedKeys } from "@quorate/ports";
+import type { Hex, RecordedKeys } from "@quorate/core/ports";
 import { blockUpTo } from "../logs/blocks.ts";
 import { listLogs } from "../logs/list-logs.ts";
-import { eventOf } from "./read-events.ts";
 import type { RpcCall } from "../rpc/json-rpc.ts";
+import { eventOf } from "./read-events.ts";
 
 /**
  * The keys that the contract recorded from `fromBlock` to `toBlock` inclusive, according to one

@@ -1,11 +1,11 @@
 import type { ValueBits } from "@quorate/core";
-import { ChainError, type Hex } from "@quorate/ports";
+import { ChainError, type Hex } from "@quorate/core/ports";
 import { pad, zeroAddress, zeroHash } from "viem";
 import { blockGasLimit, estimateGas } from "../client/chain-reads.ts";
 import { checkNotSyncing } from "../client/sync-status.ts";
+import { recorderCreationCode } from "../recorder/creation-code.ts";
 import { isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isRateLimited } from "../rpc/rpc-errors.ts";
-import { recorderCreationCode } from "../recorder/creation-code.ts";
 
 /**
  * Whether a chain can run the recorder. "unknown" means that the endpoint does not allow the

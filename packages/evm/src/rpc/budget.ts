@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 import { DeadlineError, withDeadline } from "./deadline.ts";
 
 /** The order in which waiting requests are served. */

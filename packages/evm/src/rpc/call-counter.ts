@@ -1,4 +1,4 @@
-import type { Clock, Counter, MetricsFactory } from "@quorate/ports";
+import type { Clock, Counter, MetricsFactory } from "@quorate/core/ports";
 import { parseRpcUrl } from "./rpc-url.ts";
 
 /** The methods that long-running processes call. Any other is counted as `other`. */

@@ -1,6 +1,6 @@
 // Basic reads against one endpoint, shared by many callers.
 
-import type { BlockRef } from "@quorate/ports";
+import type { BlockRef } from "@quorate/core/ports";
 import { malformed, type RpcCall, RpcFailure } from "./json-rpc.ts";
 import { quantity, readBlock, readQuantity } from "./rpc-shapes.ts";
 

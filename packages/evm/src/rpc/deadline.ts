@@ -1,5 +1,5 @@
 import { addAbortListener } from "node:events";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /** A deadline passed before the work was done. */
 export class DeadlineError extends Error {

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /**
  * Collects results in order of arrival. It resolves when all have arrived, or `graceMs` after

@@ -1,5 +1,5 @@
 import { assert, type EvmAddress, keccak256, parseEvmAddress, unwrap } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 
 const isHex = (text: string): text is Hex => /^0x[0-9a-f]*$/.test(text);
 

@@ -1,5 +1,4 @@
-import { isRecord, ok, parseJson } from "@quorate/core";
-import { clipText } from "@quorate/core/internal";
+import { clipText, isRecord, ok, parseJson } from "@quorate/core";
 import {
   type AbortOptions,
   type ChainError,
@@ -9,7 +8,7 @@ import {
   plainTextRefusal,
   proxyAdvice,
   tlsProblemOf,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 
 import { budgetOf, type Rank } from "./budget.ts";
 import { noteRpcCall } from "./call-counter.ts";

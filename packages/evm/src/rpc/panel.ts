@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
+import type { AbortOptions, Clock } from "@quorate/core/ports";
 import { gather } from "./gather.ts";
 import { agreeing, type Quorum, sizeOfQuorum } from "./quorum.ts";
 import { answersOf, describeReplies, failuresOf, type Reply } from "./replies.ts";

@@ -1,4 +1,4 @@
-import type { SendOutcome } from "@quorate/ports";
+import type { SendOutcome } from "@quorate/core/ports";
 
 // Classifies endpoints' error texts. JSON-RPC defines no codes for these cases (geth uses -32000
 // for all of them, Anvil -32003), so only the text tells them apart. The patterns match

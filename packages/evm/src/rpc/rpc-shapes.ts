@@ -1,5 +1,5 @@
 import { isRecord } from "@quorate/core";
-import type { BlockRef, Hex } from "@quorate/ports";
+import type { BlockRef, Hex } from "@quorate/core/ports";
 import { parseHex } from "./hex.ts";
 import { malformed, RpcFailure } from "./json-rpc.ts";
 

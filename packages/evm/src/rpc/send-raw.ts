@@ -1,5 +1,5 @@
-import { clipText } from "@quorate/core/internal";
-import { type AbortOptions, type Hex, SEND_OUTCOMES, type SendOutcome } from "@quorate/ports";
+import { clipText } from "@quorate/core";
+import { type AbortOptions, type Hex, SEND_OUTCOMES, type SendOutcome } from "@quorate/core/ports";
 import { parseTransaction } from "viem";
 
 import { ascending } from "./figures.ts";

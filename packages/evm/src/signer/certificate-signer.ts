@@ -1,5 +1,5 @@
 import { bytesToHex, hexToBytes, parseSignature, type Recover, unwrap } from "@quorate/core";
-import type { CertificateSigner } from "@quorate/ports";
+import type { CertificateSigner } from "@quorate/core/ports";
 
 import { addressOfPrivateKey, addressOfPublicKey, curve } from "./curve.ts";
 import { parsePrivateKey } from "./local-signer.ts";

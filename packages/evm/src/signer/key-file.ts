@@ -1,5 +1,5 @@
-import { decodeText, FILE_BYTES_MAX, type FileProblem, readBytes } from "@quorate/files";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { decodeText, FILE_BYTES_MAX, type FileProblem, readBytes } from "@quorate/platform/files";
 import { KeyError, parsePrivateKey } from "./local-signer.ts";
 
 const CODES: Readonly<Record<FileProblem["kind"], KeyError["code"]>> = {

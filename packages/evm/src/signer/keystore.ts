@@ -1,13 +1,13 @@
 import { pbkdf2Sync, scryptSync } from "node:crypto";
 import { setFlagsFromString } from "node:v8";
 import { isRecord } from "@quorate/core";
-import { parseSavedJson } from "@quorate/files";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { parseSavedJson } from "@quorate/platform/files";
+import * as Keystore from "ox/Keystore";
 import { pad, toHex } from "viem";
 import { z } from "zod";
 import { readSecretFile } from "./key-file.ts";
 import { KeyError, toAccount } from "./local-signer.ts";
-import * as Keystore from "ox/Keystore";
 
 // Opens the encrypted JSON keystore that geth, besu and foundry write ("Web3 Secret Storage",
 // version 3). The library ox decrypts it, but checks neither the file's shape nor the cost of its

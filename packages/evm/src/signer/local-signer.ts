@@ -6,7 +6,7 @@ import type {
   Hex,
   SignedTerms,
   UnsignedTransaction,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import {
   bytesToHex,
   hexToBytes,

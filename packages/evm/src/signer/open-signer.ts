@@ -1,5 +1,5 @@
 import type { EvmAddress } from "@quorate/core";
-import type { AbortOptions, ChainSigner, Clock, Hex, Logger } from "@quorate/ports";
+import type { AbortOptions, ChainSigner, Clock, Hex, Logger } from "@quorate/core/ports";
 import { readKeyFile, readSecretFile } from "./key-file.ts";
 import { readKeystore } from "./keystore.ts";
 import { createLocalSigner } from "./local-signer.ts";

@@ -1,6 +1,6 @@
 import {
-  parseSignature,
   PROBE_DOCUMENT,
+  parseSignature,
   type Signature,
   type SigningDomain,
   signingDigest,
@@ -13,8 +13,8 @@ import {
   type Logger,
   type RemoteCertificateSigner,
   SignerError,
-} from "@quorate/ports";
-import { parseSignature as splitSignature, serializeSignature, zeroAddress } from "viem";
+} from "@quorate/core/ports";
+import { serializeSignature, parseSignature as splitSignature, zeroAddress } from "viem";
 import { addressHex, parseHex, toEvmAddress } from "../rpc/hex.ts";
 import { createRpcEndpoint } from "../rpc/json-rpc.ts";
 import { recoverSigner } from "./certificate-signer.ts";

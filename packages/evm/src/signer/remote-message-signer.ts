@@ -6,10 +6,10 @@ import {
   type Signature,
   signingDigest,
 } from "@quorate/core";
-import { type Clock, isTransientStatus, type Logger, SignerError } from "@quorate/ports";
+import { type Clock, isTransientStatus, type Logger, SignerError } from "@quorate/core/ports";
 import { DeadlineError, withDeadline } from "../rpc/deadline.ts";
 import { httpPost } from "../rpc/http-post.ts";
-import { readBounded, RpcFailure } from "../rpc/json-rpc.ts";
+import { RpcFailure, readBounded } from "../rpc/json-rpc.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
 import { recoverSigner } from "./certificate-signer.ts";
 import { curve } from "./curve.ts";

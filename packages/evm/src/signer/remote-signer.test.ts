@@ -1,4 +1,4 @@
-import { type Hex, SignerError } from "@quorate/ports";
+import { type Hex, SignerError } from "@quorate/core/ports";
 import {
   bytesToHex,
   fromRlp,

@@ -1,5 +1,4 @@
-import { type EvmAddress, isRecord } from "@quorate/core";
-import { clipText } from "@quorate/core/internal";
+import { clipText, type EvmAddress, isRecord } from "@quorate/core";
 import {
   type AbortOptions,
   type ChainSigner,
@@ -8,7 +7,7 @@ import {
   type Logger,
   SignerError,
   type UnsignedTransaction,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import {
   hexToBytes,
   keccak256,

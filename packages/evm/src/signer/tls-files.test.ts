@@ -4,7 +4,7 @@ import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { openAuthority } from "@quorate/devkit";
+import { openAuthority } from "@quorate/founding/pki";
 import { afterAll, expect, test } from "vitest";
 import { ADDRESS, parts } from "../testing/test-world.ts";
 import { openSigner } from "./open-signer.ts";

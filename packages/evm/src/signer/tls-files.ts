@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { FILE_BYTES_MAX, readText } from "@quorate/platform/files";
 import type { TlsFiles } from "../rpc/http-post.ts";
 import { readSecretFile } from "./key-file.ts";
 import { KeyError } from "./local-signer.ts";

@@ -1,4 +1,4 @@
-import type { Clock, Logger, TrusteeSigner } from "@quorate/ports";
+import type { Clock, Logger, TrusteeSigner } from "@quorate/core/ports";
 import { createCertificateSigner } from "./certificate-signer.ts";
 import { createLocalSigner } from "./local-signer.ts";
 import {

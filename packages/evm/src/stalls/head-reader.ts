@@ -1,5 +1,9 @@
-import type { AbortOptions, BlockRef, Clock } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+import {
+  type AbortOptions,
+  type BlockRef,
+  type Clock,
+  distinctEndpoints,
+} from "@quorate/core/ports";
 import { HeadPoller, type PollOptions } from "../heads/head-poller.ts";
 import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import type { HttpPost } from "../rpc/http-post.ts";

@@ -1,4 +1,4 @@
-import type { Gauge, MetricsFactory } from "@quorate/ports";
+import type { Gauge, MetricsFactory } from "@quorate/core/ports";
 import {
   type HeadDependencies,
   type HeadOptions,

@@ -1,17 +1,17 @@
-import { bytesToHex, recordKeyOf, type ResultItem } from "@quorate/core";
-import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
-import type { ChainReceipt, Hex, UnsignedTransaction } from "@quorate/ports";
+import { bytesToHex, type ResultItem, recordKeyOf } from "@quorate/core";
+import type { ChainReceipt, Hex, UnsignedTransaction } from "@quorate/core/ports";
+import { askRpc, startAnvil, waitUntil } from "@quorate/dev/servers";
 import {
   CHAIN_CLUSTER,
   deliveryOf,
   type TestCluster,
-  testCluster,
   type TestClusterOptions,
+  testCluster,
   txIdOf,
 } from "@quorate/testkit";
 import { afterAll, expect } from "vitest";
-import { createEvmChain, type EvmChainOptions } from "../records/evm-chain.ts";
 import { deployRecorder } from "../deploy.ts";
+import { createEvmChain, type EvmChainOptions } from "../records/evm-chain.ts";
 import { parseHex } from "../rpc/hex.ts";
 import { createCertificateSigner, recoverSigner } from "../signer/certificate-signer.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";

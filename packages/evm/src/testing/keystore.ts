@@ -1,4 +1,4 @@
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import * as Keystore from "ox/Keystore";
 
 /** A keystore file that opens at once. */

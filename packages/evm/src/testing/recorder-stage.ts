@@ -6,21 +6,21 @@ import {
   type Signature,
   unwrap,
 } from "@quorate/core";
-import { askRpc } from "@quorate/devkit";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { askRpc } from "@quorate/dev/servers";
 import type { TestClusterOptions } from "@quorate/testkit";
 import { decodeErrorResult, encodeFunctionData, hashTypedData } from "viem";
 import { expect } from "vitest";
 import { deployRecorder } from "../deploy.ts";
-import { charterStruct, signatureStruct } from "../recorder/recorder-codec.ts";
 import { recorderAbi as abi } from "../recorder/recorder.generated.ts";
+import { charterStruct, signatureStruct } from "../recorder/recorder-codec.ts";
 import { parseHex } from "../rpc/hex.ts";
 import { type AnvilWorld, evmCluster } from "./anvil-world.ts";
 import { parts } from "./test-world.ts";
 import {
   DOCUMENT_TYPES,
-  typedCharter,
   type TypedDocument,
+  typedCharter,
   typedDomain,
 } from "./typed-documents.ts";
 

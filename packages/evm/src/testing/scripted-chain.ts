@@ -1,10 +1,16 @@
 import { parseEvmAddress, type ResultItem, unwrap } from "@quorate/core";
-import { ChainError, type ChainRecord, type Clock, type Delivery, type Hex } from "@quorate/ports";
+import {
+  ChainError,
+  type ChainRecord,
+  type Clock,
+  type Delivery,
+  type Hex,
+} from "@quorate/core/ports";
 import { deliveryOf, memoryLogger, realClock, testCluster } from "@quorate/testkit";
 import { encodeFunctionResult, keccak256 } from "viem";
 import { expect, onTestFinished } from "vitest";
-import { createEvmChain, type EvmChainOptions } from "../records/evm-chain.ts";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
+import { createEvmChain, type EvmChainOptions } from "../records/evm-chain.ts";
 import { HANG, http, type Script, serve } from "./scripted-rpc.ts";
 import { failureAs, hex } from "./test-world.ts";
 

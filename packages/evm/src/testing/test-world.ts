@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { parseSignature, type ResultItem, type Signature, unwrap } from "@quorate/core";
-import type { Hex, UnsignedTransaction } from "@quorate/ports";
+import type { Hex, UnsignedTransaction } from "@quorate/core/ports";
 import { memoryLogger, realClock, txIdOf, valueOf } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
 import { toEvmAddress } from "../rpc/hex.ts";

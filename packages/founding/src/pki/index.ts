@@ -1,1 +1,1 @@
-export { type Authority, type Certificate, openAuthority } from "./authority.ts";
+export { type Certificate, openAuthority } from "./authority.ts";

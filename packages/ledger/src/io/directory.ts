@@ -1,9 +1,9 @@
 import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isRecord } from "@quorate/core";
-import { judgeAppend, tileIn } from "@quorate/ledger";
-import type { LedgerHead, RewindableLedgerStore } from "@quorate/ports";
-import { cutTile, TILE_WIDTH, tilePath } from "@quorate/tlog";
+import type { LedgerHead, RewindableLedgerStore } from "@quorate/core/ports";
+import { judgeAppend, tileIn } from "../memory-store.ts";
+import { cutTile, TILE_WIDTH, tilePath } from "../tlog/tiles.ts";
 import { formatHead, HEAD, parseHead, readLedgerFile } from "./state-files.ts";
 
 const LEVELS = ["entries", 0, 1, 2, 3] as const;

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { formatMark } from "@quorate/core";
-import { readManifest } from "@quorate/ledger";
+import { readManifest } from "../read-manifest.ts";
 import { createLedgerDirectory } from "./directory.ts";
 import { DamagedFileError, PLEDGE, parsePledgedHead } from "./state-files.ts";
 

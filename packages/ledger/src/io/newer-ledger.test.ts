@@ -1,8 +1,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { audit, LedgerCopy, MANIFEST, sampleLedger } from "@quorate/ledger";
 import { nodeVoteSigner, scratchFile, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { audit } from "../audit.ts";
+import { LedgerCopy } from "../copy.ts";
+import { MANIFEST } from "../documents.ts";
+import { sampleLedger } from "../sample.ts";
 import { createLedgerDirectory } from "./directory.ts";
 import { findLedgerDamage } from "./find-damage.ts";
 

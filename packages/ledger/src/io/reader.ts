@@ -1,6 +1,7 @@
 import { type Answer, type Checked, type LEDGER_API, refuse } from "@quorate/api";
-import { LedgerError, receiptsDigest } from "@quorate/ledger";
-import type { LedgerFiles, TallyFeed } from "@quorate/ports";
+import type { LedgerFiles, TallyFeed } from "@quorate/core/ports";
+import { receiptsDigest } from "../claims.ts";
+import { LedgerError } from "../shard.ts";
 import { certifiedIn } from "./views.ts";
 
 export interface LedgerRoutes {

@@ -1,6 +1,4 @@
-import { createApiToken } from "@quorate/http";
-import { createHttpServer } from "@quorate/http/internal";
-import { headIn, readText, sampleLedger } from "@quorate/ledger";
+import { createApiToken, createHttpServer } from "@quorate/platform/http";
 import {
   memoryLogger,
   nodeVerify,
@@ -8,8 +6,10 @@ import {
   scratchFile,
   testCluster,
 } from "@quorate/testkit";
-import { formatPolicy, parsePolicy } from "@quorate/tlog";
 import { expect, onTestFinished, test } from "vitest";
+import { sampleLedger } from "../sample.ts";
+import { headIn, readText } from "../shard.ts";
+import { formatPolicy, parsePolicy } from "../tlog/policy.ts";
 import { createLedgerDirectory } from "./directory.ts";
 import { addLedgerRoutes, serveNoLedger } from "./routes.ts";
 import { ledgerAt } from "./url.ts";

@@ -1,12 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type {} from "@fastify/websocket";
 import { LEDGER_API, Refusal, refuse } from "@quorate/api";
-import { serve } from "@quorate/http";
-import { createHttpServer, type HttpServer, type HttpServerOptions } from "@quorate/http/internal";
-import { MANIFEST, tileIn } from "@quorate/ledger";
+import {
+  createHttpServer,
+  type HttpServer,
+  type HttpServerOptions,
+  serve,
+} from "@quorate/platform/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { LRUCache } from "lru-cache";
-import { type LedgerReader, type LedgerRoutes, ledgerReader, type LivePosition } from "./reader.ts";
+import { MANIFEST } from "../documents.ts";
+import { tileIn } from "../memory-store.ts";
+import { type LedgerReader, type LedgerRoutes, type LivePosition, ledgerReader } from "./reader.ts";
 import { type CheckWriter, isSignedRequest } from "./writer-signature.ts";
 
 const { routes } = LEDGER_API;

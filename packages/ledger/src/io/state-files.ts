@@ -13,8 +13,8 @@ import {
   textLike,
   wholeNumber,
 } from "@quorate/core";
-import type { LedgerHead } from "@quorate/ports";
-import { ENTRY_BYTES_MAX, TILE_WIDTH } from "@quorate/tlog";
+import type { LedgerHead } from "@quorate/core/ports";
+import { ENTRY_BYTES_MAX, TILE_WIDTH } from "../tlog/tiles.ts";
 
 /** The file with the tree head of the stored entries. */
 export const HEAD = "head.json";

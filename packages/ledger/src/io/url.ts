@@ -2,11 +2,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { errorBody, oneLine, RETRY_AFTER_SECONDS } from "@quorate/api";
 import { isTransientRefusal, isTransientStatus } from "@quorate/api/internal";
 import { ok, parseJson } from "@quorate/core";
-import { httpGet } from "@quorate/http/internal";
-import type { ServerTrust } from "@quorate/http/trust";
-import { tileIn } from "@quorate/ledger";
-import { type LedgerFiles, plainTextRefusal, proxyAdvice } from "@quorate/ports";
-import { ENTRY_BYTES_MAX } from "@quorate/tlog";
+import { type LedgerFiles, plainTextRefusal, proxyAdvice } from "@quorate/core/ports";
+import { httpGet } from "@quorate/platform/http";
+import type { ServerTrust } from "@quorate/platform/http/trust";
+import { tileIn } from "../memory-store.ts";
+import { ENTRY_BYTES_MAX } from "../tlog/tiles.ts";
 import type { SignRequest } from "./writer-signature.ts";
 
 const TIMEOUT_MS = 20_000;

@@ -1,16 +1,11 @@
 import { refuse } from "@quorate/api";
 import { toBase64 } from "@quorate/core";
-import {
-  headIn,
-  Outcomes,
-  type ReadEntry,
-  readText,
-  type Shard,
-  shardsOf,
-  txIdsOf,
-} from "@quorate/ledger";
-import type { LedgerFiles } from "@quorate/ports";
-import { formatProofFile, TILE_WIDTH } from "@quorate/tlog";
+import type { LedgerFiles } from "@quorate/core/ports";
+import { txIdsOf } from "../entry.ts";
+import { Outcomes } from "../outcomes.ts";
+import { headIn, type ReadEntry, readText, type Shard, shardsOf } from "../shard.ts";
+import { formatProofFile } from "../tlog/proof-file.ts";
+import { TILE_WIDTH } from "../tlog/tiles.ts";
 
 /**
  * Maximum entries that one request scans. With `SCAN_BYTES`, it limits a request to about a second

@@ -8,9 +8,10 @@
 
 import { type Refusal, refuse } from "@quorate/api";
 import { fromBase64, toBase64, utf8, type Verify } from "@quorate/core";
-import { readText, tileIn } from "@quorate/ledger";
-import type { Clock, LedgerFiles, VoteSigner } from "@quorate/ports";
-import { parsePolicy } from "@quorate/tlog";
+import type { Clock, LedgerFiles, VoteSigner } from "@quorate/core/ports";
+import { tileIn } from "../memory-store.ts";
+import { readText } from "../shard.ts";
+import { parsePolicy } from "../tlog/policy.ts";
 
 const SCHEME = "Quorate-Writer";
 const HEADER = new RegExp(`^${SCHEME} (\\d{1,12})\\.([A-Za-z0-9+/]{86}==)$`);

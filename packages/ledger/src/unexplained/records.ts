@@ -1,8 +1,8 @@
 // How an audit judges records in the contract that have no decision in the ledger.
 
-import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
-import type { Period } from "./gaps.ts";
+import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/core/ports";
 import type { Fold } from "../fold.ts";
+import type { Period } from "./gaps.ts";
 
 export type RecordedEvent = Extract<ContractEvent, { readonly key: string }>;
 

@@ -1,7 +1,7 @@
 import type { Charter, Trustee } from "@quorate/core";
-import type { Clock, VoteSigner } from "@quorate/ports";
-import { cosignNote, type NoteSignature } from "@quorate/tlog";
+import type { Clock, VoteSigner } from "@quorate/core/ports";
 import { cosignerKey } from "../documents.ts";
+import { cosignNote, type NoteSignature } from "../tlog/note.ts";
 
 /** A trustee's cosignature of a checkpoint's text, which the caller has verified. */
 export function cosignCheckpoint(

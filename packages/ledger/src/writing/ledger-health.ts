@@ -1,6 +1,12 @@
 import { LogPace } from "@quorate/core";
-import { type Check, type Clock, type Logger, type MetricsFactory, oneLabel } from "@quorate/ports";
-import { checkOf } from "@quorate/runtime";
+import {
+  type Check,
+  type Clock,
+  type Logger,
+  type MetricsFactory,
+  oneLabel,
+} from "@quorate/core/ports";
+import { checkOf } from "@quorate/core/runtime";
 import { MODES, Modes } from "./modes.ts";
 
 export function ledgerMetrics(factory: MetricsFactory) {

@@ -6,7 +6,7 @@ import {
   toBase64,
   type Verify,
 } from "@quorate/core";
-import type { BanEntry } from "@quorate/ports";
+import type { BanEntry } from "@quorate/core/ports";
 import { claimsOf } from "../claims.ts";
 import type { LedgerCopy } from "../copy.ts";
 import type { Claim } from "../entry.ts";

@@ -11,12 +11,12 @@ import {
   signingDigest,
   type Verify,
 } from "@quorate/core";
-import type { Anchor, Chain, Clock, VoteSigner } from "@quorate/ports";
-import { formatNote, type NoteSignature, parseNote, signersOf, signNote } from "@quorate/tlog";
+import type { Anchor, Chain, Clock, VoteSigner } from "@quorate/core/ports";
 import type { LedgerCopy } from "../copy.ts";
 import { cosignerKey, originOf } from "../documents.ts";
 import type { Reply, Request } from "../messages.ts";
 import type { ShardHead } from "../shard.ts";
+import { formatNote, type NoteSignature, parseNote, signersOf, signNote } from "../tlog/note.ts";
 
 export interface RoundDependencies {
   readonly clock: Clock;

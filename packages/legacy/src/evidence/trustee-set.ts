@@ -25,7 +25,7 @@ import {
   utf8,
   wholeNumber,
 } from "@quorate/core";
-import { readJson } from "@quorate/files";
+import { readJson } from "@quorate/platform/files";
 
 export interface Trustee {
   readonly nodeId: NodeId;

@@ -1,8 +1,8 @@
 import { existsSync, lstatSync, mkdtempDisposableSync } from "node:fs";
 import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import type { PlannedFile } from "@quorate/provision";
-import { replaceFile } from "@quorate/settings";
+import type { PlannedFile } from "@quorate/founding";
+import { replaceFile } from "@quorate/platform/settings";
 import { MigrationError } from "../errors.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import { recoverSigner } from "@quorate/chain-evm";
 import type { Card } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { loadCard } from "@quorate/files";
-import type { PlannedFile } from "@quorate/provision";
+import { recoverSigner } from "@quorate/evm";
+import type { PlannedFile } from "@quorate/founding";
+import { verifyEd25519 } from "@quorate/platform/crypto";
+import { loadCard } from "@quorate/platform/files";
 import { must, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
 import { type JournalFiles, type Journals, readJournals } from "../source/journals.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Charter, committeeOf, type Trustee } from "@quorate/core";
-import { loadCharter } from "@quorate/files";
+import { loadCharter } from "@quorate/platform/files";
 import { MigrationError, must } from "../errors.ts";
 import { loadClusterFile } from "../evidence/trustee-set.ts";
 import { LIST_FILE, type ListHeader } from "../list/format.ts";

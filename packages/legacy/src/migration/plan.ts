@@ -5,11 +5,11 @@ import {
   RULES_VERSION,
   type ValueBits,
 } from "@quorate/core";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
-import { listenAddressFor } from "@quorate/ports";
-import { type ClusterPlace, type PlannedFile, planCluster } from "@quorate/provision";
-import { submitterSchema } from "@quorate/settings";
-import { schemaOf } from "@quorate/store-postgres";
+import { listenAddressFor } from "@quorate/core/ports";
+import { schemaOf } from "@quorate/etcd-mode/postgres-store";
+import { type ClusterPlace, type PlannedFile, planCluster } from "@quorate/founding";
+import { FILE_BYTES_MAX, readText } from "@quorate/platform/files";
+import { submitterSchema } from "@quorate/platform/settings";
 import { MigrationError } from "../errors.ts";
 import { flatten, type OldSubmitter } from "../source/configuration.ts";
 import type { OldTrustees } from "../source/trustees.ts";

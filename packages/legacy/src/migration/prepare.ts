@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Card, peerIdOf } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import { makeMember, writeCluster } from "@quorate/provision";
-import { readSeed } from "@quorate/settings";
+import { makeMember, writeCluster } from "@quorate/founding";
+import { createVoteSigner } from "@quorate/platform/crypto";
+import { readSeed } from "@quorate/platform/settings";
 import { MigrationError, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
 import { putFiles, requireNew } from "./directories.ts";

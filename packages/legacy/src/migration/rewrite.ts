@@ -1,11 +1,11 @@
+import { configFile, type PlannedFile } from "@quorate/founding";
 import {
   type ApiToken,
   formatTokenList,
   parseTokenList,
   readTokensFile,
-} from "@quorate/http/api-tokens";
-import { configFile, type PlannedFile } from "@quorate/provision";
-import { settingsOf } from "@quorate/settings";
+} from "@quorate/platform/http/api-tokens";
+import { settingsOf } from "@quorate/platform/settings";
 import type { z } from "zod";
 import { must } from "../errors.ts";
 import {

@@ -12,7 +12,7 @@ import {
   unwrap,
   type VoteJson,
 } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { evidenceOf } from "../evidence/file-shape.ts";
 import { decodeFrame } from "../evidence/frame.ts";
 import type { TrusteeSet } from "../evidence/trustee-set.ts";

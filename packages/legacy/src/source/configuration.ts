@@ -1,7 +1,7 @@
 import { dirname, resolve } from "node:path";
 import { isRecord, parseClusterId, parseEvmAddress, parseNodeId, type Result } from "@quorate/core";
-import { readJson } from "@quorate/files";
-import { envNameOf, settingsOf } from "@quorate/settings";
+import { readJson } from "@quorate/platform/files";
+import { envNameOf, settingsOf } from "@quorate/platform/settings";
 import { z } from "zod";
 import { MigrationError } from "../errors.ts";
 

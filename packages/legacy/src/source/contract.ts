@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { contractEventsAt, precharterRecorderAt } from "@quorate/chain-evm";
 import { type EvmAddress, hostOf } from "@quorate/core";
-import { toolDependencies } from "@quorate/provision";
+import { contractEventsAt, precharterRecorderAt } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { MigrationError } from "../errors.ts";
 import type { OldId } from "../list/format.ts";
 import { Sample } from "../sample.ts";

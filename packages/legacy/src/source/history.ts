@@ -1,6 +1,6 @@
 import { closeSync, openSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
-import { atomically, openSqlite, type SqliteFormat } from "@quorate/sqlite";
+import { atomically, openSqlite, type SqliteFormat } from "@quorate/platform/sqlite";
 
 export const HISTORY_FILE = "old-history.db";
 

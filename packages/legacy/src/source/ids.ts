@@ -1,5 +1,5 @@
 import { type ClusterId, parseTxId, parseValue, recordKeyOf, unwrap } from "@quorate/core";
-import { atomically } from "@quorate/sqlite";
+import { atomically } from "@quorate/platform/sqlite";
 import { type OldId, STATES, type State } from "../list/format.ts";
 import type { History } from "./history.ts";
 

@@ -8,7 +8,7 @@ import {
   type TxId,
   type Value,
 } from "@quorate/core";
-import { readText } from "@quorate/files";
+import { readText } from "@quorate/platform/files";
 import { MigrationError } from "../errors.ts";
 import type { History } from "./history.ts";
 

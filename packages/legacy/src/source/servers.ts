@@ -1,7 +1,7 @@
 import { type ClusterId, hostOf } from "@quorate/core";
-import { toolDependencies } from "@quorate/provision";
-import { readEtcdKeys } from "@quorate/store-etcd";
-import { withConnection } from "@quorate/store-postgres";
+import { readEtcdKeys } from "@quorate/etcd-mode/etcd-store";
+import { withConnection } from "@quorate/etcd-mode/postgres-store";
+import { toolDependencies } from "@quorate/founding";
 import { MigrationError } from "../errors.ts";
 import { type History, quoted } from "./history.ts";
 

@@ -1,14 +1,14 @@
 import { NODE_API } from "@quorate/api";
 import { namedOpenApiDocument } from "@quorate/api/internal";
-import { addEventRoute, type EventFeed } from "@quorate/http";
+import { addEventRoute, type EventFeed } from "@quorate/platform/http";
 import { expect, it } from "vitest";
+import { ObserverDesk } from "../../../bridge/src/reports/observer-desk.ts";
+import { testServer } from "../testing/test-server.ts";
 import { addCertificateRoute } from "./certificate-route.ts";
 import { addOutcomeRoute } from "./outcome-route.ts";
 import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
-import { ObserverDesk } from "../observers/observer-desk.ts";
-import { testServer } from "../testing/test-server.ts";
 
 it("the node serves the routes of its contract and no others, and tells that contract", async () => {
   const server = testServer();

@@ -1,6 +1,6 @@
 import { NODE_API, refuse } from "@quorate/api";
 import { type Certificate, certificateToJson, parseTxId, type TxId, unwrap } from "@quorate/core";
-import { serve } from "@quorate/http";
+import { serve } from "@quorate/platform/http";
 
 /**
  * Adds the route that returns an id's certificate, which is its outcome signed by the trustees.

@@ -1,5 +1,5 @@
 import type { Server } from "node:http";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 const QUIET_MS = 5;
 /**

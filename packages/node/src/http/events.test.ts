@@ -1,7 +1,7 @@
 import { NODE_API } from "@quorate/api";
 import type { TxStatus } from "@quorate/core";
+import type { ChangeSet } from "@quorate/core/ports";
 import { TallyView } from "@quorate/engine";
-import type { ChangeSet } from "@quorate/ports";
 import { castVotes, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { testTally } from "../testing/test-server.ts";

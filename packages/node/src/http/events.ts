@@ -1,8 +1,8 @@
 import type { CommittedEvent } from "@quorate/api";
 import { isoTime, type PeerId, type TxId } from "@quorate/core";
+import type { BanEntry, ChangeSet } from "@quorate/core/ports";
 import type { Standing, TrusteeNode } from "@quorate/engine";
-import type { EventFeed } from "@quorate/http";
-import type { BanEntry, ChangeSet } from "@quorate/ports";
+import type { EventFeed } from "@quorate/platform/http";
 import { pendingAbortJson } from "./abort-views.ts";
 import { knownIn, type StatusContext, transactionJson } from "./views.ts";
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type PeerId, unwrap, utf8, verifyEvidenceFile } from "@quorate/core";
-import type { BanEntry } from "@quorate/ports";
+import type { BanEntry } from "@quorate/core/ports";
 import { castVotes, minorityOffence, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { expect, it, onTestFinished } from "vitest";
 import { refused, testServer, testTally } from "../testing/test-server.ts";

@@ -20,12 +20,10 @@ import {
   type TxId,
   unwrap,
   utf8,
-  verifyEvidenceFile,
   type Verify,
   VIOLATION_TYPES,
+  verifyEvidenceFile,
 } from "@quorate/core";
-import { type ExportDependencies, exportEvidence } from "@quorate/engine/internal";
-import { type OpsServer, serve } from "@quorate/http";
 import {
   type BanEntry,
   type Clock,
@@ -34,8 +32,10 @@ import {
   StoreError,
   type TallyStore,
   type VoteSigner,
-} from "@quorate/ports";
-import type { OldIdList } from "@quorate/precharter/old-ids";
+} from "@quorate/core/ports";
+import { type ExportDependencies, exportEvidence } from "@quorate/engine";
+import type { OldIdList } from "@quorate/legacy/old-ids";
+import { type OpsServer, serve } from "@quorate/platform/http";
 import { FIRST_RETIRED, isAmongRetired, retiredSilences } from "./retired-silences.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink, silenceInHistory } from "./submitter-routes.ts";

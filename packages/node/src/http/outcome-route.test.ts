@@ -2,11 +2,10 @@ import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { problemsOfChecks } from "@quorate/api";
 import { recordKeyOf } from "@quorate/core";
-import { nodeMetrics } from "@quorate/engine";
-import { finalityChecks, OutcomeFeed, RecordFollower } from "@quorate/engine/internal";
-import { createFeedFile } from "@quorate/files/internal";
-import { ChainError } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import { ChainError } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
+import { finalityChecks, nodeMetrics, OutcomeFeed, RecordFollower } from "@quorate/engine";
+import { createFeedFile } from "@quorate/platform/journals";
 import {
   MemoryChain,
   memoryLogger,

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { NODE_API, type OutcomeEntry, type Refusal, refuse } from "@quorate/api";
-import type { OutcomeFeed } from "@quorate/engine/internal";
-import { type OpsServer, serve } from "@quorate/http";
-import type { FeedEntry, FeedPlace } from "@quorate/ports/internal";
+import type { FeedEntry, FeedPlace } from "@quorate/core/ports";
+import type { OutcomeFeed } from "@quorate/engine";
+import { type OpsServer, serve } from "@quorate/platform/http";
 
 export interface OutcomeContext {
   /** The fingerprint of the cluster's first charter. */

@@ -12,11 +12,9 @@ import {
   worstFirst,
 } from "@quorate/api";
 import { withProblemsHeard } from "@quorate/api/internal";
+import { problemsOfBridges, problemsOfGuards, problemsOfRoutes } from "@quorate/bridge/reports";
 import { isoTime, type TxStatus } from "@quorate/core";
-import { createOnsets, type OpsServer, serve } from "@quorate/http";
-import { problemsOfBridges } from "../observers/bridge-problems.ts";
-import { problemsOfGuards } from "../observers/guard-problems.ts";
-import { problemsOfRoutes } from "../observers/route-problems.ts";
+import { createOnsets, type OpsServer, serve } from "@quorate/platform/http";
 import {
   problemsOfSubmitter,
   type SubmitterLink,

@@ -1,8 +1,8 @@
 import { type Checked, NODE_API, type ReceiptList } from "@quorate/api";
-import { type Receipt, verifyReceipt, type Verify } from "@quorate/core";
+import { type Receipt, type Verify, verifyReceipt } from "@quorate/core";
+import type { ClusterConfig, TallyStore } from "@quorate/core/ports";
 import type { ReceiptBook } from "@quorate/engine";
-import { type OpsServer, serve } from "@quorate/http";
-import type { ClusterConfig, TallyStore } from "@quorate/ports";
+import { type OpsServer, serve } from "@quorate/platform/http";
 import { inTime, nullWhenAway } from "./store-reads.ts";
 
 /** Maximum refusal receipts scanned for a filtered query, which is about 3 MB. */

@@ -1,6 +1,6 @@
 import { type EvidencePage, type EvidenceSummary, Refusal } from "@quorate/api";
 import { evidenceIdText, parseTxId } from "@quorate/core";
-import type { TallyStore } from "@quorate/ports";
+import type { TallyStore } from "@quorate/core/ports";
 import { inTime } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
 

@@ -1,8 +1,9 @@
 import { NODE_API } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
-import { createApiToken, createOpsServer } from "@quorate/http";
-import { createMetrics } from "@quorate/telemetry";
+import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { wireEtcd } from "@quorate/etcd-mode/ordering";
+import { createApiToken, createOpsServer } from "@quorate/platform/http";
+import { createMetrics } from "@quorate/platform/telemetry";
 import * as kit from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testTally } from "../testing/test-server.ts";

@@ -1,5 +1,5 @@
 import { refuse } from "@quorate/api";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 
 /** The longest that a request waits for a read of etcd, in ms. */
 const READ_TIMEOUT_MS = 5_000;

@@ -1,6 +1,6 @@
 import type { RequestListener, ServerResponse } from "node:http";
 import { SUBMISSION_STATES } from "@quorate/core";
-import { addStaticPage } from "@quorate/http";
+import { addStaticPage } from "@quorate/platform/http";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { testServer } from "../testing/test-server.ts";

@@ -5,8 +5,8 @@ import {
   NODE_API,
   oneLine,
   type Problem,
-  problemOf,
   problemList,
+  problemOf,
   problemsHeard,
   type Refusal,
   refuse,
@@ -26,11 +26,10 @@ import {
   unwrap,
   type Violation,
 } from "@quorate/core";
-import type { IdSource } from "@quorate/engine/internal";
-import { type OpsServer, serve } from "@quorate/http";
-import { httpGet } from "@quorate/http/internal";
-import { certificateRefusal, type ServerTrust } from "@quorate/http/trust";
-import { plainTextRefusal, proxyAdvice } from "@quorate/ports";
+import { plainTextRefusal, proxyAdvice } from "@quorate/core/ports";
+import type { IdSource } from "@quorate/engine";
+import { httpGet, type OpsServer, serve } from "@quorate/platform/http";
+import { certificateRefusal, type ServerTrust } from "@quorate/platform/http/trust";
 
 const { routes } = SUBMITTER_API;
 

@@ -1,4 +1,5 @@
 import type { NodeStatus, TransactionView, TrusteeView } from "@quorate/api";
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
 import {
   assert,
   faultBounds,
@@ -12,9 +13,8 @@ import {
   type TxSnapshot,
   valueBitsOf,
 } from "@quorate/core";
-import { quorumSizeOf } from "@quorate/ordering";
+import type { LogStatus } from "@quorate/core/ports";
 import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
-import type { LogStatus } from "@quorate/ports";
 import { abortsJson, pendingAbortJson } from "./abort-views.ts";
 
 /**

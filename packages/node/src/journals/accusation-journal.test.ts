@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { doubleVotingEvidence, voteToJson } from "@quorate/core";
-import type { Accusation } from "@quorate/ports";
-import { nodeAt, testCluster, txIdOf, vote, scratchFile } from "@quorate/testkit";
+import type { Accusation } from "@quorate/core/ports";
+import { nodeAt, scratchFile, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { createAccusationJournal } from "./accusation-journal.ts";
 

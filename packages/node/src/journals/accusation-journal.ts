@@ -8,8 +8,8 @@ import {
   writeSync,
 } from "node:fs";
 import { explainFullDisk } from "@quorate/core";
-import { readAccusations } from "@quorate/files/journals";
-import type { AccusationJournal } from "@quorate/ports";
+import type { AccusationJournal } from "@quorate/core/ports";
+import { readAccusations } from "@quorate/platform/journals";
 
 /**
  * An accusation journal in a text file, with one JSON line per accusation. `append` syncs before it

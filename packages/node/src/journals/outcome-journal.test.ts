@@ -7,13 +7,13 @@ import {
   writeFileSync,
 } from "node:fs";
 import { open } from "node:fs/promises";
-import { verifyOutcomeJournal } from "@quorate/files/journals";
+import { verifyOutcomeJournal } from "@quorate/platform/journals";
 import {
   outcomeJournalContract,
+  scratchFile,
   testCluster,
   txIdOf,
   valueOf,
-  scratchFile,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";

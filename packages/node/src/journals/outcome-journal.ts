@@ -1,11 +1,9 @@
-import { explainFullDisk, type TxId } from "@quorate/core";
-import { RecentCache } from "@quorate/core/internal";
-import type { JournalOwner } from "@quorate/files/internal";
-import type { OutcomeLine } from "@quorate/files/journals";
-import type { Outcome, OutcomeJournal } from "@quorate/ports";
+import { explainFullDisk, RecentCache, type TxId } from "@quorate/core";
+import type { Outcome, OutcomeJournal } from "@quorate/core/ports";
+import type { JournalOwner, OutcomeLine } from "@quorate/platform/journals";
 import { OutcomeFiles } from "./outcome-files.ts";
 
-export { beginJournal } from "@quorate/settings/internal";
+export { beginJournal } from "@quorate/platform/settings";
 
 /** A journal line that sets or removes one id's outcome. */
 type Change = Extract<OutcomeLine, { readonly txId: TxId }>;

@@ -1,9 +1,9 @@
 import { recordKeyOf } from "@quorate/core";
-import { nodeMetrics } from "@quorate/engine";
-import { RecordFollower, RecordReview, RollbackDetector } from "@quorate/engine/internal";
-import { createReviewFile } from "@quorate/files/internal";
-import { StoreError } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import { StoreError } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
+import { nodeMetrics, RecordFollower, RecordReview } from "@quorate/engine";
+import { RollbackDetector } from "@quorate/etcd-mode/ordering";
+import { createReviewFile } from "@quorate/platform/journals";
 import {
   MemoryChain,
   memoryLogger,

@@ -1,6 +1,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { createVoteJournal } from "@quorate/files/internal";
-import { SPENT_INDEX, VOTE_JOURNAL, verifyDatabase } from "@quorate/files/journals";
+import {
+  createVoteJournal,
+  SPENT_INDEX,
+  VOTE_JOURNAL,
+  verifyDatabase,
+} from "@quorate/platform/journals";
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createSpentIndex } from "./spent-index.ts";

@@ -1,5 +1,5 @@
 import type { Connection, MessageStream } from "@libp2p/interface";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { GOSSIP_LIMITS } from "./options.ts";
 
 // Tunes the layers of a connection: yamux (multiplexing) over Noise (encryption) over TCP or a

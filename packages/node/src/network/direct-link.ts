@@ -1,6 +1,6 @@
 import type { Connection, Stream } from "@libp2p/interface";
 import type { ClusterId, PeerId } from "@quorate/core";
-import type { Clock, PeerLink } from "@quorate/ports";
+import type { Clock, PeerLink } from "@quorate/core/ports";
 import { toPeerId } from "./identity.ts";
 import type { Node } from "./libp2p-node.ts";
 import { RpcReader } from "./router/rpc-reader.ts";

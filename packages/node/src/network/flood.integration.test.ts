@@ -1,7 +1,7 @@
 import { connect } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { hash, LIMITS, utf8 } from "@quorate/core";
-import type { GossipRefusal } from "@quorate/ports";
+import type { GossipRefusal } from "@quorate/core/ports";
 import { realClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { latin1, peerIdFromSeed } from "./identity.ts";

@@ -1,4 +1,4 @@
-import type { GossipRefusalReason, GossipVerdict, MetricsFactory } from "@quorate/ports";
+import type { GossipRefusalReason, GossipVerdict, MetricsFactory } from "@quorate/core/ports";
 
 const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
   "unknown_author",

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createConnection } from "node:net";
 import { concatBytes, hash, hexToBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
-import type { GossipEnvelope } from "@quorate/ports";
+import type { GossipEnvelope } from "@quorate/core/ports";
 import { memoryMetrics, nodeVerify, realClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";

@@ -16,16 +16,15 @@ import {
   type GossipVerdict,
   type Logger,
   type MetricsFactory,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { DirectLink } from "./direct-link.ts";
 import { createGossipMetrics } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
 import { createNode, type Node, pingAll } from "./libp2p-node.ts";
-import { DialBack } from "./nat/dial-back.ts";
 import { Notices } from "./notices.ts";
 import {
-  checkAddresses,
   COST_MS,
+  checkAddresses,
   dhtProtocol,
   GOSSIP_LIMITS,
   GossipError,
@@ -36,6 +35,7 @@ import {
 import { PeerClocks } from "./peer-clocks.ts";
 import { Connector } from "./peers/connector.ts";
 import { parseAddresses } from "./peers/dial.ts";
+import { DialBack } from "./peers/dial-back.ts";
 import { FrontDoor } from "./peers/front-door.ts";
 import { messageOf } from "./router/envelope.ts";
 import { BY_FORM, type GuardRules } from "./router/router-guard.ts";

@@ -16,7 +16,7 @@ import {
 import { type KadDHT, kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { type Ping, ping } from "@libp2p/ping";
 import { tcp } from "@libp2p/tcp";
-import type { Cipher, Clock } from "@quorate/ports";
+import type { Cipher, Clock } from "@quorate/core/ports";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { muxerOf, type OnBytes, tuneConnection } from "./connections.ts";
 import { forgetfulDatastore } from "./forgetful-datastore.ts";

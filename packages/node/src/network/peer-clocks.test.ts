@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { realClock } from "@quorate/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { Node } from "./libp2p-node.ts";

@@ -1,5 +1,5 @@
 import { type Connection, type Stream, UnsupportedProtocolError } from "@libp2p/interface";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { Node } from "./libp2p-node.ts";
 import { GOSSIP_LIMITS } from "./options.ts";
 

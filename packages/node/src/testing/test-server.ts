@@ -1,7 +1,7 @@
 import { NODE_API } from "@quorate/api";
 import type { Charter } from "@quorate/core";
-import { createApiToken, createOpsServer } from "@quorate/http";
-import { createMetrics } from "@quorate/telemetry";
+import { createApiToken, createOpsServer } from "@quorate/platform/http";
+import { createMetrics } from "@quorate/platform/telemetry";
 import {
   assertDocumented,
   MemoryTallyStore,

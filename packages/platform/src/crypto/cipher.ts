@@ -1,4 +1,4 @@
-import type { Cipher } from "@quorate/ports";
+import type { Cipher } from "@quorate/core/ports";
 import sodium from "sodium-native";
 
 const TAG_BYTES = 16;

@@ -1,7 +1,7 @@
 import { assert } from "@quorate/core";
-import type { VoteSigner } from "@quorate/ports";
-import { PUBLIC_KEY_BYTES, SIGNATURE_BYTES } from "./ed25519.ts";
+import type { VoteSigner } from "@quorate/core/ports";
 import sodium from "sodium-native";
+import { PUBLIC_KEY_BYTES, SIGNATURE_BYTES } from "./ed25519.ts";
 
 /** Length of an Ed25519 seed (RFC 8032 calls it the private key), in bytes. */
 const SEED_BYTES = 32;

@@ -1,4 +1,15 @@
-export { parseSavedJson, readJson } from "./json.ts";
+export {
+  type ClusterChain,
+  type ClusterFile,
+  clusterFingerprint,
+  type ClusterMember,
+  type ClusterServers,
+  formatClusterFile,
+  loadClusterFile,
+  type MemberBox,
+  parseClusterFile,
+} from "./cluster-file.ts";
+export { lineOfKey, parseSavedJson, readJson } from "./json.ts";
 export { whyCharterIsNewer } from "./layouts.ts";
 export { FILE_BYTES_MAX } from "./limits.ts";
 export { NewFiles, type Owner, ownerOfNewFiles } from "./owners.ts";

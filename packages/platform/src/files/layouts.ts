@@ -2,12 +2,12 @@ import {
   err,
   isRecord,
   markedVersion,
+  newerCharterError,
   ok,
+  precharterMessage,
   VIOLATION_TYPES,
   type ViolationType,
-  precharterMessage,
 } from "@quorate/core";
-import { newerCharterError } from "@quorate/core/internal";
 import { asIs, each, hex, marked, type Normaliser, ordered, time } from "./normalise.ts";
 
 // The key order of each signed file, and which of its values are hexadecimal or times.

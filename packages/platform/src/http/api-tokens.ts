@@ -1,7 +1,9 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { err, isRecord, ok, type Result, whyNewer } from "@quorate/core";
-import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";
-import { TelemetryError } from "@quorate/runtime";
+import { TelemetryError } from "@quorate/core/runtime";
+import { parseSavedJson } from "../files/json.ts";
+import { FILE_BYTES_MAX } from "../files/limits.ts";
+import { readText } from "../files/read-file.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 
 /**

@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { createNodeClient, fetchApi } from "@quorate/api";
-import { createMetrics } from "@quorate/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { HTTP_LIMITS } from "./limits.ts";
-import { testServer } from "./testing/test-server.ts";
+import { createMetrics } from "../telemetry/metrics.ts";
 import { createApiToken } from "./api-tokens.ts";
 import { addEventRoute, createEventFeed } from "./event-feed.ts";
+import { HTTP_LIMITS } from "./limits.ts";
+import { testServer } from "./testing/test-server.ts";
 
 const { token, entry } = createApiToken("test", "read");
 

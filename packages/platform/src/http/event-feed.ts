@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { ServerResponse } from "node:http";
 import { EVENT_STREAM, NODE_API, refuse } from "@quorate/api";
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
 import type { FastifyInstance } from "fastify";
 import { HTTP_LIMITS } from "./limits.ts";
 

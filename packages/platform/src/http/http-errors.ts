@@ -2,7 +2,7 @@ import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { Refusal, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { systemErrorCode } from "@quorate/runtime";
+import { systemErrorCode } from "@quorate/core/runtime";
 import { HTTP_LIMITS } from "./limits.ts";
 
 const KNOWN: Readonly<Record<string, Refusal>> = {

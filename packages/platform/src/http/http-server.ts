@@ -1,10 +1,12 @@
 import { addAbortListener } from "node:events";
 import { Refusal, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import type { AbortOptions, Logger, ServerSecurity } from "@quorate/ports";
-import { systemErrorCode, TelemetryError } from "@quorate/runtime";
+import type { AbortOptions, Logger, ServerSecurity } from "@quorate/core/ports";
+import { systemErrorCode, TelemetryError } from "@quorate/core/runtime";
 import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes } from "./access/api-access.ts";
+import { closeRevokedConnections } from "./access/revocation.ts";
+import type { TokenSource } from "./access/token-file.ts";
 import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
 import { answerUnreadable, answerUnroutable, refusalOf } from "./http-errors.ts";
@@ -12,9 +14,7 @@ import { keyPairOf, maintainTls } from "./https.ts";
 import { HTTP_LIMITS } from "./limits.ts";
 import { listenWidely } from "./listeners.ts";
 import { refuseOddShapes } from "./request-shape.ts";
-import { closeRevokedConnections } from "./access/revocation.ts";
 import { sendRefusal } from "./serve-route.ts";
-import type { TokenSource } from "./access/token-file.ts";
 
 export interface HttpServerOptions {
   /** What the log calls the server. Default: api. */

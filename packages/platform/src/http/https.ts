@@ -1,5 +1,5 @@
 import { Server as TlsServer } from "node:tls";
-import type { Logger, ServerSecurity } from "@quorate/ports";
+import type { Logger, ServerSecurity } from "@quorate/core/ports";
 import type { FastifyInstance } from "fastify";
 import { HTTP_LIMITS } from "./limits.ts";
 

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { setImmediate as turn } from "node:timers/promises";
-import { createMetrics } from "@quorate/telemetry";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { createMetrics } from "../telemetry/metrics.ts";
 import { head, testServer } from "./testing/test-server.ts";
 
 const serverOn = (port: number, host = "127.0.0.1") =>

@@ -2,12 +2,12 @@ import { once } from "node:events";
 import { text as textOf } from "node:stream/consumers";
 import { type ErrorBody, NODE_API, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { createMetrics } from "@quorate/telemetry";
 import { expect, test } from "vitest";
-import { head, testServer } from "./testing/test-server.ts";
+import { createMetrics } from "../telemetry/metrics.ts";
 import { createApiToken } from "./api-tokens.ts";
 import type { OpsServerOptions } from "./ops-server.ts";
 import { serve } from "./serve-route.ts";
+import { head, testServer } from "./testing/test-server.ts";
 
 const caller = createApiToken("test", "operate");
 const headers = { authorization: `Bearer ${caller.token}` };

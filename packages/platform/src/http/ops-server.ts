@@ -15,7 +15,7 @@ import {
   withProblemsHeard,
 } from "@quorate/api/internal";
 import { LogPace } from "@quorate/core";
-import { checkOf } from "@quorate/runtime";
+import { checkOf } from "@quorate/core/runtime";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { tokenNameOf } from "./access/api-access.ts";
 import { createHttpServer, type HttpServer, type HttpServerOptions } from "./http-server.ts";

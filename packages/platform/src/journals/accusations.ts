@@ -1,7 +1,7 @@
 import { isRecord, ok, parseJson, whyNewer } from "@quorate/core";
-import type { Accusation } from "@quorate/ports";
-import { FILE_BYTES_MAX } from "../limits.ts";
-import { readBytes } from "../read-file.ts";
+import type { Accusation } from "@quorate/core/ports";
+import { FILE_BYTES_MAX } from "../files/limits.ts";
+import { readBytes } from "../files/read-file.ts";
 
 /**
  * The advice for a damaged accusation or ban journal. Deleting lines is safe, because neither

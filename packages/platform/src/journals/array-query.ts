@@ -1,5 +1,5 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
-import { corruption } from "@quorate/sqlite";
+import { corruption } from "../sqlite/file-error.ts";
 
 /** Runs a statement, and returns each row as a list of its columns. */
 export type ArrayQuery = <Row = unknown[]>(sql: string, ...values: SQLInputValue[]) => Row[];

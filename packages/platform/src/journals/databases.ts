@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { SqliteFileError, type SqliteFormat, verifySqlite } from "@quorate/sqlite";
+import { SqliteFileError } from "../sqlite/file-error.ts";
+import { type SqliteFormat, verifySqlite } from "../sqlite/open-sqlite.ts";
 import { hasTable } from "./array-query.ts";
 import { HOLE_TABLE } from "./holes.ts";
 import { SPENT_CHECKSUM_TABLES, SpentTable } from "./spent-table.ts";

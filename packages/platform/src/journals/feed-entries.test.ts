@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { isDeepStrictEqual } from "node:util";
-import { openSqlite, verifySqlite } from "@quorate/sqlite";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { openSqlite, verifySqlite } from "../sqlite/open-sqlite.ts";
 import { FeedEntries } from "./feed-entries.ts";
 import { createFeedFile, FEED_FILE } from "./feed-file.ts";
 

@@ -5,9 +5,9 @@
 import type { DatabaseSync, SQLInputValue } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { type AbortReason, parseTxId, parseWideValue, unwrap } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
-import type { FeedEntry, FeedOutcome } from "@quorate/ports/internal";
-import { atomically, corruption } from "@quorate/sqlite";
+import type { FeedEntry, FeedOutcome, Hex } from "@quorate/core/ports";
+import { atomically } from "../sqlite/atomically.ts";
+import { corruption } from "../sqlite/file-error.ts";
 import { type ArrayQuery, arrayQueryOf } from "./array-query.ts";
 
 /** Keys are hashes, so an index of their first bytes finds them as well, at a third of the size. */

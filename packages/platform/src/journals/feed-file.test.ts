@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
-import { SqliteFileError } from "@quorate/sqlite";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { SqliteFileError } from "../sqlite/file-error.ts";
 import { createFeedFile } from "./feed-file.ts";
 
 /** All keys share the prefix that the index holds. */

@@ -4,15 +4,10 @@ import { type FileHandle, open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { assert, NewerFormatError, parseTxId, parseWideValue } from "@quorate/core";
-import type { Hex, SpentKey } from "@quorate/ports";
-import type { FeedFile, FeedRewind, FinalRecord } from "@quorate/ports/internal";
-import {
-  atomically,
-  corruption,
-  openSqlite,
-  SqliteFileError,
-  type SqliteFormat,
-} from "@quorate/sqlite";
+import type { FeedFile, FeedRewind, FinalRecord, Hex, SpentKey } from "@quorate/core/ports";
+import { atomically } from "../sqlite/atomically.ts";
+import { corruption, SqliteFileError } from "../sqlite/file-error.ts";
+import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { hasTable } from "./array-query.ts";
 import {
   ENTRY_CHECKSUM_TABLES,

@@ -1,5 +1,5 @@
 import type { SQLInputValue } from "node:sqlite";
-import type { BlockRange, Coverage } from "@quorate/core/internal";
+import type { BlockRange, Coverage } from "@quorate/core";
 
 type Query = (sql: string, ...values: SQLInputValue[]) => readonly Record<string, unknown>[];
 

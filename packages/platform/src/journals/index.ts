@@ -1,22 +1,25 @@
-// Journal code that a node and `doctor` share. It is a separate entry point, because it loads
-// SQLite.
-export { ACCUSATIONS_REMEDY, readAccusations } from "./journals/accusations.ts";
+export { ACCUSATIONS_REMEDY, readAccusations } from "./accusations.ts";
+export { SPENT_INDEX, spentIndexPathOf, verifyDatabase } from "./databases.ts";
+export { createFeedFile, FEED_FILE, feedPathOf } from "./feed-file.ts";
+export { holesBelow, unbrokenFrom, writeHoles } from "./holes.ts";
+export { bansPathOf, hasRunBefore, hasStarted, verifyOutcomeJournal } from "./outcome-check.ts";
+export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./outcome-format.ts";
+export { type Coverage, isDamagedIndex, OutcomeIndex } from "./outcome-index.ts";
+export { OutcomeReader } from "./outcome-reader.ts";
+export { refusePrecharterJournal } from "./precharter.ts";
+export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./review-file.ts";
+export { IS_LIVE, SENDER_FILE } from "./sender-format.ts";
+export { SpentTable } from "./spent-table.ts";
+export { createStaleMark, readStaleMark } from "./stale-mark.ts";
 export {
-  bansPathOf,
-  hasRunBefore,
-  type NodeFiles,
-  verifyOutcomeJournal,
-} from "./journals/outcome-check.ts";
-export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
-export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
-export { holesBelow, unbrokenFrom, writeHoles } from "./journals/holes.ts";
-export { refusePrecharterJournal } from "./journals/precharter.ts";
-export { IS_LIVE, SENDER_FILE } from "./journals/sender-format.ts";
-export { OutcomeReader } from "./journals/outcome-reader.ts";
-export {
-  SPENT_INDEX,
-  spentIndexPathOf,
-  verifyDatabase,
-} from "./journals/databases.ts";
-export { SpentTable } from "./journals/spent-table.ts";
-export { VOTE_JOURNAL } from "./journals/vote-journal.ts";
+  isOriginalMarker,
+  journalsMarker,
+  keysMarker,
+  keysMarkerPath,
+  markerState,
+  refuseCopiedJournals,
+  refuseLostJournals,
+  removeMarker,
+  writeMarker,
+} from "./unused-marker.ts";
+export { createVoteJournal, type JournalOwner, VOTE_JOURNAL } from "./vote-journal.ts";

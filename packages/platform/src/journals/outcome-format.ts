@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { parseEpoch, parseTxId, parseWideValue, type TxId } from "@quorate/core";
-import type { Outcome } from "@quorate/ports";
+import type { Outcome } from "@quorate/core/ports";
 
 // The outcome journal is text. Its first line is the fingerprint of the cluster's first charter.
 // The others are these, and the last one of an id counts:

@@ -1,8 +1,9 @@
 import { appendFileSync, existsSync, rmSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { parseTxId, type TxId, unwrap } from "@quorate/core";
-import type { Outcome, OutcomeEntry } from "@quorate/ports";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { Outcome, OutcomeEntry } from "@quorate/core/ports";
+import { SqliteFileError } from "../sqlite/file-error.ts";
+import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { formatOutcome, type OutcomeLine, parseOutcome } from "./outcome-format.ts";
 
 const IS_CERTIFIED = "text GLOB 'abort *'";

@@ -1,4 +1,4 @@
-import type { SqliteFormat } from "@quorate/sqlite";
+import type { SqliteFormat } from "../sqlite/open-sqlite.ts";
 
 /**
  * The SQL condition for nonces that are not final. A query must repeat it word for word, or SQLite

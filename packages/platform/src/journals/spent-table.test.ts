@@ -1,9 +1,10 @@
 import { hash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { atomically, openSqlite, verifySqlite } from "@quorate/sqlite";
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { atomically } from "../sqlite/atomically.ts";
+import { openSqlite, verifySqlite } from "../sqlite/open-sqlite.ts";
 import { SPENT_INDEX } from "./databases.ts";
 import { SpentTable } from "./spent-table.ts";
 

@@ -6,8 +6,9 @@
 import type { DatabaseSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { parseWideValue, unwrap, type Value } from "@quorate/core";
-import type { Hex, SpentKey } from "@quorate/ports";
-import { atomically, corruption } from "@quorate/sqlite";
+import type { Hex, SpentKey } from "@quorate/core/ports";
+import { atomically } from "../sqlite/atomically.ts";
+import { corruption } from "../sqlite/file-error.ts";
 import { type ArrayQuery, arrayQueryOf } from "./array-query.ts";
 
 /** With this many bytes, nearly every bucket has at most one key, and its number is a safe integer. */

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import { expect, onTestFinished, test } from "vitest";
 import { createStaleMark, staleMarkPathOf } from "./stale-mark.ts";
 

@@ -1,10 +1,9 @@
 import { closeSync, fsyncSync, openSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { isoTime } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
-import type { StaleMark } from "@quorate/ports/internal";
-import { FILE_BYTES_MAX } from "../limits.ts";
-import { readText } from "../read-file.ts";
+import type { Clock, Logger, StaleMark } from "@quorate/core/ports";
+import { FILE_BYTES_MAX } from "../files/limits.ts";
+import { readText } from "../files/read-file.ts";
 
 /** The mark lies beside the outcome journal, so that it moves with it. */
 export const staleMarkPathOf = (outcomesFile: string): string => `${outcomesFile}.stale`;

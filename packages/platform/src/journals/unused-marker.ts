@@ -2,9 +2,9 @@ import { type BigIntStats, existsSync, statSync } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Bytes32, PeerId } from "@quorate/core";
-import { loadClusterFile } from "../cluster-file.ts";
-import { FILE_BYTES_MAX } from "../limits.ts";
-import { readText } from "../read-file.ts";
+import { loadClusterFile } from "../files/cluster-file.ts";
+import { FILE_BYTES_MAX } from "../files/limits.ts";
+import { readText } from "../files/read-file.ts";
 import { hasRunBefore, hasStarted, type NodeFiles } from "./outcome-check.ts";
 
 // A key that has signed must never get empty journals. Two markers say that it has not:

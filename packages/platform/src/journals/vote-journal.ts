@@ -1,8 +1,16 @@
 import { appendFile, type FileHandle, open } from "node:fs/promises";
-import { assert, type Bytes32, parseEpoch, parseWideValue, type TxId, unwrap } from "@quorate/core";
-import { RecentCache } from "@quorate/core/internal";
-import type { JournalEntry, VoteJournal } from "@quorate/ports";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import {
+  assert,
+  type Bytes32,
+  parseEpoch,
+  parseWideValue,
+  RecentCache,
+  type TxId,
+  unwrap,
+} from "@quorate/core";
+import type { JournalEntry, VoteJournal } from "@quorate/core/ports";
+import { SqliteFileError } from "../sqlite/file-error.ts";
+import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);

@@ -215,7 +215,7 @@ test("the tables of docs/reference/settings.md are what the schemas say", async 
     Signers: [...new Set(signers)],
   });
   const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
-  const page = join(import.meta.dirname, "../../../docs/reference/settings.md");
+  const page = join(import.meta.dirname, "../../../../docs/reference/settings.md");
   const text = readFileSync(page, "utf8");
   const [introduction] = text.split("\n## ");
   const polling = text.slice(text.indexOf("\n## Polling\n"));

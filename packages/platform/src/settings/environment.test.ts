@@ -47,7 +47,7 @@ describe("a variable that begins with QUORATE_ and is nobody's", () => {
 });
 
 test("no text of this project names a variable that its programs would refuse", () => {
-  const root = fileURLToPath(new URL("../../../", import.meta.url));
+  const root = fileURLToPath(new URL("../../../../", import.meta.url));
   const patterns = [
     "packages/*/{src,bin}/**/*.{ts,mjs}",
     "scripts/**/*.mjs",

@@ -4,19 +4,19 @@ import {
   formatMark,
   isRecord,
   ok,
+  precharterMessage,
   type Result,
   whyNewer,
-  precharterMessage,
 } from "@quorate/core";
-import { readJson } from "@quorate/files";
 import type { z } from "zod";
+import { readJson } from "../files/json.ts";
 import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
-import { dropRetiredKeys } from "./retired-keys.ts";
-import { relaySchema } from "./relay/schema.ts";
-import { IDLE_POLL_MS, nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
+import { relaySchema } from "./relay/schema.ts";
+import { dropRetiredKeys } from "./retired-keys.ts";
+import { IDLE_POLL_MS, nodeSchema, submitterSchema } from "./schemas.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
 
 export interface LoadRequest<Schema extends z.ZodType> {

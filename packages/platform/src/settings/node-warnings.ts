@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
 
 /** Redirects Node's own warnings from stderr to the JSON log. */
 export function logNodeWarnings(logger: Logger): void {

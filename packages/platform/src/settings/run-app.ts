@@ -1,9 +1,9 @@
-import { hashesCompiled, messageOf } from "@quorate/core/internal";
-import type { Lifecycle, Logger } from "@quorate/ports";
+import { hashesCompiled, messageOf } from "@quorate/core";
+import type { Lifecycle, Logger } from "@quorate/core/ports";
 import type { z } from "zod";
 import { type AppCommand, readCommandLine } from "./app-command.ts";
-import { configureNode } from "./process/configure-node.ts";
 import { logNodeWarnings } from "./node-warnings.ts";
+import { configureNode } from "./process/configure-node.ts";
 
 /** A node or a submitter that is composed but not started yet. */
 export interface App extends Lifecycle {

@@ -15,7 +15,7 @@ import {
   parsePostgresUrl,
   splitCredentials,
   withoutBrackets,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { z } from "zod";
 import {
   areMarksInOrder,

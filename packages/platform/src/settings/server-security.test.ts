@@ -1,5 +1,5 @@
 import { rmSync, writeFileSync } from "node:fs";
-import { currentSecurity } from "@quorate/ports/internal";
+import { currentSecurity } from "@quorate/core/ports";
 import { memoryLogger, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { nodeSchema } from "./schemas.ts";

@@ -1,6 +1,6 @@
 import { createSecureContext } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
-import type { Logger, ServerSecurity } from "@quorate/ports";
+import type { Logger, ServerSecurity } from "@quorate/core/ports";
 import { readSecret, readSettingFile, SettingFileError } from "./setting-file.ts";
 
 type AccessSetting = "caFile" | "certFile" | "keyFile" | "userName" | "passwordFile";

@@ -1,6 +1,7 @@
 import { statSync } from "node:fs";
 import { hexToBytes } from "@quorate/core";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { FILE_BYTES_MAX } from "../files/limits.ts";
+import { readText } from "../files/read-file.ts";
 
 /** A file that a setting names could not be used. The message never includes the file's content. */
 export class SettingFileError extends Error {

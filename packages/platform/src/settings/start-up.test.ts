@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { StartUp } from "./start-up.ts";

@@ -1,6 +1,11 @@
 import { LogPace } from "@quorate/core";
-import { type AbortOptions, type Clock, isRetryable, type Logger } from "@quorate/ports";
-import { diagnosisOf } from "@quorate/ports/internal";
+import {
+  type AbortOptions,
+  type Clock,
+  diagnosisOf,
+  isRetryable,
+  type Logger,
+} from "@quorate/core/ports";
 
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 15_000;

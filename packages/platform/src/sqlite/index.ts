@@ -1,3 +1,3 @@
 export { atomically } from "./atomically.ts";
 export { corruption, SqliteFileError } from "./file-error.ts";
-export { openSqlite, type SqliteAccess, type SqliteFormat, verifySqlite } from "./open-sqlite.ts";
+export { openSqlite, type SqliteFormat } from "./open-sqlite.ts";

@@ -1,7 +1,7 @@
 import type { StatsFs } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { Clock, MetricsFactory } from "@quorate/ports";
+import type { Clock, MetricsFactory } from "@quorate/core/ports";
 
 export function diskMetrics(factory: MetricsFactory) {
   return {

@@ -1,4 +1,4 @@
-import type { LogFields } from "@quorate/ports";
+import type { LogFields } from "@quorate/core/ports";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 
 const REDACTED = "[redacted]";

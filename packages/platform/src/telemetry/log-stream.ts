@@ -1,4 +1,4 @@
-import { systemErrorCode, TelemetryError } from "@quorate/runtime";
+import { systemErrorCode, TelemetryError } from "@quorate/core/runtime";
 import { pino } from "pino";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 

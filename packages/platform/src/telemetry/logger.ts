@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { isatty } from "node:tty";
-import type { LogFields, Logger } from "@quorate/ports";
+import type { LogFields, Logger } from "@quorate/core/ports";
 import { pino } from "pino";
 import { safeFields } from "./log-fields.ts";
 import { LogStream } from "./log-stream.ts";

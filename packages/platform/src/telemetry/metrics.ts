@@ -1,8 +1,8 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { assert } from "@quorate/core";
-import type { MetricsText } from "@quorate/http";
-import type { MetricOptions, MetricsFactory } from "@quorate/ports";
+import type { MetricOptions, MetricsFactory } from "@quorate/core/ports";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import type { MetricsText } from "../http/metrics-text.ts";
 
 /**
  * Creates a metrics registry that includes Node's process metrics. Unlabelled metrics, and each

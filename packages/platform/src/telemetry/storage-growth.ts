@@ -1,6 +1,6 @@
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { AbortOptions, Clock, MetricsFactory } from "@quorate/ports";
+import type { AbortOptions, Clock, MetricsFactory } from "@quorate/core/ports";
 
 export function storageMetrics(factory: MetricsFactory) {
   return {

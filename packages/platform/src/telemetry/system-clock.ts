@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
+import type { AbortOptions, Clock } from "@quorate/core/ports";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 
 /** The machine's clock. A pending sleep or schedule keeps the process alive; abort or cancel it at stop. */

@@ -1,4 +1,4 @@
-import type { MetricsFactory } from "@quorate/ports";
+import type { MetricsFactory } from "@quorate/core/ports";
 
 /**
  * The gauge behind the alert TokenFileUnusable.

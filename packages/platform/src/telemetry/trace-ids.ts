@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { TxId } from "@quorate/core";
-import type { KnownSpan } from "@quorate/ports";
+import type { KnownSpan } from "@quorate/core/ports";
 
 // The lengths of trace and span ids in hex digits, as W3C Trace Context defines them.
 const TRACE_ID_DIGITS = 32;

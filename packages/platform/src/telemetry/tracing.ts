@@ -1,6 +1,13 @@
 import * as otel from "@opentelemetry/api";
-import type { Clock, Logger, SpanName, StartSpanOptions, Tracer } from "@quorate/ports";
-import { noTracer, proxyEnvOf } from "@quorate/ports";
+import {
+  type Clock,
+  type Logger,
+  noTracer,
+  proxyEnvOf,
+  type SpanName,
+  type StartSpanOptions,
+  type Tracer,
+} from "@quorate/core/ports";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 import { spanIdOf, traceIdOf, traceShareOf } from "./trace-ids.ts";
 

@@ -10,7 +10,7 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import type { ChainSigner, Fees, Hex, UnsignedTransaction } from "@quorate/ports";
+import type { ChainSigner, Fees, Hex, UnsignedTransaction } from "@quorate/core/ports";
 import type { RecorderCall } from "./memory-recorder.ts";
 
 // The raw transactions of a `MemoryChain`: JSON without a signature.

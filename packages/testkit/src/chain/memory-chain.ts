@@ -22,7 +22,7 @@ import {
   type Hex,
   type ReadOptions,
   type SendOutcome,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { addressOf } from "../builders.ts";
 import { Changes } from "../stand-in.ts";
 import {

@@ -1,4 +1,4 @@
-import { type Chain, ChainError, type Clock, type ReadOptions } from "@quorate/ports";
+import { type Chain, ChainError, type Clock, type ReadOptions } from "@quorate/core/ports";
 import type { MemoryChain } from "./memory-chain.ts";
 
 /** The real client asks an endpoint for its chain id at this interval, in ms. */

@@ -18,7 +18,7 @@ import type {
   Delivery,
   Hex,
   RecordEvent,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 
 /** What a transaction asks of the contract. */
 export type RecorderCall =

@@ -16,7 +16,7 @@ import {
   type ReadAnchorAt,
   type RecordPlace,
   type SendAnchor,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { MemoryChain } from "./memory-chain.ts";
 
 const NONE: Anchor = { size: 0, root: `0x${"00".repeat(32)}` as Bytes32 };

@@ -1,7 +1,7 @@
 import { REPUTATION, scoreAt } from "@quorate/core";
-import type { AuditLog, AuditRow } from "@quorate/ports";
+import type { AuditLog, AuditRow } from "@quorate/core/ports";
 import { beforeEach, describe, expect, test } from "vitest";
-
+import type { AuditRecords } from "../database/memory-audit-log.ts";
 import {
   ban,
   EPOCH,
@@ -11,8 +11,7 @@ import {
   trustee,
   violation,
   vote,
-} from "../database/audit-rows.ts";
-import type { AuditRecords } from "../database/memory-audit-log.ts";
+} from "./audit-rows.ts";
 import { ABORTED, expectAborted, expectRefused, fail, range } from "./laws.ts";
 
 /** One database, empty at first, as one test sees it. */

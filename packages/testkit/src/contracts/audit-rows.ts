@@ -1,7 +1,13 @@
 import { parseEpoch, parseNodeId, parsePeerId, unwrap, type ViolationType } from "@quorate/core";
-import type { BanRow, ReceiptRow, TransactionRow, ViolationRow, VoteRow } from "@quorate/ports";
+import type {
+  BanRow,
+  ReceiptRow,
+  TransactionRow,
+  ViolationRow,
+  VoteRow,
+} from "@quorate/core/ports";
 import { txIdOf, valueOf } from "../builders.ts";
-import { TallyFixture, testClusterId } from "../contracts/tally-fixture.ts";
+import { TallyFixture, testClusterId } from "./tally-fixture.ts";
 
 // Rows of history. One letter names a trustee, and each revision comes 1 ms after the one before.
 

@@ -15,7 +15,7 @@ import type {
   ReadOptions,
   SignedTransaction,
   UnsignedTransaction,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { addressOf, type TestCluster, txIdOf, valueOf } from "../builders.ts";
 import { deliveryOf, signedCharter } from "../sign-documents.ts";

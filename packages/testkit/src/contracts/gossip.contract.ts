@@ -1,5 +1,5 @@
 import { envelopeSigningBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
-import type { Gossip, GossipMessage, GossipRefusal, GossipValidator } from "@quorate/ports";
+import type { Gossip, GossipMessage, GossipRefusal, GossipValidator } from "@quorate/core/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { nodeVerify } from "../node-ed25519.ts";
 import { Changes } from "../stand-in.ts";

@@ -1,5 +1,5 @@
 import { changeThreshold, parseEpoch, unwrap } from "@quorate/core";
-import type { CharterFile, Outcome, OutcomeJournal, VoteJournal } from "@quorate/ports";
+import type { CharterFile, Outcome, OutcomeJournal, VoteJournal } from "@quorate/core/ports";
 import { expect, test } from "vitest";
 import { nodeAt, testCluster, txIdOf, valueOf } from "../builders.ts";
 import { signedCharter } from "../sign-documents.ts";

@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { expect } from "vitest";
 import type { Changes } from "../stand-in.ts";
 

@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { PurgeLevel, RetentionStore } from "@quorate/ports";
+import type { PurgeLevel, RetentionStore } from "@quorate/core/ports";
 import { beforeEach, describe, expect, test } from "vitest";
 import { txIdOf } from "../builders.ts";
 import { pagesOf, range } from "./laws.ts";

@@ -23,7 +23,7 @@ import type {
   Submission,
   SubmissionStore,
   TakeRefusal,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { afterEach, beforeEach, expect } from "vitest";
 import { addressOf, txIdOf, valueOf } from "../builders.ts";
 import type { OperatorLogEntry } from "../database/memory-submission-tables.ts";

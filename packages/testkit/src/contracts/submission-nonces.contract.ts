@@ -1,5 +1,5 @@
 import { type ResultItem, utf8 } from "@quorate/core";
-import type { SenderLease } from "@quorate/ports";
+import type { SenderLease } from "@quorate/core/ports";
 import { describe, expect, test, vi } from "vitest";
 import { expectAborted, expectRefused, fail, REASON, range } from "./laws.ts";
 import {

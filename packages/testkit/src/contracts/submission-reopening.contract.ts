@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { SubmissionStore } from "@quorate/ports";
+import type { SubmissionStore } from "@quorate/core/ports";
 import { beforeEach, expect, test } from "vitest";
 import { addressOf } from "../builders.ts";
 import {

@@ -33,8 +33,8 @@ import type {
   TxCommit,
   VersionedSnapshot,
   VoteSigner,
-} from "@quorate/ports";
-import { nodeVerify as verify, nodeVoteSigner } from "../node-ed25519.ts";
+} from "@quorate/core/ports";
+import { nodeVoteSigner, nodeVerify as verify } from "../node-ed25519.ts";
 import { Changes } from "../stand-in.ts";
 import type { TallyClient } from "../tally/tally-streams.ts";
 import { fail, range, until } from "./laws.ts";

@@ -23,7 +23,7 @@ import type {
   StandaloneViolation,
   TransactionLists,
   TxCommit,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { testCertifier, txIdOf, valueOf } from "../builders.ts";
 import { allStored } from "../tally/stored-ids.ts";

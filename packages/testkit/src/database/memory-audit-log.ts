@@ -10,19 +10,19 @@ import {
   scoreAt,
   type TxId,
 } from "@quorate/core";
-import {
-  type AbortOptions,
-  type AuditLog,
-  type AuditRow,
-  type BanRow,
-  type HistoryLineage,
-  type ReceiptRow,
-  type ReputationRow,
-  type TransactionRow,
-  type ViolationRow,
-  type VoteRow,
-} from "@quorate/ports";
-import type { ContinuityState } from "@quorate/ports/internal";
+import type {
+  AbortOptions,
+  AuditLog,
+  AuditRow,
+  BanRow,
+  ContinuityState,
+  HistoryLineage,
+  ReceiptRow,
+  ReputationRow,
+  TransactionRow,
+  ViolationRow,
+  VoteRow,
+} from "@quorate/core/ports";
 import { type Mutable, refused } from "../stand-in.ts";
 
 /** All rows that an audit log holds, in order of recording. */

@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { Clock, Overdue, PurgeLevel, RetentionStore } from "@quorate/ports";
+import type { Clock, Overdue, PurgeLevel, RetentionStore } from "@quorate/core/ports";
 import { valueOf } from "../builders.ts";
 
 type Query<Name extends keyof RetentionStore> = Parameters<Required<RetentionStore>[Name]>[0];

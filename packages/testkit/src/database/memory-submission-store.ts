@@ -14,7 +14,7 @@ import type {
   SubmissionStore,
   TakeRefusal,
   TakeRequest,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { refused } from "../stand-in.ts";
 import {
   isReopened,

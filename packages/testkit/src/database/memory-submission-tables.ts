@@ -27,7 +27,7 @@ import type {
   Submission,
   SubmissionStore,
   TakeRequest,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { type Mutable, refused } from "../stand-in.ts";
 import { slotMayMove, submissionMayMove } from "./moves.ts";
 

@@ -1,7 +1,12 @@
-import { type Certified, emptyJournal, FINALS_MAX, type Journal } from "@quorate/consensus";
+import {
+  type Certified,
+  emptyJournal,
+  FINALS_MAX,
+  type Journal,
+} from "@quorate/bft-mode/consensus";
+import { type BlockLog, type LogStorage, StateStore } from "@quorate/bft-mode/ordering";
 import type { TxId } from "@quorate/core";
-import { type BlockLog, type LogStorage, StateStore } from "@quorate/ordering";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /** A block log whose syncs take simulated time, and which can lose what is not synced. */
 export class MemoryBlockLog implements BlockLog {

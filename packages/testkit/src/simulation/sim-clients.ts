@@ -6,7 +6,7 @@ import {
   type ReadOptions,
   StoreError,
   type SubmissionStore,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { refused } from "../stand-in.ts";
 import { MemoryBookmarks } from "../tally/memory-bookmarks.ts";
 import type { SharedTally } from "../tally/memory-tally-shared.ts";

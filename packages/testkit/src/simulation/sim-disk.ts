@@ -1,4 +1,4 @@
-import type { Accusation, AccusationJournal, VoteJournal } from "@quorate/ports";
+import type { Accusation, AccusationJournal, VoteJournal } from "@quorate/core/ports";
 import { memoryVoteJournal } from "../memory-journals.ts";
 import type { SimProcess } from "./sim-process.ts";
 

@@ -1,4 +1,4 @@
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import type { SimClock } from "../clocks.ts";
 import type { SimProcess } from "./sim-process.ts";
 

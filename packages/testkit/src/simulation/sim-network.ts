@@ -1,5 +1,5 @@
 import type { PeerId } from "@quorate/core";
-import type { Clock, PeerLink } from "@quorate/ports";
+import type { Clock, PeerLink } from "@quorate/core/ports";
 import { type MemoryGossip, MemoryNetwork } from "../memory-gossip.ts";
 import { prng, type SeededRandom } from "../prng.ts";
 import type { SimProcess } from "./sim-process.ts";

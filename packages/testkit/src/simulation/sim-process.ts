@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { type SimClock, sleepOn } from "../clocks.ts";
 
 export interface SimProcessOptions {

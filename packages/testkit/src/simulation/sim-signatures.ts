@@ -1,6 +1,6 @@
 import { hash as digest } from "node:crypto";
 import { concatBytes, type Verify } from "@quorate/core";
-import type { VoteSigner } from "@quorate/ports";
+import type { VoteSigner } from "@quorate/core/ports";
 
 /*
  * NOT SIGNATURES. A keyed hash stands in for Ed25519, a hundred times cheaper, so that a seed costs a second.

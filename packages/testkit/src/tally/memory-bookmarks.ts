@@ -1,4 +1,4 @@
-import { type ChangeSet, StoreError } from "@quorate/ports";
+import { type ChangeSet, StoreError } from "@quorate/core/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
 /** A revision, the serial number that stands for its content, and the beacon's revision. */

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { CheckpointExchange, PastVotes, TallyReader } from "@quorate/ports";
+import type { CheckpointExchange, PastVotes, TallyReader } from "@quorate/core/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
 // What the ledger's writer and its witnesses need of the tally in memory.

@@ -1,5 +1,10 @@
 import type { TxId } from "@quorate/core";
-import type { IndexRepair, ListedTransaction, PageRequest, TransactionsPage } from "@quorate/ports";
+import type {
+  IndexRepair,
+  ListedTransaction,
+  PageRequest,
+  TransactionsPage,
+} from "@quorate/core/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
 /** A page of these ids, in the order of etcd's keys. */

@@ -1,4 +1,4 @@
-import { StoreError, type TallyStorage } from "@quorate/ports";
+import { StoreError, type TallyStorage } from "@quorate/core/ports";
 
 /** What takes space in a tally. */
 interface Contents {

@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { Change } from "@quorate/ports";
+import type { Change } from "@quorate/core/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
 export function moveMark(shared: SharedTally, expected: bigint | null, block: bigint): boolean {

@@ -1,7 +1,7 @@
 import {
+  addViolation,
   type Batch,
   type Bytes32,
-  addViolation,
   claimOf,
   decisionOf,
   type EvidenceGrade,
@@ -23,7 +23,7 @@ import type {
   TxCommit,
   VersionedSnapshot,
   ViolationsPage,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { refused } from "../stand-in.ts";
 import type { OpenViolation, SharedTally, TxState } from "./memory-tally-shared.ts";
 

@@ -25,12 +25,12 @@ import {
   type ChangeSet,
   type Clock,
   type ClusterConfig,
+  CompactedError,
   type Presence,
   type StandaloneViolation,
   StoreError,
   type TallyStorage,
-} from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
+} from "@quorate/core/ports";
 import { Changes } from "../stand-in.ts";
 import { MemoryQuota } from "./memory-quota.ts";
 

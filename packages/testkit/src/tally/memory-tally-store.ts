@@ -1,8 +1,15 @@
 import { assert, batchIdOf, isNextOf, LIMITS } from "@quorate/core";
-import { type AbortOptions, type Clock, type ReadConfigOptions, StoreError } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type Clock,
+  type ReadConfigOptions,
+  StoreError,
+} from "@quorate/core/ports";
 import { refused } from "../stand-in.ts";
 import { findRollback, MemoryBookmarks } from "./memory-bookmarks.ts";
 import { pageOfIds, repairIndex } from "./memory-open-index.ts";
+import { LEASE_RETRY_MS } from "./memory-quota.ts";
+import { moveMark, pageOfDecided, retireAll } from "./memory-retirement.ts";
 import {
   commitAll,
   dropOne,
@@ -14,8 +21,6 @@ import {
   type TallyGuard,
   violationsOf,
 } from "./memory-tally-commits.ts";
-import { LEASE_RETRY_MS } from "./memory-quota.ts";
-import { moveMark, pageOfDecided, retireAll } from "./memory-retirement.ts";
 import type { SharedTally } from "./memory-tally-shared.ts";
 import { type TallyClient as Port, tallyStreams } from "./tally-streams.ts";
 

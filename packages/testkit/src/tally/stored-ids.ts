@@ -1,4 +1,4 @@
-import type { ListedTransaction, TransactionLists } from "@quorate/ports";
+import type { ListedTransaction, TransactionLists } from "@quorate/core/ports";
 
 /** Every stored id, from all pages, in the order in which they opened. */
 export async function allStored(

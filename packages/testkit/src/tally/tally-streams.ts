@@ -8,7 +8,7 @@ import type {
   TallyRetirement,
   TallyStore,
   TransactionLists,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { isNoSpace } from "./memory-quota.ts";
 import type { SharedTally } from "./memory-tally-shared.ts";
 

@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { freePort, spawnLogged } from "@quorate/devkit";
+import { freePort, spawnLogged } from "@quorate/dev/servers";
 import { parse, stringify } from "yaml";
 import { awaitReady, locateTool } from "./prometheus-server.ts";
 import { ROOT } from "./root.ts";

@@ -1,31 +1,36 @@
-import { rpcCallCounter, stallGauges } from "@quorate/chain-evm/internal";
-import {
-  deliveryMetrics,
-  garbageMetrics,
-  ledgerMetrics,
-  logMetrics,
-  nodeMetrics,
-  receiptMetrics,
-  submitterMetrics,
-  submitterWatchMetrics,
-  trusteeMetrics,
-} from "@quorate/engine";
-import { historyStallGauge } from "@quorate/engine/internal";
-import { createGossipMetrics } from "@quorate/network-libp2p";
-import { observerCounters, observerGauges } from "@quorate/observer";
 import {
   fundsMetrics,
   installationGauges,
+  observerCounters,
+  observerGauges,
   trackerMetrics,
   watchCounters,
   watchGauges,
   watchStateGauges,
-} from "@quorate/observer/internal";
-import type { MetricOptions, MetricsFactory } from "@quorate/ports";
-import { relayCounters, relayGauges } from "@quorate/relay/internal";
-import { etcdMetrics } from "@quorate/store-etcd";
-import { postgresMetrics } from "@quorate/store-postgres";
-import { createMetrics, diskMetrics, storageMetrics, tokenMetrics } from "@quorate/telemetry";
+} from "@quorate/bridge/observer";
+import { relayCounters, relayGauges } from "@quorate/bridge/relay";
+import type { MetricOptions, MetricsFactory } from "@quorate/core/ports";
+import {
+  deliveryMetrics,
+  historyStallGauge,
+  logMetrics,
+  nodeMetrics,
+  receiptMetrics,
+  submitterMetrics,
+  trusteeMetrics,
+} from "@quorate/engine";
+import { etcdMetrics } from "@quorate/etcd-mode/etcd-store";
+import { postgresMetrics } from "@quorate/etcd-mode/postgres-store";
+import { garbageMetrics, submitterWatchMetrics } from "@quorate/etcd-mode/submitter";
+import { rpcCallCounter, stallGauges } from "@quorate/evm";
+import { ledgerMetrics } from "@quorate/ledger";
+import { createGossipMetrics } from "@quorate/node/network";
+import {
+  createMetrics,
+  diskMetrics,
+  storageMetrics,
+  tokenMetrics,
+} from "@quorate/platform/telemetry";
 
 export type MetricKind = "counter" | "gauge" | "histogram";
 export type MetricApp = "node" | "submitter" | "observer" | "relay";

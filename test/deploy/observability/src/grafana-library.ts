@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { access, cp, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { CACHE_DIR, fetchIntoCache, runProgram } from "@quorate/devkit/internal";
+import { CACHE_DIR, fetchIntoCache, runProgram } from "@quorate/dev/servers";
 import type { PanelJson } from "./dashboards.ts";
 import { ROOT } from "./root.ts";
 
@@ -23,7 +23,7 @@ interface GrafanaData {
   formattedValueToString(display: object): string;
 }
 
-const MANIFEST = join(ROOT, "test/observability/grafana");
+const MANIFEST = join(ROOT, "test/deploy/observability/grafana");
 const COLOURS = ["red", "orange", "green", "gray"];
 
 /** Loads the code with which Grafana computes a tile's text and colour. It fetches that code if needed. */

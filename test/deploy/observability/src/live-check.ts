@@ -1,4 +1,4 @@
-import type { LocalCluster } from "@quorate/localcluster";
+import type { LocalCluster } from "@quorate/dev/cluster";
 import { readAlerts } from "./alert-rules.ts";
 import { catalogue, type MetricApp, processMetricNames, seriesNames } from "./catalogue.ts";
 import { readDashboards } from "./dashboards.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { cp, mkdir, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { freePort, type LoggedProcess, spawnLogged, waitUntil } from "@quorate/devkit";
+import { freePort, type LoggedProcess, spawnLogged, waitUntil } from "@quorate/dev/servers";
 import { stringify } from "yaml";
 import { ROOT } from "./root.ts";
 

@@ -5,7 +5,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadGrafana } from "./grafana-library.ts";
 import { locateTool, startPrometheus } from "./prometheus-server.ts";

@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
-import { bareName } from "@quorate/chain-evm/internal/bridge";
-import { askRpc } from "@quorate/devkit";
+import { bareName } from "@quorate/bridge/chain";
+import { askRpc } from "@quorate/dev/servers";
 import { beforeAll, describe, expect, test } from "vitest";
-import { readJson, serve } from "../../../packages/cli/src/testing/fixtures.ts";
-import { privateConstantOf } from "../../release/lib/private-constant.ts";
-import { CURRENT } from "../../release/lib/releases.ts";
+import { readJson, serve } from "../../../../packages/cli/src/testing/fixtures.ts";
+import { privateConstantOf } from "../../../upgrade/lib/private-constant.ts";
+import { CURRENT } from "../../../upgrade/lib/releases.ts";
 import {
   CONFIRMED,
   CORRECT,
@@ -60,7 +60,7 @@ describe("the table has a row", () => {
 
   test("for each key of the bridge file", async () => {
     const keys = keysOf(
-      await privateConstantOf(CURRENT, "settings/src/bridge/schema.ts", "bridgeSchema"),
+      await privateConstantOf(CURRENT, "platform/src/settings/bridge/schema.ts", "bridgeSchema"),
     );
     expect(keys).toContain("guard.allowances.0.refill");
     const hasRow = (key) => MISTAKES.some(({ field }) => `${field}.`.startsWith(`${key}.`));

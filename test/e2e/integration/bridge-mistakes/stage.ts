@@ -3,7 +3,7 @@
 
 import { globSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { askRpc, startAnvil } from "@quorate/devkit";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
 import {
   concat,
   createWalletClient,
@@ -19,16 +19,16 @@ import { afterAll, expect } from "vitest";
 import {
   BASIC_PAYOUTS,
   compileWithKit,
-} from "../../../packages/chain-evm/src/testing/compile-kit.ts";
+} from "../../../../packages/bridge/src/chain/testing/compile-kit.ts";
 import {
   lineOf,
   quorate,
   readJson,
   useScratch,
-} from "../../../packages/cli/src/testing/fixtures.ts";
+} from "../../../../packages/cli/src/testing/fixtures.ts";
 
 const shipped = globSync("contracts/{adapters,examples}/*.sol", {
-  cwd: join(import.meta.dirname, "../../.."),
+  cwd: join(import.meta.dirname, "../../../.."),
 });
 
 /** The shipped contracts, and some that stand for a team's own. */

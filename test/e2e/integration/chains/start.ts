@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { askRpc, freePort, spawnLogged, waitReady } from "@quorate/devkit";
-import { installLocked } from "../../lib/foreign.ts";
+import { askRpc, freePort, spawnLogged, waitReady } from "@quorate/dev/servers";
+import { installLocked } from "../../../kit/foreign.ts";
 
 /** Each with its defaults: it mines only for transactions, and lacks the usual CREATE2 factory. */
 const PROGRAMS = {

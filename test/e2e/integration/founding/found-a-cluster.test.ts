@@ -4,10 +4,10 @@
 
 import { cpSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { askRpc, locateEtcd, startAnvil, startPostgres } from "@quorate/devkit";
+import { askRpc, locateEtcd, startAnvil, startPostgres } from "@quorate/dev/servers";
 import { expect, test } from "vitest";
-import { ignoresRoles } from "../../../packages/cli/src/doctor/versions/known-faults.ts";
-import { namespacesUnfit } from "../../scenarios/lib/cluster/namespaces.ts";
+import { ignoresRoles } from "../../../../packages/cli/src/doctor/versions/known-faults.ts";
+import { namespacesUnfit } from "../../../scenarios/lib/cluster/namespaces.ts";
 import { newDirectory, started } from "../world.ts";
 import { installPrograms, Machine } from "./machine.ts";
 import { makeNamespaces, type Network, PROVIDERS, shareLoopback } from "./network.ts";

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { type LoggedProcess, locateEtcd, spawnLogged } from "@quorate/devkit";
-import { appCommand } from "@quorate/localcluster";
+import { appCommand } from "@quorate/dev/cluster";
+import { type LoggedProcess, locateEtcd, spawnLogged } from "@quorate/dev/servers";
 import { onTestFinished } from "vitest";
 import { type Network, PROVIDERS } from "./network.ts";
 

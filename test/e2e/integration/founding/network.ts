@@ -3,8 +3,8 @@
 
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { undo } from "../../lib/undo.ts";
-import { IP, ip, openRelay, remove } from "../../scenarios/lib/cluster/namespaces.ts";
+import { undo } from "../../../kit/undo.ts";
+import { IP, ip, openRelay, remove } from "../../../scenarios/lib/cluster/namespaces.ts";
 
 export interface Network {
   /** The words that run a program on a machine. */

@@ -12,7 +12,7 @@ export interface Block {
   readonly shown: readonly string[];
 }
 
-const PAGE = new URL("../../../docs/operate/found-a-cluster.md", import.meta.url);
+const PAGE = new URL("../../../../docs/operate/found-a-cluster.md", import.meta.url);
 
 /** The blocks for one ordering mode, in the page's order. */
 export function readBlocks(mode: Mode): readonly Block[] {

@@ -9,13 +9,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { ensureFromNpm, NODE_RUNTIME } from "@quorate/devkit";
+import { ensureFromNpm, NODE_RUNTIME } from "@quorate/dev/servers";
 import { build } from "rolldown";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { bundleRelaunch } from "../../../scripts/lib/bundler.mjs";
-import { bundleClient } from "../../../scripts/lib/client.mjs";
-import { bundleConsumerKit } from "../../../scripts/lib/consumer-kit.mjs";
-import { ROOT } from "../../../scripts/lib/paths.mjs";
+import { bundleRelaunch } from "../../../../scripts/lib/bundler.mjs";
+import { bundleClient } from "../../../../scripts/lib/client.mjs";
+import { bundleConsumerKit } from "../../../../scripts/lib/consumer-kit.mjs";
+import { ROOT } from "../../../../scripts/lib/paths.mjs";
 import { builtInsMissingIn, namesUsedIn } from "./newer-built-ins.ts";
 
 const OLDEST_NODE = {

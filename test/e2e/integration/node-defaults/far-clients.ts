@@ -4,18 +4,18 @@
 import dns from "node:dns";
 import { syncBuiltinESMExports } from "node:module";
 import { createNodeClient } from "@quorate/api";
-import { lookAtChain } from "@quorate/chain-evm";
-import { ledgerAt } from "@quorate/ledger-io";
-import { SILENT } from "@quorate/ports";
-import { configureNode } from "@quorate/settings/internal/configure-node";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { createPool } from "@quorate/store-postgres";
-import { createTracing, systemClock } from "@quorate/telemetry";
-import { createRemoteSigner } from "../../../packages/chain-evm/src/signer/remote-signer.ts";
-import { canDial } from "../../../packages/cli/src/doctor/network.ts";
-import { peerIdFromSeed } from "../../../packages/network-libp2p/src/identity.ts";
-import { createGossip } from "../../../packages/network-libp2p/src/libp2p-gossip.ts";
-import { problemsOfSubmitter } from "../../../packages/node/src/http/submitter-routes.ts";
+import { SILENT } from "@quorate/core/ports";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { createPool } from "@quorate/etcd-mode/postgres-store";
+import { lookAtChain } from "@quorate/evm";
+import { ledgerAt } from "@quorate/ledger/io";
+import { configureNode } from "@quorate/platform/settings/configure-node";
+import { createTracing, systemClock } from "@quorate/platform/telemetry";
+import { canDial } from "../../../../packages/cli/src/doctor/network.ts";
+import { createRemoteSigner } from "../../../../packages/evm/src/signer/remote-signer.ts";
+import { problemsOfSubmitter } from "../../../../packages/node/src/http/submitter-routes.ts";
+import { peerIdFromSeed } from "../../../../packages/node/src/network/identity.ts";
+import { createGossip } from "../../../../packages/node/src/network/libp2p-gossip.ts";
 
 const HOST = "far.test";
 const ADDRESSES = [

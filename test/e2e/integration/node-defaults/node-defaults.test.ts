@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { appCommand } from "@quorate/localcluster/apps";
+import { appCommand } from "@quorate/dev/apps";
 import { expect, onTestFinished, test } from "vitest";
 
 const SOURCE = "--conditions=@quorate/source";
@@ -11,7 +11,7 @@ const IMPORTS = `
   import { once } from "node:events";
   import inspector from "node:inspector";
   import net from "node:net";
-  import { configureNode } from "@quorate/settings/internal/configure-node";`;
+  import { configureNode } from "@quorate/platform/settings/configure-node";`;
 /** Prints the attempt timeout and whether SIGUSR1 is handled, when the process ends. */
 const REPORT = `data:text/javascript,${encodeURIComponent(`
   import net from "node:net";
@@ -80,8 +80,8 @@ test("an operator's own flags still apply", async () => {
 test("importing a library leaves its host's process unchanged", async () => {
   const imports = `
     import "@quorate/api";
-    import "@quorate/settings";
-    import "../../../packages/chain-evm/src/consumer/kit.ts";`;
+    import "@quorate/platform/settings";
+    import "../../../../packages/bridge/src/consumer/kit.ts";`;
   const flags = ["--import", REPORT];
   expect(await evaluate(imports, flags)).toBe(await evaluate("0", flags));
 });

@@ -2,27 +2,25 @@
 
 import {
   attemptIdOf,
-  createCertificateSigner,
   logHashOf,
   logKeyOf,
+  NATIVE_ASSET,
   type ObservedLog,
   type Route,
-  recoverSigner,
   vaultAbi,
-} from "@quorate/chain-evm";
-import { encodeDelivery } from "@quorate/chain-evm/internal";
-import { NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
 import { bytesToHex } from "@quorate/core";
+import { createCertificateSigner, encodeDelivery, recoverSigner } from "@quorate/evm";
 import { deliveryOf, testCluster } from "@quorate/testkit";
 import { encodeDeployData, encodeFunctionData } from "viem";
 import { privateKeyToAddress } from "viem/accounts";
-import { vaultBytecode } from "../../../packages/chain-evm/src/bridge/setup/bridge.generated.ts";
 import {
   guardedPayoutAbi,
   guardedPayoutBytecode,
-} from "../../../packages/chain-evm/src/bridge/guard/guard.generated.ts";
-import { recorderCreationCode } from "../../../packages/chain-evm/src/recorder/creation-code.ts";
-import { charterStruct } from "../../../packages/chain-evm/src/recorder/recorder-codec.ts";
+} from "../../../../packages/bridge/src/chain/guard/guard.generated.ts";
+import { vaultBytecode } from "../../../../packages/bridge/src/chain/setup/bridge.generated.ts";
+import { recorderCreationCode } from "../../../../packages/evm/src/recorder/creation-code.ts";
+import { charterStruct } from "../../../../packages/evm/src/recorder/recorder-codec.ts";
 import { wordOf } from "./evm.ts";
 import type { Call } from "./memory-node.ts";
 

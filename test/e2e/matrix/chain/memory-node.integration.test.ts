@@ -1,6 +1,5 @@
-import { logHashOf } from "@quorate/chain-evm";
-import { guardAbi, guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { askRpc, startAnvil } from "@quorate/devkit";
+import { guardAbi, guardCalls, logHashOf } from "@quorate/bridge/chain";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
 import { encodeFunctionData, numberToHex as quantity, toEventSelector } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,5 +1,5 @@
-import { recoverSigner } from "@quorate/chain-evm";
 import type { Signature } from "@quorate/core";
+import { recoverSigner } from "@quorate/evm";
 import { type Hex, keccak256, parseTransaction, serializeTransaction } from "viem";
 
 export interface Transaction {

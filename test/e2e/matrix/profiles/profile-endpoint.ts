@@ -1,5 +1,5 @@
-import { recorder256Abi } from "@quorate/chain-evm";
 import { isRecord } from "@quorate/core";
+import { recorder256Abi } from "@quorate/evm";
 import {
   decodeFunctionResult,
   encodeFunctionResult,

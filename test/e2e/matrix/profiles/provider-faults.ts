@@ -1,6 +1,9 @@
 import { prng } from "@quorate/testkit";
 import { numberToHex as quantity } from "viem";
-import { FAULTS, Provider } from "../../../packages/deposits/src/testing/provider-model.ts";
+import {
+  FAULTS,
+  Provider,
+} from "../../../../packages/bridge/src/deposits/testing/provider-model.ts";
 import { profilesOf, type Quirk } from "./chain-profile.ts";
 
 /** With this seed each fault changes what the matrix's users read. */

@@ -3,12 +3,12 @@
 import { once } from "node:events";
 import { get } from "node:http";
 import { json } from "node:stream/consumers";
-import { freePort } from "@quorate/devkit";
+import { freePort } from "@quorate/dev/servers";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, vi } from "vitest";
-import { run } from "../../../packages/cli/src/program.ts";
-import { recordingTerminal } from "../../../packages/cli/src/testing/test-terminal.ts";
-import { ScriptedNode } from "../../../packages/observer/src/testing/scripted-node.ts";
+import { ScriptedNode } from "../../../../packages/bridge/src/observer/testing/scripted-node.ts";
+import { run } from "../../../../packages/cli/src/program.ts";
+import { recordingTerminal } from "../../../../packages/cli/src/testing/test-terminal.ts";
 import { PAYER } from "../chain/bridge.ts";
 import type { Stage } from "../stage.ts";
 

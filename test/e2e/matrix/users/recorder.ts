@@ -1,5 +1,6 @@
 // The users of the recorder. They need etcd or a log, so each starts from its parts.
 
+import { anchorIdOf, recordKeyOf } from "@quorate/core";
 import {
   contractEventsAt,
   createAnchorReader,
@@ -7,17 +8,16 @@ import {
   createEvmChain,
   createLocalSigner,
   sendCall,
-} from "@quorate/chain-evm";
-import { anchorIdOf, recordKeyOf } from "@quorate/core";
-import { weiOfGwei } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+} from "@quorate/evm";
+import { weiOfGwei } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { memoryLogger, signaturesOver, txIdOf } from "@quorate/testkit";
 import { toEventSelector } from "viem";
 import { expect, onTestFinished } from "vitest";
-import { lookAtChain } from "../../../packages/cli/src/doctor/chain-look.ts";
-import { checkChainLogs } from "../../../packages/cli/src/doctor/rpc/chain-logs.ts";
-import { DeliveryWorld } from "../../delivery/world.ts";
-import { MemorySubmitter } from "../../lib/memory-submitter.ts";
+import { lookAtChain } from "../../../../packages/cli/src/doctor/chain-look.ts";
+import { checkChainLogs } from "../../../../packages/cli/src/doctor/rpc/chain-logs.ts";
+import { MemorySubmitter } from "../../../kit/memory-submitter.ts";
+import { DeliveryWorld } from "../../../sim/delivery/world.ts";
 import { CLUSTER, PAUPER, PAYER, record, resultOf } from "../chain/bridge.ts";
 import { wordOf } from "../chain/evm.ts";
 import type { Stage } from "../stage.ts";

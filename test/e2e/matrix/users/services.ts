@@ -1,10 +1,9 @@
-import { observerSchema } from "@quorate/settings";
-import { relaySchema } from "@quorate/settings/internal";
+import { runObserver } from "@quorate/bridge/observer";
+import { runRelay } from "@quorate/bridge/relay";
+import { observerSchema, relaySchema } from "@quorate/platform/settings";
 import { expect } from "vitest";
-import { payableLogs } from "../../../packages/chain-evm/src/consumer/kit.ts";
-import { runObserver } from "../../../packages/observer/src/index.ts";
-import { ScriptedNode } from "../../../packages/observer/src/testing/scripted-node.ts";
-import { runRelay } from "../../../packages/relay/src/internal.ts";
+import { payableLogs } from "../../../../packages/bridge/src/consumer/kit.ts";
+import { ScriptedNode } from "../../../../packages/bridge/src/observer/testing/scripted-node.ts";
 import { resultOf } from "../chain/bridge.ts";
 import type { Stage } from "../stage.ts";
 import { observerConfig, relayConfig, startService, watchConfig } from "./programs.ts";

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { Problems } from "../../../packages/runtime/src/index.ts";
+import { Problems } from "@quorate/core/runtime";
 
 const POLL_MS = 100;
 

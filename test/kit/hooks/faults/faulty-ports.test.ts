@@ -1,4 +1,4 @@
-import type { TxCommit } from "@quorate/ports";
+import type { TxCommit } from "@quorate/core/ports";
 import { describe, expect, it } from "vitest";
 import { FaultLoss, faultPointFrom } from "./fault-point.ts";
 import { FAULT_POINTS, type SendingPorts, withFaultPoints } from "./faulty-ports.ts";

@@ -1,5 +1,3 @@
-import { overriding } from "@quorate/engine";
-import type { NodePorts } from "@quorate/node";
 import {
   type AuditLog,
   type Chain,
@@ -9,8 +7,10 @@ import {
   StoreError,
   type SubmissionStore,
   type TxCommit,
-} from "@quorate/ports";
-import type { SubmitterPorts } from "@quorate/submitter";
+} from "@quorate/core/ports";
+import { overriding } from "@quorate/engine";
+import type { SubmitterPorts } from "@quorate/etcd-mode/submitter-program";
+import type { NodePorts } from "@quorate/node";
 import { wrapping } from "../wrapping.ts";
 import { FaultLoss, type FaultPoint } from "./fault-point.ts";
 

@@ -2,8 +2,8 @@ import { appendFileSync, copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { certificateIdOf, parseEvmAddress, unwrap } from "@quorate/core";
+import type { SubmissionStore } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import type { SubmissionStore } from "@quorate/ports";
 import {
   createMemorySubmissionStore,
   deliveryOf,
@@ -12,7 +12,7 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { findStepFiles, readCalls } from "../../trace/lib/recording.ts";
+import { findStepFiles, readCalls } from "../../../models/trace/lib/recording.ts";
 import { recordedSubmissions } from "./recorded-ports.ts";
 import { StepFile } from "./step-file.ts";
 

@@ -1,6 +1,6 @@
+import type { SubmissionStore, TallyStore } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import type { SubmissionStore, TallyStore } from "@quorate/ports";
-import type { SubmitterPorts } from "@quorate/submitter";
+import type { SubmitterPorts } from "@quorate/etcd-mode/submitter-program";
 import { wrapping } from "../wrapping.ts";
 import { nowUs, type StepFile } from "./step-file.ts";
 import { attemptOf, banOf, batchOf, CHAIN, type Recipe, SUBMISSIONS, TALLY } from "./steps.ts";

@@ -17,7 +17,7 @@ import type {
   TallyMaintenance,
   TallyStore,
   TxCommit,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 
 /** How one method of a port is recorded: a write by `steps`, a read by `saw`. */
 export interface Recipe<Args extends readonly unknown[] = unknown[], Result = unknown> {

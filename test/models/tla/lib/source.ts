@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { leadsTo } from "./leads-to.ts";
 
-export const TLA_DIRECTORY = join(import.meta.dirname, "..", "..", "..", "tla");
+export const TLA_DIRECTORY = join(import.meta.dirname, "../../../../tla");
 
 /**
  * A module of `tla/` with those it extends in front, as one text: the checker takes one module, and knows one declaration of

@@ -1,4 +1,4 @@
-import type { Ban } from "../../hooks/steps/steps.ts";
+import type { Ban } from "../../../kit/hooks/steps/steps.ts";
 import type { Commit } from "./commit-order.ts";
 import { type Call, callsOf, type Refuse } from "./recording.ts";
 

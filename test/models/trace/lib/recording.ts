@@ -1,7 +1,7 @@
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { Run } from "../../hooks/steps/step-file.ts";
-import type { Step } from "../../hooks/steps/steps.ts";
+import type { Run } from "../../../kit/hooks/steps/step-file.ts";
+import type { Step } from "../../../kit/hooks/steps/steps.ts";
 
 /** What every recorded call has. Times are µs of the run's boot. */
 interface Timed {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type AnvilServer, startAnvil } from "@quorate/devkit";
+import { type AnvilServer, startAnvil } from "@quorate/dev/servers";
 import {
   createWalletClient,
   getContractAddress,

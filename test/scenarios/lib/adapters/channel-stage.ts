@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { mockRecorderAbi, mockRecorderBytecode } from "@quorate/chain-evm/internal/bridge";
+import {
+  attemptIdOf,
+  logHashOf,
+  logKeyOf,
+  mockRecorderAbi,
+  mockRecorderBytecode,
+} from "@quorate/bridge/chain";
 import { keccak256, pad, parseAbi, parseEventLogs, slice } from "viem";
 import { run } from "../../../../packages/cli/src/program.ts";
 import { recordingTerminal } from "../../../../packages/cli/src/testing/test-terminal.ts";

@@ -1,5 +1,5 @@
-import { FIRST_ATTEMPT, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { waitUntil } from "@quorate/devkit";
+import { FIRST_ATTEMPT, type ObservedLog, type Route } from "@quorate/bridge/chain";
+import { waitUntil } from "@quorate/dev/servers";
 import { keccak256, parseAbi } from "viem";
 import { Thieves } from "../../../../packages/cli/src/local/demo/theft/thieves.ts";
 import { type ObserverProcess, startObserver } from "../bridge/observer-process.ts";
@@ -24,7 +24,7 @@ let builds = null;
 
 /** The compiler is loaded only by a scenario that plays, and runs once. */
 export async function buildAdapters() {
-  const file = await import("../../../../packages/chain-evm/src/testing/compile-adapters.ts");
+  const file = await import("../../../../packages/bridge/src/chain/testing/compile-adapters.ts");
   builds ??= file.compileAdapters();
   return builds;
 }

@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type LoggedProcess, spawnLogged } from "@quorate/devkit";
-import { fetchForeign } from "../../../lib/foreign.ts";
+import { type LoggedProcess, spawnLogged } from "@quorate/dev/servers";
+import { fetchForeign } from "../../../kit/foreign.ts";
 import { preloading } from "../cluster/cluster.ts";
 import type { Hex } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";

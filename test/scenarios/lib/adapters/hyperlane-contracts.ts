@@ -1,7 +1,7 @@
 import { glob, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
-import { fetchForeign } from "../../../lib/foreign.ts";
+import { fetchForeign } from "../../../kit/foreign.ts";
 import type { Chain, Contract } from "./chain.ts";
 
 const CORE = {

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { encodeAbiParameters, parseAbiParameters } from "viem";
-import { fetchForeign } from "../../../lib/foreign.ts";
+import { fetchForeign } from "../../../kit/foreign.ts";
 import type { Hex } from "../json-rpc.ts";
 import type { Chain, Contract } from "./chain.ts";
 

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { appCommand, type LocalApp } from "@quorate/localcluster";
+import { appCommand, type LocalApp } from "@quorate/dev/cluster";
 import { watchDecisions } from "../bench/decisions.ts";
 import { Driver } from "../bench/driver.ts";
 import { cpuMsOf, familyCpuMsOf, residentMiBOf, sum } from "../bench/usage.ts";

@@ -1,11 +1,11 @@
 import { dirname, join } from "node:path";
 import { DATA_VERSIONS } from "@quorate/core";
-import { SILENT } from "@quorate/ports";
-import { createPool } from "@quorate/store-postgres";
+import { SILENT } from "@quorate/core/ports";
+import { createPool } from "@quorate/etcd-mode/postgres-store";
 import { Etcd3 } from "etcd3";
+import { addAgedRows } from "../../../../packages/etcd-mode/src/postgres-store/testing/aged-rows.ts";
 import { createSpentIndex } from "../../../../packages/node/src/journals/spent-index.ts";
-import { createVoteJournal } from "../../../../packages/files/src/journals/vote-journal.ts";
-import { addAgedRows } from "../../../../packages/store-postgres/src/testing/aged-rows.ts";
+import { createVoteJournal } from "../../../../packages/platform/src/journals/vote-journal.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 
 const PREFIX = "aged-";

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import { toFunctionSelector } from "viem";
 import { RECORDED, readLogs } from "../check/find.ts";
 import { recordKey } from "../check/judge.ts";

@@ -1,11 +1,12 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { createCertificateSigner, createEvmChain, loadKeyFile, sendCall } from "@quorate/chain-evm";
+import { LogFiles } from "@quorate/bft-mode/ordering";
 import { type Charter, orderSignatures, signingDigest } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
-import { type LocalCluster, toolDependencies, withClusterStore } from "@quorate/localcluster";
-import { LogFiles } from "@quorate/ordering/internal";
-import type { CharterProposals } from "@quorate/ports";
+import type { CharterProposals } from "@quorate/core/ports";
+import type { LocalCluster } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
+import { createCertificateSigner, createEvmChain, loadKeyFile, sendCall } from "@quorate/evm";
+import { toolDependencies, withClusterStore } from "@quorate/founding";
 import { epochIn } from "../check/log-files.ts";
 
 /** Signs the second charter with the keys of all trustees, brings it to the contract, and waits until every running node has it. */

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import { verifyEvidenceFile } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { tamper } from "@quorate/testkit";
 
 /** Bytes that are changed one at a time to see that each change is noticed; core's own tests change every one. */

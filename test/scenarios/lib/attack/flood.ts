@@ -1,6 +1,6 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { cleanEnvironment } from "@quorate/localcluster";
+import { cleanEnvironment } from "@quorate/dev/cluster";
 import { metricOf } from "../cluster/metrics.ts";
 import { shareOfCapacity } from "../load/capacity.ts";
 import { sampleYardstick } from "../machine.ts";

@@ -1,7 +1,7 @@
 import { on } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LIMITS } from "@quorate/core";
-import { envelop } from "../../../lib/envelope.ts";
+import { envelop } from "../../../kit/envelope.ts";
 import { frameBytes, type Identity, identityOf } from "./identity.ts";
 import { framed, RawPeer } from "./raw-peer.ts";
 

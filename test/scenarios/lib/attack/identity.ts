@@ -2,9 +2,9 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type PeerId, peerIdOf } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import type { Signer } from "../../../lib/envelope.ts";
-import { messageOf, writeFrame, writeVote } from "../../../lib/signed-bytes.ts";
+import { createVoteSigner } from "@quorate/platform/crypto";
+import type { Signer } from "../../../kit/envelope.ts";
+import { messageOf, writeFrame, writeVote } from "../../../kit/signed-bytes.ts";
 
 /** A key, and the name that goes with it. */
 export interface Identity extends Signer {

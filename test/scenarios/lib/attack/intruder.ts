@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createEvmChain, recoverSigner, sendCall } from "@quorate/chain-evm";
 import {
   type Batch,
   batchIdOf,
@@ -23,9 +22,10 @@ import {
   type VerifiedVote,
   voteToJson,
 } from "@quorate/core";
-import type { LocalNode } from "@quorate/localcluster";
-import { ChainError, type TxCommit } from "@quorate/ports";
-import { createLogger, systemClock } from "@quorate/telemetry";
+import { ChainError, type TxCommit } from "@quorate/core/ports";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { createEvmChain, recoverSigner, sendCall } from "@quorate/evm";
+import { createLogger, systemClock } from "@quorate/platform/telemetry";
 import { type TestCluster, txIdOf, valueOf } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { Client } from "pg";

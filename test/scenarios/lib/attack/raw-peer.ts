@@ -8,7 +8,7 @@ import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
 import { decode, encode } from "it-length-prefixed";
 import { createLibp2p, type Libp2p } from "libp2p";
-import type { WireMessage } from "../../../lib/envelope.ts";
+import type { WireMessage } from "../../../kit/envelope.ts";
 import type { Identity } from "./identity.ts";
 
 const MESHSUB = "/meshsub/1.1.0";

@@ -8,9 +8,9 @@ import {
   unwrap,
   type ViolationType,
 } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
-import type { LocalNode } from "@quorate/localcluster";
-import { envelop, type WireMessage } from "../../../lib/envelope.ts";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
+import { envelop, type WireMessage } from "../../../kit/envelope.ts";
 import { ORDER } from "../cluster/cluster.ts";
 import { type Sample, samplesOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { waitUntil } from "@quorate/devkit";
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
 import { samplesOf } from "../cluster/metrics.ts";
 import type { Stage } from "./stage.ts";
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
 import { MADE_VALUE } from "../bench/made-log.ts";
 import { cpuMsOf } from "../bench/usage.ts";
 import { DUPLICATE, type LogFound, RECORDED, readLogs } from "../check/find.ts";

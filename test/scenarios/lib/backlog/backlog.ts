@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { startLocalServers } from "@quorate/localcluster";
+import { startLocalServers } from "@quorate/dev/cluster";
 import { type BenchOptions, type Part, rounded, table, thresholdOf } from "../bench/part.ts";
 import { withChain } from "../cluster/cluster.ts";
 import { LIMITED_HEAP, watchPeakMemory } from "../cluster/peak-memory.ts";

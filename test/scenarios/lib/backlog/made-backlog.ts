@@ -1,11 +1,11 @@
 import { cpSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { applyWrites, decide, decideClaim, emptySnapshot, type TxId } from "@quorate/core";
-import type { TxCommit } from "@quorate/ports";
+import type { TxCommit } from "@quorate/core/ports";
 import { Etcd3 } from "etcd3";
-import { createVoteJournal } from "../../../../packages/files/src/journals/vote-journal.ts";
+import { REPLY_BYTES_MAX } from "../../../../packages/etcd-mode/src/etcd-store/client/endpoint.ts";
 import { beginJournal } from "../../../../packages/node/src/journals/outcome-journal.ts";
-import { REPLY_BYTES_MAX } from "../../../../packages/store-etcd/src/client/endpoint.ts";
+import { createVoteJournal } from "../../../../packages/platform/src/journals/vote-journal.ts";
 import { MADE_VALUE, madeId, makeLog } from "../bench/made-log.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { agreeing, chunksOf, membersOf, tallyStore, votesOn } from "../cluster/trustees.ts";

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { forksIn, readFile, storedIn } from "../check/log-files.ts";
 import { type Cluster, preloading } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";

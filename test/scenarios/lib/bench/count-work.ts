@@ -10,10 +10,10 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import { after } from "../../../log-simulation/lib/laws.ts";
-import { inWorld as inLogWorld } from "../../../log-simulation/lib/world.ts";
-import { calmPlan } from "../../../simulation/lib/plan.ts";
-import { inWorld as inEtcdWorld } from "../../../simulation/lib/run-seed.ts";
+import { after } from "../../../sim/bft-mode/lib/laws.ts";
+import { inWorld as inLogWorld } from "../../../sim/bft-mode/lib/world.ts";
+import { calmPlan } from "../../../sim/etcd-mode/lib/plan.ts";
+import { inWorld as inEtcdWorld } from "../../../sim/etcd-mode/lib/run-seed.ts";
 import { thresholdOf } from "./part.ts";
 
 // Counts what a node does for an id, in the two simulators. Both run the product's nodes under a

@@ -1,5 +1,5 @@
 import { decide, emptySnapshot, type VerifiedVote, voteToJson } from "@quorate/core";
-import type { TxCommit, VersionedSnapshot } from "@quorate/ports";
+import type { TxCommit, VersionedSnapshot } from "@quorate/core/ports";
 import { testCluster, testClusterId } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { readPrefix } from "../check/etcd-gateway.ts";

@@ -7,7 +7,7 @@ import { connect } from "node:http2";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { applyWrites, decide, decideClaim, emptySnapshot } from "@quorate/core";
-import { type EtcdMember, startEtcd, waitUntil } from "@quorate/devkit";
+import { type EtcdMember, startEtcd, waitUntil } from "@quorate/dev/servers";
 import { testCluster, testClusterId } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { metricOf, samplesOf } from "../cluster/metrics.ts";

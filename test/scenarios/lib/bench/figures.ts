@@ -1,4 +1,4 @@
-import { serverVersions } from "@quorate/devkit";
+import { serverVersions } from "@quorate/dev/servers";
 import { measureMachine } from "../machine.ts";
 
 /** The run in the middle. */

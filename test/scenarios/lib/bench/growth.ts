@@ -1,6 +1,7 @@
-import { verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
-import { TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
-import { createLogger } from "@quorate/telemetry";
+import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { wireEtcd } from "@quorate/etcd-mode/ordering";
+import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
+import { createLogger } from "@quorate/platform/telemetry";
 import {
   MemoryChain,
   MemoryGossip,

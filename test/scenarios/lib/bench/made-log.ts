@@ -1,6 +1,6 @@
-import { recoverSigner } from "@quorate/chain-evm";
 import { framePartsOf, type TxId } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
+import { recoverSigner } from "@quorate/evm";
+import { createVoteSigner } from "@quorate/platform/crypto";
 import { memoryLogger, memoryMetrics, realClock, txIdOf } from "@quorate/testkit";
 import { concat, keccak256, toHex } from "viem";
 import {
@@ -9,15 +9,18 @@ import {
   hashOf,
   quorumSizeOf,
   signedText,
-} from "../../../../packages/consensus/src/messages.ts";
-import { applyBlock } from "../../../../packages/ordering/src/replicated/apply-block.ts";
-import { LogLedger } from "../../../../packages/ordering/src/reports/log-ledger.ts";
-import { formatPayload, NO_MARKS } from "../../../../packages/ordering/src/replicated/payload.ts";
-import { ReplicatedTally } from "../../../../packages/ordering/src/replicated/tally.ts";
-import { OwnSnapshots } from "../../../../packages/ordering/src/snapshots/own-snapshots.ts";
-import { withOwnSignature } from "../../../../packages/ordering/src/snapshots/signatures.ts";
-import { BlockStore } from "../../../../packages/ordering/src/storage/block-store.ts";
-import { StateStore } from "../../../../packages/ordering/src/storage/state-store.ts";
+} from "../../../../packages/bft-mode/src/consensus/messages.ts";
+import { applyBlock } from "../../../../packages/bft-mode/src/ordering/replicated/apply-block.ts";
+import {
+  formatPayload,
+  NO_MARKS,
+} from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { ReplicatedTally } from "../../../../packages/bft-mode/src/ordering/replicated/tally.ts";
+import { LogLedger } from "../../../../packages/bft-mode/src/ordering/reports/log-ledger.ts";
+import { OwnSnapshots } from "../../../../packages/bft-mode/src/ordering/snapshots/own-snapshots.ts";
+import { withOwnSignature } from "../../../../packages/bft-mode/src/ordering/snapshots/signatures.ts";
+import { BlockStore } from "../../../../packages/bft-mode/src/ordering/storage/block-store.ts";
+import { StateStore } from "../../../../packages/bft-mode/src/ordering/storage/state-store.ts";
 import { recordKey } from "../check/judge.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { chunksOf, membersOf, votesOn } from "../cluster/trustees.ts";

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { createNodeClient } from "@quorate/api";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { forksIn, readFile } from "../check/log-files.ts";
 import { type Cluster, withChain } from "../cluster/cluster.ts";
 import { LIMITED_HEAP, watchPeakMemory } from "../cluster/peak-memory.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { leaderIndex } from "@quorate/devkit/testing";
+import { leaderIndex } from "@quorate/dev/servers/testing";
 import type { ScenarioContext } from "../scenario.ts";
 import type { Driver } from "./driver.ts";
 import { type BenchOptions, type Part, rounded, table } from "./part.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
-import { freePort } from "@quorate/devkit";
-import type { AppPlace, LocalServers } from "@quorate/localcluster";
+import type { AppPlace, LocalServers } from "@quorate/dev/cluster";
+import { freePort } from "@quorate/dev/servers";
 import type { ScenarioContext } from "../scenario.ts";
 
 // The kernel has no netem. These relays run in the bench's process, so their CPU counts as the driver's.

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { createNodeClient, type NodeClient } from "@quorate/api";
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal/bridge";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/bridge/chain";
 import { assert } from "@quorate/core";
-import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
+import { type AnvilServer, startAnvil, waitUntil } from "@quorate/dev/servers";
 import { type Cluster, withChain } from "../cluster/cluster.ts";
 import type { Hex } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";

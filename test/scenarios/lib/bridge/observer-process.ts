@@ -1,9 +1,9 @@
 import { readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
-import { freePort, type LoggedProcess } from "@quorate/devkit";
-import { type LocalNode, startApp } from "@quorate/localcluster";
-import { CURRENT, type Release } from "../../../release/lib/releases.ts";
+import { DEPOSIT_EVENT, type Route } from "@quorate/bridge/chain";
+import { type LocalNode, startApp } from "@quorate/dev/cluster";
+import { freePort, type LoggedProcess } from "@quorate/dev/servers";
+import { CURRENT, type Release } from "../../../upgrade/lib/releases.ts";
 import { metricOf } from "../cluster/metrics.ts";
 
 /** Blocks on top of a source block that make it final. */

@@ -1,7 +1,7 @@
 // Chains and clusters for scenarios that move the chains' clocks, and so can't share the run's chain.
 
 import { join } from "node:path";
-import { type AnvilServer, startAnvil } from "@quorate/devkit";
+import { type AnvilServer, startAnvil } from "@quorate/dev/servers";
 import { type Cluster, withChain } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
 

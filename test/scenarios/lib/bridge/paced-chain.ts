@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AnvilServer } from "@quorate/devkit";
+import type { AnvilServer } from "@quorate/dev/servers";
 import { jsonRpc, quantity } from "../json-rpc.ts";
 
 /** An Anvil whose blocks and base fee a scenario controls. So a reorg stays above finality on any machine. */

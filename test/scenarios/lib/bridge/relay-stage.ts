@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import type { GuardedBridge } from "@quorate/chain-evm/internal/bridge";
+import type { GuardedBridge } from "@quorate/bridge/chain";
 import { assert } from "@quorate/core";
-import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
-import { CURRENT, type Release } from "../../../release/lib/releases.ts";
+import { type AnvilServer, startAnvil, waitUntil } from "@quorate/dev/servers";
+import { CURRENT, type Release } from "../../../upgrade/lib/releases.ts";
 import { type Cluster, withChain } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { type ObserverProcess, startObserver } from "./observer-process.ts";
@@ -57,7 +57,7 @@ export async function setRelayStage(
     stepsDirectory: null,
   });
   const { deployGuardedBridge } = await release.load(
-    "chain-evm/src/bridge/setup/deploy-guarded-bridge.ts",
+    "bridge/src/chain/setup/deploy-guarded-bridge.ts",
   );
   const bridge: GuardedBridge = await deployGuardedBridge({
     source: accountOn(from, 9),

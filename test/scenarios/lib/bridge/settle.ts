@@ -1,9 +1,10 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { type ObservedLog, readRecordedEvents } from "@quorate/chain-evm";
-import { recordedAttemptOf } from "../../../../packages/chain-evm/src/consumer/kit.ts";
-import { appCommand, cleanEnvironment } from "@quorate/localcluster";
-import { systemClock } from "@quorate/telemetry";
+import type { ObservedLog } from "@quorate/bridge/chain";
+import { appCommand, cleanEnvironment } from "@quorate/dev/cluster";
+import { readRecordedEvents } from "@quorate/evm";
+import { systemClock } from "@quorate/platform/telemetry";
+import { recordedAttemptOf } from "../../../../packages/bridge/src/consumer/kit.ts";
 import { jsonRpc, readQuantity } from "../json-rpc.ts";
 import type { ScenarioOutcome } from "../scenario.ts";
 import { type BridgeStage, DELAY_SECONDS } from "./bridge-stage.ts";

@@ -1,5 +1,5 @@
-import { vaultAbi } from "@quorate/chain-evm";
-import type { AnvilServer } from "@quorate/devkit";
+import { vaultAbi } from "@quorate/bridge/chain";
+import type { AnvilServer } from "@quorate/dev/servers";
 import { encodeFunctionData } from "viem";
 import { type Hex, jsonRpc, quantity } from "../json-rpc.ts";
 import { FINALITY } from "./observer-process.ts";

@@ -2,17 +2,21 @@ import assert from "node:assert/strict";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attemptIdOf, FIRST_ATTEMPT, logHashOf, logKeyOf, sendCall } from "@quorate/chain-evm";
 import {
+  attemptIdOf,
   deployGuardedBridge,
+  FIRST_ATTEMPT,
+  logHashOf,
+  logKeyOf,
   mockRecorderAbi,
   mockRecorderBytecode,
-} from "@quorate/chain-evm/internal/bridge";
-import { type AnvilServer, waitUntil } from "@quorate/devkit";
-import type { LocalApp } from "@quorate/localcluster";
+} from "@quorate/bridge/chain";
+import type { LocalApp } from "@quorate/dev/cluster";
+import { type AnvilServer, waitUntil } from "@quorate/dev/servers";
+import { sendCall } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { encodeFunctionData, getContractAddress } from "viem";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
-import { toolDependencies } from "../../../../packages/provision/src/index.ts";
 import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { FINALITY, startObserver } from "./observer-process.ts";

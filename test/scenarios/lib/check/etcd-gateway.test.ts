@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { serve } from "../../../lib/serve.ts";
+import { serve } from "../../../kit/serve.ts";
 import { watchPrefix } from "./etcd-gateway.ts";
 
 const kvAt = (revision) => ({ key: btoa(`/p/${revision}`), mod_revision: String(revision) });

@@ -1,4 +1,4 @@
-import { fromBase64, pathsOf, writeVote } from "../../../lib/signed-bytes.ts";
+import { fromBase64, pathsOf, writeVote } from "../../../kit/signed-bytes.ts";
 
 export const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 

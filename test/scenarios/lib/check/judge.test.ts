@@ -1,7 +1,7 @@
 import { encodeVote, voteToJson } from "@quorate/core";
 import { testCluster, unsignedVote, votes } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { readVote, writeVote } from "../../../lib/signed-bytes.ts";
+import { readVote, writeVote } from "../../../kit/signed-bytes.ts";
 import { DUPLICATE, type Found, RECORDED } from "./find.ts";
 import { judge, recordKey, type Truth } from "./judge.ts";
 

@@ -1,6 +1,6 @@
 import { createPublicKey, verify } from "node:crypto";
 import { encodeAbiParameters, keccak256, stringToHex } from "viem";
-import { messageBy, readProofJson, readVote } from "../../../lib/signed-bytes.ts";
+import { messageBy, readProofJson, readVote } from "../../../kit/signed-bytes.ts";
 import { DUPLICATE, type Found, RECORDED } from "./find.ts";
 
 // Shares no code with the product: signatures by node:crypto over bytes that signed-bytes.ts writes down again, the contract's

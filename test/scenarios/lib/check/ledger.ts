@@ -1,11 +1,11 @@
-import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { assert } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
+import type { LedgerFiles } from "@quorate/core/ports";
 import { verifyOnce } from "@quorate/engine";
+import { createLedgerDatabase, createPool } from "@quorate/etcd-mode/postgres-store";
+import { contractEventsAt, recoverSigner } from "@quorate/evm";
 import { type AuditOptions, audit } from "@quorate/ledger";
-import { ledgerAt } from "@quorate/ledger-io";
-import type { LedgerFiles } from "@quorate/ports";
-import { createLedgerDatabase, createPool } from "@quorate/store-postgres";
+import { ledgerAt } from "@quorate/ledger/io";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { memoryLogger, realClock } from "@quorate/testkit";
 import { Client } from "pg";
 import type { Cluster } from "../cluster/cluster.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { askJson, freePort, spawnLogged } from "@quorate/devkit";
+import { askJson, freePort, spawnLogged } from "@quorate/dev/servers";
 import type { ScenarioContext } from "../scenario.ts";
 import { within } from "../within.ts";
 

@@ -9,8 +9,8 @@ import {
   type LocalServers,
   type Settings,
   startCluster,
-} from "@quorate/localcluster";
-import { hookedProgram, unbundledProgram } from "../../../hooks/program.ts";
+} from "@quorate/dev/cluster";
+import { hookedProgram, unbundledProgram } from "../../../kit/hooks/program.ts";
 import type { Places } from "../check/find.ts";
 import { metricOf } from "./metrics.ts";
 

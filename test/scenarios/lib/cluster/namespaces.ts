@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import type { AppPlace } from "@quorate/localcluster";
+import type { AppPlace } from "@quorate/dev/cluster";
 import type { ScenarioContext } from "../scenario.ts";
 import { type Cluster, LEDGER } from "./cluster.ts";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LocalCluster } from "@quorate/localcluster";
+import type { LocalCluster } from "@quorate/dev/cluster";
 import { parse } from "yaml";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..", "..");

@@ -15,7 +15,7 @@ if (!(probability >= 0 && probability < 1)) throw new Error("CHAOS_LOSS must be 
 // The class itself is not exported: it is in the module beside the package's entry, and is the very one that the program uses.
 const manifest = findPackageJSON(
   "@chainsafe/libp2p-gossipsub",
-  import.meta.resolve("@quorate/network-libp2p"),
+  import.meta.resolve("@quorate/node/network"),
 );
 if (manifest === undefined) throw new Error("GossipSub is not installed");
 const file = pathToFileURL(join(dirname(manifest), "dist", "src", "gossipsub.js"));

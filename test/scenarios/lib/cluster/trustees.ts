@@ -1,25 +1,25 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createCertificateSigner, recoverSigner } from "@quorate/chain-evm";
 import {
-  decide,
   type DecideContext,
+  decide,
   emptySnapshot,
   hexToBytes,
   signingDigest,
-  toBase64,
   type TxId,
+  toBase64,
   type VerifiedVote,
 } from "@quorate/core";
+import type { TxCommit } from "@quorate/core/ports";
+import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { createCertificateSigner, recoverSigner } from "@quorate/evm";
 import { cosignerKey, parseRequest, rollCallBytes } from "@quorate/ledger";
-import type { TxCommit } from "@quorate/ports";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { createLogger, systemClock } from "@quorate/telemetry";
+import { cosignNote, formatNote, type Note, parseNote } from "@quorate/ledger/tlog";
+import { createLogger, systemClock } from "@quorate/platform/telemetry";
 import { nodeVerify, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
-import { cosignNote, formatNote, type Note, parseNote } from "@quorate/tlog";
-import { recordedTally } from "../../../hooks/steps/recorded-ports.ts";
-import { StepFile } from "../../../hooks/steps/step-file.ts";
+import { recordedTally } from "../../../kit/hooks/steps/recorded-ports.ts";
+import { StepFile } from "../../../kit/hooks/steps/step-file.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** What the trustees decided: the truth that the chain is held against. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
-import type { LocalApp } from "@quorate/localcluster";
-import { envelop } from "../../../lib/envelope.ts";
+import type { LocalApp } from "@quorate/dev/cluster";
+import { envelop } from "../../../kit/envelope.ts";
 import { frameBytes, stolenIdentity } from "../attack/identity.ts";
 import { RawPeer } from "../attack/raw-peer.ts";
 import { within } from "../within.ts";

@@ -1,4 +1,4 @@
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
 import { chunksOf } from "../cluster/trustees.ts";
 import { keepAliveAgent, post, requestTo } from "../load/post.ts";
 import type { DilatedCluster } from "./dilated-cluster.ts";

@@ -1,5 +1,5 @@
 import { cpus } from "node:os";
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
 import { residentMiBOf, sum } from "../bench/usage.ts";
 import type { DilatedCluster } from "./dilated-cluster.ts";
 import { threadTimesOf } from "./threads.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
+import { type AnvilServer, startAnvil, waitUntil } from "@quorate/dev/servers";
 import { type BenchOptions, type Part, rounded, table } from "../bench/part.ts";
 import { cpuMsOf, residentMiBOf, sum } from "../bench/usage.ts";
 import { startObserver } from "../bridge/observer-process.ts";
@@ -140,10 +140,7 @@ async function startBridge(
   const destination = cluster.servers.anvil;
   const [payer, guardian, owner] = destination.accounts.slice(-3);
   const walletOn = ({ rpcUrl }: AnvilServer) => ({ rpcUrl, privateKey: owner.privateKey });
-  const { deployGuardedBridge } = await release.load(
-    "chain-evm/src/internal-bridge.ts",
-    "chain-evm/src/internal.ts",
-  );
+  const { deployGuardedBridge } = await release.load("bridge/src/chain/index.ts");
   const { route } = await deployGuardedBridge({
     source: walletOn(source),
     destination: walletOn(destination),

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { DEFAULT_RULES, type ValueBits } from "@quorate/core";
-import { startLocalServers } from "@quorate/localcluster";
+import { startLocalServers } from "@quorate/dev/cluster";
 import {
   buildCurrent,
   buildRelease,
   PREDECESSOR,
   type Release,
   releaseOf,
-} from "../../../release/lib/releases.ts";
+} from "../../../upgrade/lib/releases.ts";
 import { type BenchOptions, thresholdOf } from "../bench/part.ts";
 import { type Cluster, preloading } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
@@ -66,7 +66,7 @@ export async function startMeteredCluster(
   const rpc = await RpcMeter.start(context);
   const countsFileOf = (name: string): string => join(directory, `${name}.counts.json`);
   const preload = join(import.meta.dirname, "preload-counts.mjs");
-  const { startCluster } = await release.load("localcluster/src/index.ts");
+  const { startCluster } = await release.load("dev/src/cluster/index.ts");
   const cluster = await context.cluster({
     servers,
     trustees: nodes,

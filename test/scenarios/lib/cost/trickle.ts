@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { type BenchOptions, type Part, table } from "../bench/part.ts";
 import { cpuMsOf, residentMiBOf, sum } from "../bench/usage.ts";
 import { metricOf } from "../cluster/metrics.ts";

@@ -1,4 +1,4 @@
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import type { Scene } from "../scene.ts";
 import { quantile } from "./quantile.ts";
 

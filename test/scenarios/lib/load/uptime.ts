@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
 import { keepAliveAgent, post } from "./post.ts";
 
 /** Ten times as often as a supervisor asks. At 100 ms the probes were as many as the requests with votes. */

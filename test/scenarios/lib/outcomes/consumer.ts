@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { OutcomeEntry } from "@quorate/api";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 
 const PROGRAM = ["--conditions=@quorate/source", join(import.meta.dirname, "consumer-process.ts")];
 const LOG_CHARS_MAX = 1_000;

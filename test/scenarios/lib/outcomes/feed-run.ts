@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { createNodeClient, type OutcomeEntry } from "@quorate/api";
-import { waitUntil } from "@quorate/devkit";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
 import { recordKey } from "../check/judge.ts";
 import { oldestIn, storedIn } from "../check/log-files.ts";
 import type { Scene } from "../scene.ts";

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { must, run } from "../../../compose/program.ts";
+import { must, run } from "../../../deploy/compose/program.ts";
 import { NotRunError, type ScenarioContext, type ScenarioOutcome } from "../scenario.ts";
 
 /** By their names in /proc/self/ns, with the flags of `unshare` that make them. */

@@ -1,5 +1,5 @@
-import type { EtcdCluster } from "@quorate/devkit";
-import type { LocalServers } from "@quorate/localcluster";
+import type { LocalServers } from "@quorate/dev/cluster";
+import type { EtcdCluster } from "@quorate/dev/servers";
 import { startChain } from "../bridge/own-chains.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import type { PostgresPair } from "./postgres-pair.ts";

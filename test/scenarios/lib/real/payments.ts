@@ -1,6 +1,6 @@
-import type { GuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { readLogs, RECORDED } from "../check/find.ts";
+import type { GuardedBridge } from "@quorate/bridge/chain";
 import { DEPOSIT_WEI, recipientOf } from "../bridge/source-chain.ts";
+import { RECORDED, readLogs } from "../check/find.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { readQuantity } from "../json-rpc.ts";
 

@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { freePort, type PostgresServer, spawnLogged, waitReady } from "@quorate/devkit";
-import { sql } from "./postgres-pair.ts";
+import { freePort, type PostgresServer, spawnLogged, waitReady } from "@quorate/dev/servers";
 import type { ScenarioContext } from "../scenario.ts";
+import { sql } from "./postgres-pair.ts";
 import { type DebianProgram, unpackFromDebian } from "./programs.ts";
 
 const PGBOUNCER: DebianProgram = {

@@ -1,14 +1,17 @@
 import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type PostgresServer, startPostgres, waitUntil } from "@quorate/devkit";
+import { type PostgresServer, startPostgres, waitUntil } from "@quorate/dev/servers";
 import { Client } from "pg";
-import { locatePostgres, postgresEnvironment } from "../../../../packages/devkit/src/locate.ts";
+import {
+  locatePostgres,
+  postgresEnvironment,
+} from "../../../../packages/dev/src/servers/locate.ts";
 import {
   databaseDir,
   usableBinDir,
-} from "../../../../packages/devkit/src/postgres/postgres-home.ts";
-import { unprivilegedUser } from "../../../../packages/devkit/src/postgres/unprivileged-user.ts";
-import { runProgram } from "../../../../packages/devkit/src/run-program.ts";
+} from "../../../../packages/dev/src/servers/postgres/postgres-home.ts";
+import { unprivilegedUser } from "../../../../packages/dev/src/servers/postgres/unprivileged-user.ts";
+import { runProgram } from "../../../../packages/dev/src/servers/run-program.ts";
 import type { ScenarioContext } from "../scenario.ts";
 
 const REPLICATION_MS = 60_000;

@@ -1,10 +1,10 @@
 import { existsSync, globSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { appCommand, cleanEnvironment } from "@quorate/localcluster";
-import { CACHE_DIR } from "../../../../packages/devkit/src/fetch/cache.ts";
-import { fetchFromDebian } from "../../../../packages/devkit/src/fetch/debian.ts";
-import { must } from "../../../compose/program.ts";
+import { appCommand, cleanEnvironment } from "@quorate/dev/cluster";
+import { CACHE_DIR } from "../../../../packages/dev/src/servers/fetch/cache.ts";
+import { fetchFromDebian } from "../../../../packages/dev/src/servers/fetch/debian.ts";
+import { must } from "../../../deploy/compose/program.ts";
 import { NotRunError, type ScenarioContext } from "../scenario.ts";
 
 /** Ends the wait for a command that never finishes. It judges no speed. */

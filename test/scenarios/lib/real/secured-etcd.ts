@@ -10,8 +10,8 @@ import {
   startEtcd,
   waitReady,
   waitUntil,
-} from "@quorate/devkit";
-import { must } from "../../../compose/program.ts";
+} from "@quorate/dev/servers";
+import { must } from "../../../deploy/compose/program.ts";
 import { readPrefix } from "../check/etcd-gateway.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { newPassword, replaceSecret } from "./passwords.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createNodeClient, type OutcomeEntry } from "@quorate/api";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { recordKey } from "../check/judge.ts";
 import { differences } from "../soak/outcomes.ts";
 import type { AdditionSteps } from "./addition.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
-import type { Release } from "../../../release/lib/releases.ts";
+import type { Release } from "../../../upgrade/lib/releases.ts";
 import { checkLedger } from "../check/ledger.ts";
 import { epochIn } from "../check/log-files.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";

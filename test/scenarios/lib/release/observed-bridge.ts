@@ -7,8 +7,8 @@ import {
   logHashOf,
   logKeyOf,
   type ObservedLog,
-} from "@quorate/chain-evm";
-import { type AnvilServer, startAnvil } from "@quorate/devkit";
+} from "@quorate/bridge/chain";
+import { type AnvilServer, startAnvil } from "@quorate/dev/servers";
 import { SourceChain } from "../bridge/source-chain.ts";
 import type { OldCluster } from "./old-cluster.ts";
 import { type Guardian, type OldObserver, startOldObserver } from "./old-observer.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { deployBridge } from "@quorate/chain-evm";
-import { CURRENT } from "../../../release/lib/releases.ts";
+import { deployBridge } from "@quorate/bridge/chain";
+import { CURRENT } from "../../../upgrade/lib/releases.ts";
 import type { AdditionSteps } from "./addition.ts";
 import { type ObservedBridge, observeBridge, startSource } from "./observed-bridge.ts";
 import type { OldCluster } from "./old-cluster.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cp, rm, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { createNodeClient, createSubmitterClient } from "@quorate/api";
-import { CURRENT } from "../../../release/lib/releases.ts";
+import { CURRENT } from "../../../upgrade/lib/releases.ts";
 import { DUPLICATE, type LogFound, RECORDED, readLogs } from "../check/find.ts";
 import { recordKey } from "../check/judge.ts";
 import { executedIn } from "../check/log-files.ts";

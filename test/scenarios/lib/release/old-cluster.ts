@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import { waitUntil } from "@quorate/devkit";
-import { type LocalApp, startLocalServers } from "@quorate/localcluster";
+import { type LocalApp, startLocalServers } from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
 import {
   buildRelease,
   commandLine,
   type Release,
   type Tag,
-} from "../../../release/lib/releases.ts";
+} from "../../../upgrade/lib/releases.ts";
 import { Stage } from "../attack/stage.ts";
 import { PacedChain } from "../bridge/paced-chain.ts";
 import type { ScenarioContext } from "../scenario.ts";
@@ -28,7 +28,7 @@ const WAIT = { timeoutMs: 120_000, pollMs: 250 };
  */
 export async function startOldCluster(context: ScenarioContext, order: Order, tag: Tag) {
   const old = await buildRelease(tag, context.say);
-  const { startCluster } = await old.load("localcluster/src/index.ts");
+  const { startCluster } = await old.load("dev/src/cluster/index.ts");
   const servers = await startLocalServers({
     directory: join(context.directory, "servers"),
     etcdMembers: order === "etcd" ? 1 : 0,

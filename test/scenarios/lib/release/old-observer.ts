@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
-import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
-import { freePort, type LoggedProcess } from "@quorate/devkit";
-import { type LocalNode, startApp } from "@quorate/localcluster";
-import type { Release } from "../../../release/lib/releases.ts";
+import { DEPOSIT_EVENT, type Route } from "@quorate/bridge/chain";
+import { type LocalNode, startApp } from "@quorate/dev/cluster";
+import { freePort, type LoggedProcess } from "@quorate/dev/servers";
+import type { Release } from "../../../upgrade/lib/releases.ts";
 import { FINALITY } from "../bridge/observer-process.ts";
 import { metricOf } from "../cluster/metrics.ts";
 import type { OldCluster } from "./old-cluster.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { LocalApp, LocalNode } from "@quorate/localcluster";
-import { CURRENT } from "../../../release/lib/releases.ts";
+import type { LocalApp, LocalNode } from "@quorate/dev/cluster";
+import { CURRENT } from "../../../upgrade/lib/releases.ts";
 import {
   ABORTED,
   audit,

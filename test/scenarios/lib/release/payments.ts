@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
-import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
-import type { GuardedBridge } from "@quorate/chain-evm/internal/bridge";
+import {
+  FIRST_ATTEMPT,
+  type GuardedBridge,
+  logHashOf,
+  type ObservedLog,
+} from "@quorate/bridge/chain";
 import { pad } from "viem";
-import { CURRENT, type Release } from "../../../release/lib/releases.ts";
+import { CURRENT, type Release } from "../../../upgrade/lib/releases.ts";
 import { type RelayProcess, startRelay } from "../bridge/relay-process.ts";
 import type { AdditionSteps } from "./addition.ts";
 import { type ObservedBridge, observeBridge, startSource } from "./observed-bridge.ts";
@@ -75,7 +79,7 @@ class GuardedRoute {
     const [payer, guardian, owner] = cluster.servers.anvil.accounts.slice(-3);
     const { anvil, options } = await startSource(drill);
     // A deployed guard is never upgraded, so it has the old release's bytecode.
-    const { deployGuardedBridge } = await old.load("chain-evm/src/internal-bridge.ts");
+    const { deployGuardedBridge } = await old.load("bridge/src/chain/index.ts");
     const bridge: GuardedBridge = await deployGuardedBridge({
       ...options,
       owner: owner.address,

@@ -1,5 +1,5 @@
 import { createNodeClient } from "@quorate/api";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import type { AdditionSteps } from "./addition.ts";
 import type { OldCluster } from "./old-cluster.ts";
 

@@ -1,4 +1,4 @@
-import { quorumSizeOf } from "@quorate/consensus";
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
 import { snapshotsIn } from "../check/log-files.ts";
 import type { AdditionSteps } from "./addition.ts";
 import type { OldCluster } from "./old-cluster.ts";

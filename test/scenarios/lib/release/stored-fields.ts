@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { deserialize } from "node:v8";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { readFile } from "../check/log-files.ts";
 import { isRecord } from "../json-rpc.ts";
 import type { OldCluster } from "./old-cluster.ts";

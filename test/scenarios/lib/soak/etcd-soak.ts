@@ -1,5 +1,5 @@
 import { createNodeClient } from "@quorate/api";
-import type { LocalApp, LocalNode } from "@quorate/localcluster";
+import type { LocalApp, LocalNode } from "@quorate/dev/cluster";
 import { checkLedger, rowsOf } from "../check/ledger.ts";
 import type { Scene } from "../scene.ts";
 import { within } from "../within.ts";

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import type { LocalApp, LocalNode } from "@quorate/localcluster";
+import type { LocalApp, LocalNode } from "@quorate/dev/cluster";
 import { checkLedger } from "../check/ledger.ts";
 import {
   bansIn,

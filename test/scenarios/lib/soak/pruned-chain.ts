@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type AnvilServer, startAnvil } from "@quorate/devkit";
+import { type AnvilServer, startAnvil } from "@quorate/dev/servers";
 import { jsonRpc } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";
 

@@ -2,7 +2,7 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
-import type { LocalApp, LocalNode } from "@quorate/localcluster";
+import type { LocalApp, LocalNode } from "@quorate/dev/cluster";
 import { residentMiBOf } from "../bench/usage.ts";
 import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import type { OpenLoad } from "../load/open-load.ts";

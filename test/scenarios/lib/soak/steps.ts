@@ -1,4 +1,4 @@
-import type { LocalApp } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/dev/cluster";
 import type { Scene } from "../scene.ts";
 import { within } from "../within.ts";
 

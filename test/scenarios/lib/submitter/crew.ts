@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type LoggedProcess, spawnLogged } from "@quorate/devkit";
-import { cleanEnvironment } from "@quorate/localcluster";
+import { cleanEnvironment } from "@quorate/dev/cluster";
+import { type LoggedProcess, spawnLogged } from "@quorate/dev/servers";
 import type { SeededRandom } from "@quorate/testkit";
 import { type FaultMatrix, MODES, type Mode } from "./fault-matrix.ts";
 

@@ -1,5 +1,5 @@
 import type { SeededRandom } from "@quorate/testkit";
-import { FAULT_POINTS } from "../../../hooks/faults/faulty-ports.ts";
+import { FAULT_POINTS } from "../../../kit/hooks/faults/faulty-ports.ts";
 
 /** No run of a submitter that does its duty passes these: a person's decision, or an abort against a claim, would be needed. */
 const NOT_PROVOKED = [

@@ -1,6 +1,6 @@
+import type { Chain, ChainSigner, SubmissionStore } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import type { Chain, ChainSigner, SubmissionStore } from "@quorate/ports";
-import type { SendingPorts } from "../../../hooks/faults/faulty-ports.ts";
+import type { SendingPorts } from "../../../kit/hooks/faults/faulty-ports.ts";
 import type { WeatherKind } from "./weather.ts";
 
 export interface Mutant {

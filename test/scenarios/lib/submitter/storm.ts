@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { Pool } from "pg";
-import { hookedProgram, programAt } from "../../../hooks/program.ts";
+import { hookedProgram, programAt } from "../../../kit/hooks/program.ts";
 import { readPrefix } from "../check/etcd-gateway.ts";
 import { checkLedger } from "../check/ledger.ts";
 import { isQuiet } from "../check/find.ts";

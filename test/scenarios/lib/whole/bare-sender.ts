@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { bytesToHex, LIMITS } from "@quorate/core";
+import { SILENT } from "@quorate/core/ports";
+import { type AnvilServer, startAnvil } from "@quorate/dev/servers";
 import {
   createCertificateSigner,
   createEvmChain,
   createLocalSigner,
   deployRecorder,
   recoverSigner,
-} from "@quorate/chain-evm";
-import { bytesToHex, LIMITS } from "@quorate/core";
-import { type AnvilServer, startAnvil } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
-import { systemClock } from "@quorate/telemetry";
+} from "@quorate/evm";
+import { systemClock } from "@quorate/platform/telemetry";
 import { deliveryOf, testCluster, txIdOf, valueOf } from "@quorate/testkit";
 import { thresholdOf } from "../bench/part.ts";
 import { jsonRpc, readQuantity } from "../json-rpc.ts";

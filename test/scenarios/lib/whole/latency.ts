@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
-import type { LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/dev/cluster";
 import { jsonRpc } from "../json-rpc.ts";
 import { keepAliveAgent, post, requestTo } from "../load/post.ts";
 import { quantile } from "../load/quantile.ts";

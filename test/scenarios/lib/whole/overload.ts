@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { startLocalServers } from "@quorate/localcluster";
-import { CURRENT } from "../../../release/lib/releases.ts";
+import { startLocalServers } from "@quorate/dev/cluster";
+import { CURRENT } from "../../../upgrade/lib/releases.ts";
 import { type BenchOptions, type Part, rounded, table } from "../bench/part.ts";
 import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import { quantile } from "../load/quantile.ts";

@@ -2,8 +2,8 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
 import { DEFAULT_RULES } from "@quorate/core";
-import { type LocalServers, startLocalServers } from "@quorate/localcluster";
-import type { Release } from "../../../release/lib/releases.ts";
+import { type LocalServers, startLocalServers } from "@quorate/dev/cluster";
+import type { Release } from "../../../upgrade/lib/releases.ts";
 import { thresholdOf } from "../bench/part.ts";
 import { delayedPlaces } from "../bench/relay.ts";
 import { recordKey } from "../check/judge.ts";
@@ -104,7 +104,7 @@ export async function startCluster(
   meters: Meters,
   run: string,
 ): Promise<Cluster> {
-  const { startCluster: startOfRelease } = await release.load("localcluster/src/index.ts");
+  const { startCluster: startOfRelease } = await release.load("dev/src/cluster/index.ts");
   const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
   const envOf = (name: string) => {
     const env = { ...meters.env };

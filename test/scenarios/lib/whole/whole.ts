@@ -1,4 +1,4 @@
-import { buildCurrent, buildRelease, PREDECESSOR } from "../../../release/lib/releases.ts";
+import { buildCurrent, buildRelease, PREDECESSOR } from "../../../upgrade/lib/releases.ts";
 import { type Part, rounded, table } from "../bench/part.ts";
 import { quantile } from "../load/quantile.ts";
 import { measureBareSender } from "./bare-sender.ts";

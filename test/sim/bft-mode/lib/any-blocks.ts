@@ -1,3 +1,4 @@
+import { StateStore } from "@quorate/bft-mode/ordering";
 import {
   doubleVotingEvidence,
   encodeFrame,
@@ -5,7 +6,6 @@ import {
   makeCharter,
   unwrap,
 } from "@quorate/core";
-import { StateStore } from "@quorate/ordering";
 import {
   addressOf,
   memoryLogger,
@@ -19,10 +19,10 @@ import {
   tamper,
   vote,
 } from "@quorate/testkit";
-import { applyBlock } from "../../../packages/ordering/src/replicated/apply-block.ts";
-import { LogLedger } from "../../../packages/ordering/src/reports/log-ledger.ts";
-import { formatPayload } from "../../../packages/ordering/src/replicated/payload.ts";
-import { ReplicatedTally } from "../../../packages/ordering/src/replicated/tally.ts";
+import { applyBlock } from "../../../../packages/bft-mode/src/ordering/replicated/apply-block.ts";
+import { formatPayload } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { ReplicatedTally } from "../../../../packages/bft-mode/src/ordering/replicated/tally.ts";
+import { LogLedger } from "../../../../packages/bft-mode/src/ordering/reports/log-ledger.ts";
 import { LAWS } from "./laws.ts";
 import { KEYS } from "./world.ts";
 

@@ -1,7 +1,7 @@
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
 import { LIMITS, RULES_VERSION } from "@quorate/core";
-import { quorumSizeOf } from "@quorate/ordering";
 import { prng } from "@quorate/testkit";
-import { pick } from "../../lib/pick.ts";
+import { pick } from "../../../kit/pick.ts";
 import { forge, forgeSnapshot } from "./forgeries.ts";
 import {
   awaitExpiry,

@@ -1,5 +1,5 @@
 import { RULES_VERSION } from "@quorate/core";
-import { chainTroubleOf, playChainTrouble } from "../../lib/chain-troubles.ts";
+import { chainTroubleOf, playChainTrouble } from "../../../kit/chain-troubles.ts";
 import { SeatFeed } from "./feed.ts";
 import { resetSender } from "./operator.ts";
 import { playRun } from "./world.ts";

@@ -4,9 +4,9 @@ import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-// Which lines of packages/ordering/src the runs have executed, by V8's counts of blocks.
+// Which lines of packages/bft-mode/src/ordering the runs have executed, by V8's counts of blocks.
 
-const SOURCE = join(import.meta.dirname, "..", "..", "..", "packages", "ordering", "src");
+const SOURCE = join(import.meta.dirname, "../../../../packages/bft-mode/src/ordering");
 
 /** What is not counted, and why. */
 export const EXCLUDED = {
@@ -74,6 +74,6 @@ export function coverageLines(files): string[] {
       missed.length > 0 ? `${file}: ${missed.join(" ")}` : [],
     ),
     `Not counted: ${excluded.join(", ")}`,
-    `${run} of ${lines} lines of packages/ordering/src have run: ${percent} %. The others are listed above`,
+    `${run} of ${lines} lines of packages/bft-mode/src/ordering have run: ${percent} %. The others are listed above`,
   ];
 }

@@ -1,6 +1,6 @@
-import { createFeedFile } from "../../../packages/files/src/journals/feed-file.ts";
-import { createReviewFile } from "../../../packages/files/src/journals/review-file.ts";
-import { FeedReader } from "../../lib/feed-reader.ts";
+import { createFeedFile } from "../../../../packages/platform/src/journals/feed-file.ts";
+import { createReviewFile } from "../../../../packages/platform/src/journals/review-file.ts";
+import { FeedReader } from "../../../kit/feed-reader.ts";
 
 const READ_EVERY_MS = 200;
 /** Enough for two searches for an id, and for three requests for a missed abort. */

@@ -1,9 +1,16 @@
 import { toBase64, utf8 } from "@quorate/core";
 import { kindOf, prng } from "@quorate/testkit";
-import { hashOf, quorumSizeOf, signedText } from "../../../packages/consensus/src/messages.ts";
-import { decodeHead, encodeHead } from "../../../packages/ordering/src/replicated/state-codec.ts";
-import { withOwnSignature } from "../../../packages/ordering/src/snapshots/signatures.ts";
-import { compress } from "../../../packages/ordering/src/storage/snapshot-format.ts";
+import {
+  hashOf,
+  quorumSizeOf,
+  signedText,
+} from "../../../../packages/bft-mode/src/consensus/messages.ts";
+import {
+  decodeHead,
+  encodeHead,
+} from "../../../../packages/bft-mode/src/ordering/replicated/state-codec.ts";
+import { withOwnSignature } from "../../../../packages/bft-mode/src/ordering/snapshots/signatures.ts";
+import { compress } from "../../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
 
 /** A valid block with another hash. */
 function rivalOf(block) {

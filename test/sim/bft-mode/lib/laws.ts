@@ -1,7 +1,7 @@
-import { CHAIN_LAWS } from "../../lib/chain-troubles.ts";
-import { FEED_LAW } from "../../lib/feed-reader.ts";
-import { OVERLOAD_LAWS } from "../../lib/overload.ts";
-import { readFrame, readVote } from "../../lib/signed-bytes.ts";
+import { CHAIN_LAWS } from "../../../kit/chain-troubles.ts";
+import { FEED_LAW } from "../../../kit/feed-reader.ts";
+import { OVERLOAD_LAWS } from "../../../kit/overload.ts";
+import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { auditLedger, exportAll } from "./proofs.ts";
 import { BLOCKS } from "./seat.ts";

@@ -2,11 +2,11 @@ import {
   charterToJson,
   doubleVotingEvidence,
   encodeFrame,
+  fieldsOfPart,
   framePartsOf,
   signFrame,
   utf8,
 } from "@quorate/core";
-import { fieldsOfPart } from "@quorate/ledger";
 import { kindOf, simVerify } from "@quorate/testkit";
 import { after } from "./laws.ts";
 

@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import { OVERLOAD_MISTAKES } from "../../lib/overload.ts";
+import { OVERLOAD_MISTAKES } from "../../../kit/overload.ts";
 import { LAWS } from "./laws.ts";
 import { kindOf } from "./network.ts";
 

@@ -1,5 +1,5 @@
+import { planRestart, readSurvey, writeHalt } from "@quorate/bft-mode/ordering";
 import { RULES_VERSION } from "@quorate/core";
-import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
 import { BLOCKS } from "./seat.ts";
 
 // What the manual tells trustees to do. Each procedure reads only what a command would show.

@@ -1,5 +1,5 @@
 import { RULES_VERSION } from "@quorate/core";
-import { OVERLOADS, overloadOf, playOverload, SMALL_WINDOWS } from "../../lib/overload.ts";
+import { OVERLOADS, overloadOf, playOverload, SMALL_WINDOWS } from "../../../kit/overload.ts";
 import { playRun } from "./world.ts";
 
 export function runOverload(seed: number, { overload = overloadOf(seed), ...options } = {}) {

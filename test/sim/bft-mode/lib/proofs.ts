@@ -1,5 +1,5 @@
 import { isArchived } from "@quorate/core";
-import { auditProblem, exportProblem, isCosigned, violationsIn } from "../../lib/proofs.ts";
+import { auditProblem, exportProblem, isCosigned, violationsIn } from "../../../kit/proofs.ts";
 
 /** @returns the problem, or null */
 export async function auditLedger(world, { now }) {

@@ -1,4 +1,5 @@
 import { writeFileSync } from "node:fs";
+import { LogOrdering } from "@quorate/bft-mode/ordering";
 import {
   NodeCourier,
   overriding,
@@ -7,7 +8,6 @@ import {
   TrusteeNode,
   verifyOnce,
 } from "@quorate/engine";
-import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryEndpoint,
   MemoryGossip,
@@ -18,12 +18,12 @@ import {
   SimProcess,
   simVoteSigner,
 } from "@quorate/testkit";
-import { createAccusationJournal } from "../../../packages/node/src/journals/accusation-journal.ts";
-import { createOutcomeJournal } from "../../../packages/node/src/journals/outcome-journal.ts";
-import { createVoteJournal } from "../../../packages/files/src/journals/vote-journal.ts";
-import { openSenderStore } from "../../../packages/node/src/sender-store/sqlite-sender-store.ts";
-import { isRewindMessage } from "../../lib/chain-troubles.ts";
-import { LossyDisk } from "../../lib/lossy-disk.ts";
+import { openSenderStore } from "../../../../packages/bft-mode/src/sender-store/sqlite-sender-store.ts";
+import { createAccusationJournal } from "../../../../packages/node/src/journals/accusation-journal.ts";
+import { createOutcomeJournal } from "../../../../packages/node/src/journals/outcome-journal.ts";
+import { createVoteJournal } from "../../../../packages/platform/src/journals/vote-journal.ts";
+import { isRewindMessage } from "../../../kit/chain-troubles.ts";
+import { LossyDisk } from "../../../kit/lossy-disk.ts";
 
 const FINALITY = { kind: "confirmations", blocks: 1 };
 const NODE = {

@@ -1,5 +1,5 @@
-import { quorumSizeOf, readSurvey } from "@quorate/ordering";
-import { LogFiles } from "@quorate/ordering/internal";
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
+import { LogFiles, readSurvey } from "@quorate/bft-mode/ordering";
 import { BLOCKS } from "./seat.ts";
 
 // What a node tells its operator and its clients, held against what the simulator knows.

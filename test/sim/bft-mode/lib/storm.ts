@@ -1,7 +1,7 @@
 import { SeatFeed } from "./feed.ts";
 import { RULES_VERSION } from "@quorate/core";
 import { prng } from "@quorate/testkit";
-import { pick } from "../../lib/pick.ts";
+import { pick } from "../../../kit/pick.ts";
 import { FORGERIES, forge } from "./forgeries.ts";
 import { after } from "./laws.ts";
 import { addTwin, LIES, makeLiar, publishForgery } from "./liar.ts";

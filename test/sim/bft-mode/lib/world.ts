@@ -12,12 +12,12 @@ import {
   testCluster,
   vote,
 } from "@quorate/testkit";
-import { COST_MS, SHARES } from "../../../packages/network-libp2p/src/options.ts";
-import { WorkBudget } from "../../../packages/network-libp2p/src/work-budget.ts";
-import { PAYLOAD_MAX } from "../../../packages/ordering/src/replicated/payload.ts";
-import { TALLY_MAX } from "../../../packages/ordering/src/replicated/tally-state.ts";
-import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/storage/snapshot-format.ts";
-import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
+import { COST_MS, SHARES } from "../../../../packages/node/src/network/options.ts";
+import { WorkBudget } from "../../../../packages/node/src/network/work-budget.ts";
+import { PAYLOAD_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { TALLY_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/tally-state.ts";
+import { SNAPSHOT_LIMITS } from "../../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
+import { usePlainSignals } from "../../etcd-mode/lib/plain-signals.ts";
 import { checkFeeds } from "./feed.ts";
 import { Laws } from "./laws.ts";
 import { Seat } from "./seat.ts";

@@ -1,7 +1,7 @@
 import { type Charter, LIMITS, unwrap } from "@quorate/core";
 import { createMemoryLedgerStore } from "@quorate/ledger";
 import { prng, type SeededRandom } from "@quorate/testkit";
-import { pick } from "../../lib/pick.ts";
+import { pick } from "../../../kit/pick.ts";
 import { startClient } from "./client.ts";
 import { enact, successorOf } from "./faults/epoch-change.ts";
 import { faultOf } from "./faults/faults.ts";

@@ -1,4 +1,8 @@
-import { type ChainTrouble, chainTroubleOf, playChainTrouble } from "../../lib/chain-troubles.ts";
+import {
+  type ChainTrouble,
+  chainTroubleOf,
+  playChainTrouble,
+} from "../../../kit/chain-troubles.ts";
 import { until } from "./bad-day.ts";
 import { calmPlan, type Plan } from "./plan.ts";
 import { unsettled } from "./settled.ts";

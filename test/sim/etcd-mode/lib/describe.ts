@@ -1,4 +1,4 @@
-import type { Change, ChangeSet } from "@quorate/ports";
+import type { Change, ChangeSet } from "@quorate/core/ports";
 
 /** A revision in one line. */
 export function describeChanges({ changes }: ChangeSet, nameOf: (peer: string) => string): string {

@@ -1,10 +1,11 @@
 import type { Charter } from "@quorate/core";
-import { News, overriding, type TrustedCharters } from "@quorate/engine";
-import type { ClusterConfig, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
+import type { ClusterConfig, CommitOutcome, TallyStore, TxCommit } from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
+import { overriding, type TrustedCharters } from "@quorate/engine";
 import { type TallyGuard, valueOf } from "@quorate/testkit";
-import { OVERLOAD_MISTAKES } from "../../lib/overload.ts";
-import { readFrame, readVote } from "../../lib/signed-bytes.ts";
-import { MUTANTS as CHAOS_MUTANTS } from "../../scenarios/lib/submitter/mutants.ts";
+import { OVERLOAD_MISTAKES } from "../../../kit/overload.ts";
+import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
+import { MUTANTS as CHAOS_MUTANTS } from "../../../scenarios/lib/submitter/mutants.ts";
 import type { NodePorts } from "./node-seat.ts";
 import type { AllSubmitterPorts } from "./submitter-seat.ts";
 import type { World } from "./world.ts";

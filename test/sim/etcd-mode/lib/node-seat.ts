@@ -1,4 +1,5 @@
-import { overriding, type TrustedCharters, TrusteeNode, wireEtcd } from "@quorate/engine";
+import { overriding, type TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import { createMemoryLedgerStore } from "@quorate/ledger";
 import {
   MemoryGossip,
@@ -14,9 +15,9 @@ import {
   type TestNode,
   txIdOf,
 } from "@quorate/testkit";
-import { withNodeFaultPoints } from "../../hooks/faults/faulty-ports.ts";
-import { isRewindMessage } from "../../lib/chain-troubles.ts";
-import { readFrame, readVote } from "../../lib/signed-bytes.ts";
+import { isRewindMessage } from "../../../kit/chain-troubles.ts";
+import { withNodeFaultPoints } from "../../../kit/hooks/faults/faulty-ports.ts";
+import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
 import { SeatFeed } from "./laws/feed-law.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
 import { FINALITY, Seat } from "./seat.ts";

@@ -1,5 +1,5 @@
 import { LIMITS, unwrap } from "@quorate/core";
-import { type Overload, OVERLOADS, overloadOf, playOverload } from "../../lib/overload.ts";
+import { type Overload, OVERLOADS, overloadOf, playOverload } from "../../../kit/overload.ts";
 import { until } from "./bad-day.ts";
 import { enact, successorOf } from "./faults/epoch-change.ts";
 import { calmPlan, type Plan } from "./plan.ts";

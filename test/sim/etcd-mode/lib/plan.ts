@@ -1,8 +1,8 @@
 import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
-import type { ChainTrouble } from "../../lib/chain-troubles.ts";
-import type { Overload } from "../../lib/overload.ts";
-import { pick } from "../../lib/pick.ts";
+import type { ChainTrouble } from "../../../kit/chain-troubles.ts";
+import type { Overload } from "../../../kit/overload.ts";
+import { pick } from "../../../kit/pick.ts";
 import type { Incident } from "./bad-day.ts";
 import { drawFaults, type Fault } from "./faults/faults.ts";
 import type { Mishap } from "./retirement.ts";

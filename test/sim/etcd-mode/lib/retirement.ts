@@ -1,7 +1,7 @@
 import { unwrap } from "@quorate/core";
 import { prng, txIdOf } from "@quorate/testkit";
-import { isChainTroubleSeed } from "../../lib/chain-troubles.ts";
-import { isOverloadSeed } from "../../lib/overload.ts";
+import { isChainTroubleSeed } from "../../../kit/chain-troubles.ts";
+import { isOverloadSeed } from "../../../kit/overload.ts";
 import { overloadPlan } from "./overload.ts";
 import { badDayPlan } from "./bad-day.ts";
 import { chainTroublePlan } from "./chain-trouble.ts";

@@ -1,4 +1,4 @@
-import { SMALL_WINDOWS } from "../../lib/overload.ts";
+import { SMALL_WINDOWS } from "../../../kit/overload.ts";
 import { playBadDay } from "./bad-day.ts";
 import { playTroubledChain } from "./chain-trouble.ts";
 import { act } from "./faults/act.ts";

@@ -1,6 +1,5 @@
+import { type Chain, CompactedError, type LogFields, type Logger } from "@quorate/core/ports";
 import { TrustedCharters } from "@quorate/engine";
-import type { Chain, LogFields, Logger } from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
 import {
   chainError,
   databaseError,

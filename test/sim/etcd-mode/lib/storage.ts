@@ -1,5 +1,5 @@
 import { prng, type SeededRandom } from "@quorate/testkit";
-import { pick } from "../../lib/pick.ts";
+import { pick } from "../../../kit/pick.ts";
 import { newIds, until, vote } from "./bad-day.ts";
 import { certifiedGaps } from "./ledger.ts";
 import { calmPlan, type Plan } from "./plan.ts";

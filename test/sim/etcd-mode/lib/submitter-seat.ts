@@ -1,18 +1,19 @@
 import { DEFAULT_RETENTION } from "@quorate/core";
-import { GarbageCollector, overriding, Retirer, SubmitterService } from "@quorate/engine";
-import type { AuditLog } from "@quorate/ports";
+import type { AuditLog } from "@quorate/core/ports";
+import { overriding } from "@quorate/engine";
+import { GarbageCollector, Retirer, SubmitterService } from "@quorate/etcd-mode/submitter";
 import {
   memoryChainSigner,
-  simAuditLog,
-  simVerify,
   type SimProcess,
+  simAuditLog,
   simSubmissionStore,
+  simVerify,
 } from "@quorate/testkit";
 import {
   type SendingPorts,
   withFaultPoints,
   withProjectorFaultPoints,
-} from "../../hooks/faults/faulty-ports.ts";
+} from "../../../kit/hooks/faults/faulty-ports.ts";
 import { FINALITY, Seat } from "./seat.ts";
 import { SENDER_ADDRESS } from "./world.ts";
 

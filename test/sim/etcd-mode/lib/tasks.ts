@@ -1,4 +1,4 @@
-import type { Beat } from "../../lib/threads.ts";
+import type { Beat } from "../../../kit/threads.ts";
 import type { Finding, LawName } from "./laws/law.ts";
 import { findMutant, type Mutant } from "./mutants.ts";
 import { planOf } from "./retirement.ts";

@@ -1,7 +1,13 @@
 import { type Charter, recordKeyOf } from "@quorate/core";
-import type { AuditBatch, BanEntry, ChangeSet, GossipMessage, LogFields } from "@quorate/ports";
-import { txIdOf } from "@quorate/testkit";
+import type {
+  AuditBatch,
+  BanEntry,
+  ChangeSet,
+  GossipMessage,
+  LogFields,
+} from "@quorate/core/ports";
 import type { GossipDelivery, MemoryAuditLog, MemorySubmissionStore } from "@quorate/testkit";
+import { txIdOf } from "@quorate/testkit";
 import { describeChanges } from "./describe.ts";
 import { ConflictLaw } from "./laws/conflict-law.ts";
 import { historyLaw } from "./laws/history-law.ts";

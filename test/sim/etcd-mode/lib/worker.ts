@@ -1,4 +1,4 @@
-import { serve } from "../../lib/threads.ts";
+import { serve } from "../../../kit/threads.ts";
 import { carryOut } from "./tasks.ts";
 
 serve(carryOut);

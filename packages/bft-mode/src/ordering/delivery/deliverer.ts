@@ -1,9 +1,8 @@
 import type { Batch, Certificate, FinalDecision, TxId } from "@quorate/core";
-import type { Change, OpenOutcomes } from "@quorate/ports";
-import type { Options } from "@quorate/runtime";
-import { untilAborted } from "@quorate/runtime/internal";
-import type { Tx } from "../replicated/state.ts";
+import type { Change, OpenOutcomes } from "@quorate/core/ports";
+import { type Options, untilAborted } from "@quorate/core/runtime";
 import type { LocalLog } from "../peers/local-log.ts";
+import type { Tx } from "../replicated/state.ts";
 import type { Exchange } from "./exchange.ts";
 import { Turns, type TurnsDependencies } from "./turns.ts";
 import { UnverifiedResults } from "./unverified-results.ts";

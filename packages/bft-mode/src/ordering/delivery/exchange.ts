@@ -1,7 +1,7 @@
 import {
-  backoffMs,
   type Batch,
   type Bytes32,
+  backoffMs,
   batchIdOf,
   type Certificate,
   certificateToJson,
@@ -14,9 +14,15 @@ import {
   signaturesNeeded,
   signingDigest,
 } from "@quorate/core";
-import { News, type Options } from "@quorate/runtime";
-import type { BatchSignatures, Clock, SignatureExchange, SignatureRequests } from "@quorate/ports";
-import type { BatchInbox, BatchListener } from "@quorate/ports/internal";
+import type {
+  BatchInbox,
+  BatchListener,
+  BatchSignatures,
+  Clock,
+  SignatureExchange,
+  SignatureRequests,
+} from "@quorate/core/ports";
+import { News, type Options } from "@quorate/core/runtime";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { Tell } from "../peers/notes.ts";
 

@@ -1,5 +1,5 @@
 import type { Batch, PeerId, TxId } from "@quorate/core";
-import type { Clock, OpenResult, OpenOutcomes } from "@quorate/ports";
+import type { Clock, OpenOutcomes, OpenResult } from "@quorate/core/ports";
 import type { LocalLog } from "../peers/local-log.ts";
 
 export interface TurnsDependencies {

@@ -8,7 +8,7 @@ import {
   type SigningDomain,
   signingDigest,
 } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { Tell } from "../peers/notes.ts";
 

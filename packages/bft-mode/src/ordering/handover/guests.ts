@@ -1,6 +1,6 @@
-import { faultsOf } from "@quorate/consensus";
 import type { Charter, PeerId } from "@quorate/core";
-import type { NodeCharters } from "@quorate/ports";
+import type { NodeCharters } from "@quorate/core/ports";
+import { faultsOf } from "../../consensus/messages.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 
 export interface GuestSources {

@@ -1,18 +1,18 @@
-import type { Replica } from "@quorate/consensus";
 import type { PeerId, SignedCharter } from "@quorate/core";
-import type { Clock, Logger, NodeCharters } from "@quorate/ports";
-import { fittingOneBlock, maySkipCharters } from "../replicated/charter-change.ts";
+import type { Clock, Logger, NodeCharters } from "@quorate/core/ports";
+import type { Replica } from "../../consensus/state.ts";
 import type { Mempool } from "../mempool/mempool.ts";
-import type { TallyDependencies } from "../replicated/tally-state.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { NoteOf, Tell } from "../peers/notes.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
+import { fittingOneBlock, maySkipCharters } from "../replicated/charter-change.ts";
+import type { TallyDependencies } from "../replicated/tally-state.ts";
 import { CharterRelay } from "./charter-relay.ts";
 import { guestsOf } from "./guests.ts";
-import { restartAdvice, unableToSign, whyUnready, writeSurvey } from "./survey.ts";
 import { SegmentKeeper } from "./segment-keeper.ts";
 import { StatusBoard } from "./status-board.ts";
+import { restartAdvice, unableToSign, whyUnready, writeSurvey } from "./survey.ts";
 
 export interface HandoverDependencies extends TallyDependencies {
   readonly self: PeerId;

@@ -1,5 +1,5 @@
-import { quorumSizeOf } from "@quorate/consensus";
 import type { Charter, LogRestart, PeerId } from "@quorate/core";
+import { quorumSizeOf } from "../../consensus/messages.ts";
 import type { Survey } from "./survey.ts";
 
 export interface RestartPlan {

@@ -1,6 +1,7 @@
-import { emptyJournal, type Journal, type Replica, restore } from "@quorate/consensus";
 import type { Charter, Epoch, SignedCharter } from "@quorate/core";
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
+import { restore } from "../../consensus/replica.ts";
+import { emptyJournal, type Journal, type Replica } from "../../consensus/state.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import { readHalt, writeHalt } from "./halt.ts";
 import { type Segment, segmentAfter } from "./segments.ts";

@@ -1,11 +1,13 @@
-import { isPrepared, type Replica, type Statement } from "@quorate/consensus";
 import { type Charter, fromBase64, type PeerId, utf8, type Verify } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import type { Statement } from "../../consensus/messages.ts";
+import type { Replica } from "../../consensus/state.ts";
+import { isPrepared } from "../../consensus/votes.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { NoteOf } from "../peers/notes.ts";
-import type { Survey, NodeStatus } from "./survey.ts";
 import type { SegmentKeeper } from "./segment-keeper.ts";
 import { lastRestartIn } from "./segments.ts";
+import type { NodeStatus, Survey } from "./survey.ts";
 
 export interface StatusBoardDependencies {
   readonly self: PeerId;

@@ -1,10 +1,10 @@
-import { quorumSizeOf } from "@quorate/consensus";
 import { type Epoch, LIMITS, type PeerId, type ResultItem, type TxId } from "@quorate/core";
-import type { Chain, Clock, Logger, NodeCharters } from "@quorate/ports";
-import { Job, type Options, type Problems } from "@quorate/runtime";
-import { awaitsExpiry } from "../replicated/expiry.ts";
+import type { Chain, Clock, Logger, NodeCharters } from "@quorate/core/ports";
+import { Job, type Options, type Problems } from "@quorate/core/runtime";
+import { quorumSizeOf } from "../../consensus/messages.ts";
 import type { Exchange } from "../delivery/exchange.ts";
 import type { LocalLog } from "../peers/local-log.ts";
+import { awaitsExpiry } from "../replicated/expiry.ts";
 import type { Tx } from "../replicated/state.ts";
 
 export interface StrandedClaimsDependencies {

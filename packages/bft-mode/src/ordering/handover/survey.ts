@@ -1,5 +1,5 @@
-import { quorumSizeOf } from "@quorate/consensus";
 import type { Charter, LogRestart, NodeId, PeerId } from "@quorate/core";
+import { quorumSizeOf } from "../../consensus/messages.ts";
 import type { BlockLog } from "../storage/log-storage.ts";
 
 /** The status of one running node, which is mostly self-reported. */

@@ -1,9 +1,9 @@
-import type { Block } from "@quorate/consensus";
 import { LogPace } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
+import type { Block } from "../../consensus/messages.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import { DivergedError } from "../replicated/apply-block.ts";
 import { stateHashIn } from "../replicated/state-hash.ts";
-import type { LocalLog } from "../peers/local-log.ts";
 
 export interface DivergenceDependencies {
   readonly clock: Clock;

@@ -1,12 +1,4 @@
 import {
-  type Block,
-  type Context,
-  type Effect,
-  type Event,
-  type Replica,
-  step,
-} from "@quorate/consensus";
-import {
   type Charter,
   fromBase64,
   LogPace,
@@ -15,12 +7,15 @@ import {
   utf8,
   type Verify,
 } from "@quorate/core";
-import type { Clock, Logger, VoteSigner } from "@quorate/ports";
+import type { Clock, Logger, VoteSigner } from "@quorate/core/ports";
+import type { Block } from "../../consensus/messages.ts";
+import { type Event, step } from "../../consensus/replica.ts";
+import type { Context, Effect, Replica } from "../../consensus/state.ts";
 import type { Segment } from "../handover/segments.ts";
+import { COST_MS } from "../peers/costs.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import type { StateNotes } from "../peers/state-notes.ts";
-import { COST_MS } from "../peers/costs.ts";
 
 /** The interface that consensus needs from the state machine whose blocks it orders. */
 export interface Application {

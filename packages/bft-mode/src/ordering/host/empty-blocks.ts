@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /** The rate limit allows one empty block per this many ms. */
 const REFILL_MS = 1_000;

@@ -1,7 +1,8 @@
-import { type Event, readPacket } from "@quorate/consensus";
-import { ok, parseJson, type PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
-import { News, type Options } from "@quorate/runtime";
+import { ok, type PeerId, parseJson } from "@quorate/core";
+import type { Clock } from "@quorate/core/ports";
+import { News, type Options } from "@quorate/core/runtime";
+import { readPacket } from "../../consensus/messages.ts";
+import type { Event } from "../../consensus/replica.ts";
 import { COST_MS } from "../peers/costs.ts";
 import { readNote } from "../peers/notes.ts";
 import type { LogApplication } from "./log-application.ts";

@@ -1,7 +1,8 @@
-import type { Block, Event, Replica } from "@quorate/consensus";
 import { LogPace, type PeerId } from "@quorate/core";
-import type { Change, Clock, Logger } from "@quorate/ports";
-import type { BlockTrace, BlockTracing } from "@quorate/ports/internal";
+import type { BlockTrace, BlockTracing, Change, Clock, Logger } from "@quorate/core/ports";
+import type { Block } from "../../consensus/messages.ts";
+import type { Event } from "../../consensus/replica.ts";
+import type { Replica } from "../../consensus/state.ts";
 import type { Segment } from "../handover/segments.ts";
 import { applyBlock } from "../replicated/apply-block.ts";
 import type { Executed } from "../replicated/block-execution.ts";

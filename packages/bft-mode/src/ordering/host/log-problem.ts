@@ -1,7 +1,7 @@
-import type { Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
-import type { ReplicatedTally } from "../replicated/tally.ts";
+import type { Replica } from "../../consensus/state.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
 import { logStatus } from "./log-status.ts";
 
 export interface LogState {

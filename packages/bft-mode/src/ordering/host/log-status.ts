@@ -1,8 +1,10 @@
-import { leaderOf, quorumSizeOf, type Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
-import type { LogStatus } from "@quorate/ports";
-import type { ReplicatedTally } from "../replicated/tally.ts";
+import type { LogStatus } from "@quorate/core/ports";
+import { quorumSizeOf } from "../../consensus/messages.ts";
+import type { Replica } from "../../consensus/state.ts";
+import { leaderOf } from "../../consensus/transition.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
 
 /**
  * Whether this node is up to date: a quorum of trustees with intact journals, including this one,

@@ -1,6 +1,6 @@
-import type { Journal, Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
+import type { Journal, Replica } from "../../consensus/state.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import type { BlockLog } from "../storage/log-storage.ts";
 

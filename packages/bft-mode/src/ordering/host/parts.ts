@@ -1,4 +1,4 @@
-import type { OrderingHost } from "@quorate/ports";
+import type { OrderingHost } from "@quorate/core/ports";
 import type { Deliverer } from "../delivery/deliverer.ts";
 import type { Exchange } from "../delivery/exchange.ts";
 import type { Handover } from "../handover/handover.ts";

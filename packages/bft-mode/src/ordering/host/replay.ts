@@ -1,4 +1,4 @@
-import { type Block, type Certified, hashOf } from "@quorate/consensus";
+import { type Block, type Certified, hashOf } from "../../consensus/messages.ts";
 import { applyBlock } from "../replicated/apply-block.ts";
 import type { OwnSnapshots } from "../snapshots/own-snapshots.ts";
 import type { BlockLog, StoredState } from "../storage/log-storage.ts";

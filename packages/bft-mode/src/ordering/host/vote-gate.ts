@@ -1,6 +1,6 @@
-import type { Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import type { Replica } from "../../consensus/state.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 
 export interface VoteGateDependencies {

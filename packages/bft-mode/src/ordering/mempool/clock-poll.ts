@@ -1,7 +1,7 @@
-import { quorumSizeOf } from "@quorate/consensus";
 import {
   backoffMs,
   type FramePart,
+  fieldsOfPart,
   framePartsOf,
   type PeerId,
   type TxId,
@@ -10,14 +10,14 @@ import {
   verifyVote,
   votesOfPart,
 } from "@quorate/core";
-import { fieldsOfPart } from "@quorate/ledger";
-import type { Clock } from "@quorate/ports";
-import { News } from "@quorate/runtime";
-import { mayDecide } from "./deferred-reports.ts";
-import type { Mempool } from "./mempool.ts";
+import type { Clock } from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
+import { quorumSizeOf } from "../../consensus/messages.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "../peers/notes.ts";
+import { mayDecide } from "./deferred-reports.ts";
+import type { Mempool } from "./mempool.ts";
 
 export interface ClockPollDependencies {
   readonly self: PeerId;

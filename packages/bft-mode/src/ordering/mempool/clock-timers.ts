@@ -1,4 +1,4 @@
-import type { Clock as MonotonicClock } from "@quorate/ports";
+import type { Clock as MonotonicClock } from "@quorate/core/ports";
 import { CLOCKS, type Clock, type Marks, NO_MARKS } from "../replicated/payload.ts";
 
 interface Timer {

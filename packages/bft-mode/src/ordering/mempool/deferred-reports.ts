@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { LocalLog } from "../peers/local-log.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { PAYLOAD_CHARS_MAX } from "@quorate/consensus";
 import {
+  conflictOf,
   framePartsOf,
   LIMITS,
   type PeerId,
@@ -9,7 +9,6 @@ import {
   type Verify,
   type Vote,
 } from "@quorate/core";
-import { conflictOf } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type CastOutcome,
@@ -18,25 +17,26 @@ import {
   type StandaloneViolation,
   StoreError,
   type VoteRecorder,
-} from "@quorate/ports";
-import { countWrites, News } from "@quorate/runtime";
-import { type Notes, OwnReports } from "./own-reports.ts";
-import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
-import { DeferredReports, mayDecide } from "./deferred-reports.ts";
-import { QuotaVotes } from "./quota-votes.ts";
+} from "@quorate/core/ports";
+import { countWrites, News } from "@quorate/core/runtime";
+import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
+import type { Executed } from "../replicated/block-execution.ts";
 import {
-  type Clock,
   CLOCKS,
+  type Clock,
   formatPayload,
   type Marks,
-  type Payload,
   PAYLOAD_MAX,
+  type Payload,
 } from "../replicated/payload.ts";
 import type { Reports } from "../replicated/reports.ts";
-import type { StateStore } from "../storage/state-store.ts";
-import type { Executed } from "../replicated/block-execution.ts";
 import type { ReplicatedTally } from "../replicated/tally.ts";
 import { keyOf, TALLY_MAX, type VoteStanding } from "../replicated/tally-state.ts";
+import type { StateStore } from "../storage/state-store.ts";
+import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
+import { DeferredReports, mayDecide } from "./deferred-reports.ts";
+import { type Notes, OwnReports } from "./own-reports.ts";
+import { QuotaVotes } from "./quota-votes.ts";
 
 export interface MempoolDependencies extends RecorderHooks {
   readonly self: PeerId;

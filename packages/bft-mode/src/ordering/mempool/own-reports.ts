@@ -1,14 +1,20 @@
-import { parseBytes32, type PeerId, type Receipt, type TxId, unwrap } from "@quorate/core";
-import { type Anchor, type Change, type Clock, type RecordPlace, StoreError } from "@quorate/ports";
-import type { ReplicatedTally } from "../replicated/tally.ts";
-import type { BlockLog } from "../storage/log-storage.ts";
+import { type PeerId, parseBytes32, type Receipt, type TxId, unwrap } from "@quorate/core";
+import {
+  type Anchor,
+  type Change,
+  type Clock,
+  type RecordPlace,
+  StoreError,
+} from "@quorate/core/ports";
 import {
   type Delivery,
   isSameAnchor,
   leadingRun,
-  type Reports,
   REPORTS_MAX,
+  type Reports,
 } from "../replicated/reports.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
+import type { BlockLog } from "../storage/log-storage.ts";
 
 export type Notes = Pick<BlockLog, "note" | "notes">;
 

@@ -1,4 +1,3 @@
-import { readStatements } from "@quorate/consensus";
 import {
   fieldsOf,
   isRecord,
@@ -6,22 +5,23 @@ import {
   listOf,
   nullable,
   optional,
+  type PeerId,
   parseBytes32,
   parsedBy,
   parseEvmAddress,
   parseNodeId,
   parseSignature,
-  type PeerId,
   type ReadBy,
   readCertificate,
   readCharter,
   readFormatVersion,
+  readPart,
   textLike,
   timeMs,
   trueOrFalse,
   wholeNumber,
 } from "@quorate/core";
-import { readPart } from "@quorate/ledger";
+import { readStatements } from "../../consensus/messages.ts";
 import { readAnchor } from "../replicated/reports.ts";
 import { SNAPSHOT_NOTES } from "./snapshot-notes.ts";
 

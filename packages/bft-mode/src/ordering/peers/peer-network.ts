@@ -1,6 +1,7 @@
-import { quorumSizeOf, type Replica } from "@quorate/consensus";
 import { type PeerId, utf8 } from "@quorate/core";
-import type { Gossip, PeerLink, Presence } from "@quorate/ports";
+import type { Gossip, PeerLink, Presence } from "@quorate/core/ports";
+import { quorumSizeOf } from "../../consensus/messages.ts";
+import type { Replica } from "../../consensus/state.ts";
 import type { LocalLog } from "./local-log.ts";
 
 export interface PeerNetworkDependencies {

@@ -1,5 +1,5 @@
 import { charterToJson, type PeerId } from "@quorate/core";
-import type { Change, Clock, PeerLink, Presence } from "@quorate/ports";
+import type { Change, Clock, PeerLink, Presence } from "@quorate/core/ports";
 import type { BlockLog } from "../storage/log-storage.ts";
 import type { NoteOf, Offered, Tell } from "./notes.ts";
 

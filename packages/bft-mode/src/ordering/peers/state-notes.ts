@@ -8,8 +8,8 @@ import {
   toBase64,
   utf8,
 } from "@quorate/core";
-import type { Packet } from "@quorate/consensus";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import type { Packet } from "../../consensus/messages.ts";
 import type { Note } from "./notes.ts";
 import type { PeerNetwork } from "./peer-network.ts";
 

@@ -1,4 +1,4 @@
-import type { Block } from "@quorate/consensus";
+import type { Block } from "../../consensus/messages.ts";
 import type { Executed, OnVotes } from "./block-execution.ts";
 import type { ReplicatedLedger } from "./ledger.ts";
 import { nextStateHash } from "./state-hash.ts";

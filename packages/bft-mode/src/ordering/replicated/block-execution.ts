@@ -1,12 +1,11 @@
-import { type Block, hashOf } from "@quorate/consensus";
 import {
   addViolation,
   applyWrites,
   assert,
   decide,
   decideClaim,
-  emptySnapshot,
   type EvidenceGrade,
+  emptySnapshot,
   hasEnded,
   LIMITS,
   outweighs,
@@ -21,15 +20,21 @@ import {
   type VerifiedVote,
   type Verify,
 } from "@quorate/core";
-import type { Anchor, BanEntry, Change, StandaloneViolation } from "@quorate/ports";
-import type { BlockTrace } from "@quorate/ports/internal";
+import type {
+  Anchor,
+  BanEntry,
+  BlockTrace,
+  Change,
+  StandaloneViolation,
+} from "@quorate/core/ports";
+import { type Block, hashOf } from "../../consensus/messages.ts";
 import type { Opened } from "./block-validity.ts";
 import { changesOf } from "./changes.ts";
 import { attestationsNeeded } from "./charter-change.ts";
 import { attestExpiry } from "./expiry.ts";
-import { type Clock, CLOCKS, type Payload } from "./payload.ts";
+import { CLOCKS, type Clock, type Payload } from "./payload.ts";
 import { commonPlace, isSameAnchor, type Place, placesOf } from "./reports.ts";
-import { violationIdOf, type Tx, type Violation } from "./state.ts";
+import { type Tx, type Violation, violationIdOf } from "./state.ts";
 import { encodeRow } from "./state-codec.ts";
 import type { StateTables } from "./state-tables.ts";
 import { TALLY_MAX, type TallyState } from "./tally-state.ts";

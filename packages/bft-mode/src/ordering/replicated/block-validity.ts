@@ -1,9 +1,9 @@
-import type { Block } from "@quorate/consensus";
 import type { Charter, VerifiedVote } from "@quorate/core";
-import type { StandaloneViolation } from "@quorate/ports";
+import type { StandaloneViolation } from "@quorate/core/ports";
+import type { Block } from "../../consensus/messages.ts";
 import { areChartersValid } from "./charter-change.ts";
 import { verifyBlockPart } from "./heard-votes.ts";
-import { CLOCKS, formatPayload, parsePayload, type Payload, PAYLOAD_MAX } from "./payload.ts";
+import { CLOCKS, formatPayload, PAYLOAD_MAX, type Payload, parsePayload } from "./payload.ts";
 import { areReportsValid } from "./reports.ts";
 import type { VotePlace } from "./state.ts";
 import { keyOf, type TallyDependencies, type TallyState } from "./tally-state.ts";

@@ -1,5 +1,5 @@
 import type { VerifiedVote } from "@quorate/core";
-import type { Change } from "@quorate/ports";
+import type { Change } from "@quorate/core/ports";
 import type { Tx } from "./state.ts";
 
 /**

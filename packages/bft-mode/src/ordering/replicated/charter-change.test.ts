@@ -1,6 +1,6 @@
-import { PAYLOAD_CHARS_MAX } from "@quorate/consensus";
 import { charterToJson } from "@quorate/core";
 import { expect, test } from "vitest";
+import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
 import { clusterOf } from "../testing/bench.ts";
 import { fittingOneBlock, roomInRestartBlock } from "./charter-change.ts";
 import { formatPayload, NO_MARKS, parsePayload } from "./payload.ts";

@@ -1,4 +1,3 @@
-import { type Block, faultsOf, PAYLOAD_CHARS_MAX, quorumSizeOf } from "@quorate/consensus";
 import {
   type Charter,
   charterToJson,
@@ -7,7 +6,8 @@ import {
   type SignedCharter,
   type SigningDomain,
 } from "@quorate/core";
-import { type Payload, PAYLOAD_MAX } from "./payload.ts";
+import { type Block, faultsOf, PAYLOAD_CHARS_MAX, quorumSizeOf } from "../../consensus/messages.ts";
+import { PAYLOAD_MAX, type Payload } from "./payload.ts";
 
 // The rules by which the consensus log adopts a new charter.
 

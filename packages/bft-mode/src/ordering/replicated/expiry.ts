@@ -1,5 +1,5 @@
-import { quorumSizeOf } from "@quorate/consensus";
 import type { Charter, PeerId } from "@quorate/core";
+import { quorumSizeOf } from "../../consensus/messages.ts";
 import type { Tx } from "./state.ts";
 
 // The rules by which the consensus log aborts a decided result that the trustees can no longer sign

@@ -1,15 +1,15 @@
 import { hash, LIMITS, parseBytes32, type ResultItem, toBase64, utf8 } from "@quorate/core";
+import type { VoteSigner } from "@quorate/core/ports";
 import {
   banClaims,
-  charterClaims,
   type Claim,
+  charterClaims,
   claimsOf,
   LedgerCopy,
   type Place,
   shardClaim,
   voteClaims,
 } from "@quorate/ledger";
-import type { VoteSigner } from "@quorate/ports";
 import type { Executed } from "./block-execution.ts";
 import type { StateTables } from "./state-tables.ts";
 import type { TallyDependencies, TallyState } from "./tally-state.ts";

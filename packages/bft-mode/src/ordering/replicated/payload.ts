@@ -3,6 +3,7 @@ import {
   type Evidence,
   evidenceOf,
   fieldsOf,
+  fieldsOfPart,
   listOf,
   nullable,
   optional,
@@ -10,14 +11,14 @@ import {
   parseJson,
   parseTxId,
   type ReadBy,
-  readCharter,
   type Result,
   type Rules,
+  readCharter,
+  readPart,
   textLike,
   timeMs,
   wholeNumber,
 } from "@quorate/core";
-import { fieldsOfPart, readPart } from "@quorate/ledger";
 import { readAnchor, readDeliveries, readReceipts } from "./reports.ts";
 
 /**

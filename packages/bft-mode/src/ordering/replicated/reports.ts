@@ -2,20 +2,20 @@ import {
   type Charters,
   fieldsOf,
   listOf,
+  type PeerId,
   parseBytes32,
   parsedBy,
-  type PeerId,
   type ReadBy,
   type Receipt,
   receiptFromJson,
-  textLike,
   type TxId,
   type TxRecord,
+  textLike,
   type Verify,
   verifyReceipt,
   wholeNumber,
 } from "@quorate/core";
-import type { Anchor } from "@quorate/ports";
+import type { Anchor } from "@quorate/core/ports";
 
 // A proposer's reports for the ledger, from rules version 2 on. This code is part of block
 // validation and execution, so it must not read any node-local data.

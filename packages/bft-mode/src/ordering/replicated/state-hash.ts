@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
-import type { Block } from "@quorate/consensus";
 import { isRecord, ok, parseJson } from "@quorate/core";
-import type { Head } from "./state.ts";
-import { toCanonical } from "./canonical.ts";
-import { encodeRow } from "./state-codec.ts";
+import type { Block } from "../../consensus/messages.ts";
 import type { Executed } from "./block-execution.ts";
+import { toCanonical } from "./canonical.ts";
+import type { Head } from "./state.ts";
+import { encodeRow } from "./state-codec.ts";
 
 /**
  * The SHA-256 of everything that a block wrote. `head` still holds the previous state hash, so the

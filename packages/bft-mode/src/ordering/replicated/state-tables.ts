@@ -1,5 +1,5 @@
 import type { FramePart, TxId, TxSnapshot } from "@quorate/core";
-import type { LedgerAppend, LedgerStore } from "@quorate/ports";
+import type { LedgerAppend, LedgerStore } from "@quorate/core/ports";
 import type { Clock } from "./payload.ts";
 import type { Head, Tx, Violation } from "./state.ts";
 

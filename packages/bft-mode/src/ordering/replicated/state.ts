@@ -7,7 +7,7 @@ import type {
   TxSnapshot,
   Value,
 } from "@quorate/core";
-import type { Anchor, BanEntry, StandaloneViolation } from "@quorate/ports";
+import type { Anchor, BanEntry, StandaloneViolation } from "@quorate/core/ports";
 import type { Clock, Marks } from "./payload.ts";
 
 // The state that the consensus log replicates. Its field names are part of the stored format, so do

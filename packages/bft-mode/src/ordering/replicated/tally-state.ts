@@ -1,4 +1,3 @@
-import { type Committee, faultsOf } from "@quorate/consensus";
 import {
   assert,
   type Charter,
@@ -17,8 +16,9 @@ import {
   type Verify,
   verifyEvidence,
 } from "@quorate/core";
-import type { StandaloneViolation } from "@quorate/ports";
+import type { StandaloneViolation } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
+import { type Committee, faultsOf } from "../../consensus/messages.ts";
 import { awaitsExpiry } from "./expiry.ts";
 import type { HeardVotes } from "./heard-votes.ts";
 import { type Clock, NO_MARKS } from "./payload.ts";

@@ -1,7 +1,7 @@
-import type { Block } from "@quorate/consensus";
 import { assert, type Charter, type ResultItem } from "@quorate/core";
+import type { Block } from "../../consensus/messages.ts";
 import { BlockExecution, type Executed, type OnVotes } from "./block-execution.ts";
-import { fitsState, openBlock, type Opened } from "./block-validity.ts";
+import { fitsState, type Opened, openBlock } from "./block-validity.ts";
 import { stateHashIn } from "./state-hash.ts";
 import type { StateTables } from "./state-tables.ts";
 import { type TallyDependencies, TallyState } from "./tally-state.ts";

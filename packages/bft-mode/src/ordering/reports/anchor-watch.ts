@@ -1,5 +1,5 @@
-import type { Anchor, BlockRef, Chain, FinalityMode, ReadAnchorAt } from "@quorate/ports";
-import type { Options } from "@quorate/runtime";
+import type { Anchor, BlockRef, Chain, FinalityMode, ReadAnchorAt } from "@quorate/core/ports";
+import type { Options } from "@quorate/core/runtime";
 import { isSameAnchor } from "../replicated/reports.ts";
 
 export interface AnchorWatchDependencies {

@@ -7,10 +7,9 @@ import {
   quorumOf,
   type Recover,
   type Signature,
-  signingDigest,
   type SigningDomain,
+  signingDigest,
 } from "@quorate/core";
-import type { SignedAnchor } from "@quorate/ledger";
 import {
   type Anchor,
   type Clock,
@@ -18,13 +17,14 @@ import {
   type SendAnchor,
   signDocument,
   type TrusteeSigner,
-} from "@quorate/ports";
-import { Job, Problems, runTogether, type Options } from "@quorate/runtime";
-import type { LogLedger } from "./log-ledger.ts";
-import type { ReplicatedTally } from "../replicated/tally.ts";
-import type { Tell } from "../peers/notes.ts";
-import { AnchorWatch, type AnchorWatchDependencies } from "./anchor-watch.ts";
+} from "@quorate/core/ports";
+import { Job, type Options, Problems, runTogether } from "@quorate/core/runtime";
+import type { SignedAnchor } from "@quorate/ledger";
 import type { OwnReports } from "../mempool/own-reports.ts";
+import type { Tell } from "../peers/notes.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
+import { AnchorWatch, type AnchorWatchDependencies } from "./anchor-watch.ts";
+import type { LogLedger } from "./log-ledger.ts";
 
 export interface Anchoring extends AnchorWatchDependencies {
   readonly certifier: TrusteeSigner;

@@ -1,20 +1,20 @@
 import { bytes32Of, type PeerId } from "@quorate/core";
+import type { Anchor, VoteSigner } from "@quorate/core/ports";
 import {
+  CheckpointPace,
   cosignCheckpoint,
-  headIn,
   type HealthDependencies,
+  headIn,
   isLonger,
   LedgerCopy,
   LedgerHealth,
   originOf,
-  readText,
   Round,
+  readText,
   Shard,
   type ShardHead,
 } from "@quorate/ledger";
-import { CheckpointPace } from "@quorate/ledger/internal";
-import type { Anchor, VoteSigner } from "@quorate/ports";
-import { formatCheckpoint, formatNote } from "@quorate/tlog";
+import { formatCheckpoint, formatNote } from "@quorate/ledger/tlog";
 import type { Tell } from "../peers/notes.ts";
 import { ReplicatedLedger, type ReplicatedLedgerDependencies } from "../replicated/ledger.ts";
 

@@ -1,4 +1,4 @@
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import { SimClock, txIdOf } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { PlaceSearch } from "./place-search.ts";

@@ -1,6 +1,6 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { Clock, FindRecords, Logger, RecordPlace } from "@quorate/ports";
-import { News, type Options } from "@quorate/runtime";
+import type { Clock, FindRecords, Logger, RecordPlace } from "@quorate/core/ports";
+import { News, type Options } from "@quorate/core/runtime";
 
 export interface PlaceSearchDependencies {
   readonly clock: Clock;

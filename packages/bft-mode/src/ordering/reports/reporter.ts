@@ -1,7 +1,6 @@
 import type { PeerId, TxId } from "@quorate/core";
-import type { Check, FindRecords } from "@quorate/ports";
-import { type Options, runTogether } from "@quorate/runtime";
-import { untilAborted } from "@quorate/runtime/internal";
+import type { Check, FindRecords } from "@quorate/core/ports";
+import { type Options, runTogether, untilAborted } from "@quorate/core/runtime";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { NoteOf } from "../peers/notes.ts";
 import { Anchorer, type AnchorerDependencies, type Anchoring } from "./anchorer.ts";

@@ -1,5 +1,5 @@
 import type { PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { NoteOf, Tell } from "../peers/notes.ts";
 import { type ChunkName, openChunk } from "../storage/snapshot-format.ts";
 

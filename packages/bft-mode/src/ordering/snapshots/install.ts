@@ -1,12 +1,11 @@
 import { emptySnapshot } from "@quorate/core";
-import type { Change } from "@quorate/ports";
-import type { StoredState } from "../storage/log-storage.ts";
+import type { Change } from "@quorate/core/ports";
+import { segmentAfter } from "../handover/segments.ts";
 import { DivergedError } from "../replicated/apply-block.ts";
 import { changesOf } from "../replicated/changes.ts";
-import { decodeFields, decodeHead, decodeId, idOfLine } from "../replicated/state-codec.ts";
-import { segmentAfter } from "../handover/segments.ts";
 import type { Head, Tx, Violation } from "../replicated/state.ts";
-import type { StateStore } from "../storage/state-store.ts";
+import { decodeFields, decodeHead, decodeId, idOfLine } from "../replicated/state-codec.ts";
+import type { StoredState } from "../storage/log-storage.ts";
 import {
   type ChunkName,
   idChunksOf,
@@ -15,6 +14,7 @@ import {
   type Manifest,
   partChunksOf,
 } from "../storage/snapshot-format.ts";
+import type { StateStore } from "../storage/state-store.ts";
 import { IDS_PER_TURN } from "./take.ts";
 
 export interface InstallDependencies extends StoredState {

@@ -1,7 +1,7 @@
 import { assert } from "@quorate/core";
+import type { LedgerHead } from "@quorate/core/ports";
 import { MANIFEST } from "@quorate/ledger";
-import type { LedgerHead } from "@quorate/ports";
-import { TILE_WIDTH, type Tile, tilePath } from "@quorate/tlog";
+import { TILE_WIDTH, type Tile, tilePath } from "@quorate/ledger/tlog";
 import type { StateStore } from "../storage/state-store.ts";
 
 export interface ChangedFile {

@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
 import type { BlockLog, StoredState } from "../storage/log-storage.ts";
 import { type HeldSnapshot, type Manifest, SNAPSHOT_LIMITS } from "../storage/snapshot-format.ts";
 import { type SignatureDependencies, withOwnSignature } from "./signatures.ts";

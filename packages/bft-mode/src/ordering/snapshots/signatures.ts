@@ -1,14 +1,14 @@
-import { faultsOf, quorumSizeOf } from "@quorate/consensus";
 import {
   type Charter,
   fromBase64,
   type PeerId,
-  toBase64,
   type Trustee,
+  toBase64,
   utf8,
   type Verify,
 } from "@quorate/core";
-import type { NodeCharters, VoteSigner } from "@quorate/ports";
+import type { NodeCharters, VoteSigner } from "@quorate/core/ports";
+import { faultsOf, quorumSizeOf } from "../../consensus/messages.ts";
 import { SIGNATURES_MAX, type SignedSnapshot } from "../storage/snapshot-format.ts";
 
 export interface SignatureDependencies {

@@ -1,13 +1,11 @@
 import { LogPace, type PeerId, toBase64 } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 import { segmentAfter } from "../handover/segments.ts";
-import { DivergedError } from "../replicated/apply-block.ts";
-import type { Head } from "../replicated/state.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { NoteOf } from "../peers/notes.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
-import { type ChunkFailure, ChunkRequests } from "./chunk-requests.ts";
-import { Download } from "./download.ts";
+import { DivergedError } from "../replicated/apply-block.ts";
+import type { Head } from "../replicated/state.ts";
 import {
   type ChunkName,
   type HeldSnapshot,
@@ -15,6 +13,8 @@ import {
   type Manifest,
   type SignedSnapshot,
 } from "../storage/snapshot-format.ts";
+import { type ChunkFailure, ChunkRequests } from "./chunk-requests.ts";
+import { Download } from "./download.ts";
 import { checkBuildsOnState, type InstallDependencies, installSnapshot } from "./install.ts";
 import { type Holdings, OwnOffers, type OwnOffersDependencies } from "./own-offers.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";

@@ -1,8 +1,9 @@
 import { closeSync, existsSync, fdatasync, fdatasyncSync, openSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { type Certified, emptyJournal, FINALS_MAX, type Journal } from "@quorate/consensus";
-import type { SqliteFormat } from "@quorate/sqlite";
+import type { SqliteFormat } from "@quorate/platform/sqlite";
+import { type Certified, FINALS_MAX } from "../../consensus/messages.ts";
+import { emptyJournal, type Journal } from "../../consensus/state.ts";
 import { Database, pack } from "./database.ts";
 import { decodeJournal, encodeJournal } from "./journal-codec.ts";
 import type { BlockLog } from "./log-storage.ts";

@@ -3,7 +3,12 @@ import { dirname } from "node:path";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
 import { NewerFormatError } from "@quorate/core";
-import { corruption, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import {
+  corruption,
+  openSqlite,
+  SqliteFileError,
+  type SqliteFormat,
+} from "@quorate/platform/sqlite";
 
 /** Writes of the open transaction that are buffered in memory. */
 export interface HeldWrites {

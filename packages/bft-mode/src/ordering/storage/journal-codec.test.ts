@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { serialize } from "node:v8";
-import { emptyJournal } from "@quorate/consensus";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { emptyJournal } from "../../consensus/state.ts";
 import { BlockStore } from "./block-store.ts";
 
 const statement = {

@@ -1,11 +1,6 @@
-import {
-  type Block,
-  type Certified,
-  hashOf,
-  type Journal,
-  type Statement,
-} from "@quorate/consensus";
 import { NewerFormatError } from "@quorate/core";
+import { type Block, type Certified, hashOf, type Statement } from "../../consensus/messages.ts";
+import type { Journal } from "../../consensus/state.ts";
 import { unpack } from "./database.ts";
 
 // The consensus journal is one row:

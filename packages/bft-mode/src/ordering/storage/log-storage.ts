@@ -1,4 +1,5 @@
-import type { Certified, Journal } from "@quorate/consensus";
+import type { Certified } from "../../consensus/messages.ts";
+import type { Journal } from "../../consensus/state.ts";
 import type { ReplicatedState } from "../replicated/apply-block.ts";
 import type { StateStore } from "./state-store.ts";
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { LIMITS, type PeerId } from "@quorate/core";
-import type { LedgerHead } from "@quorate/ports";
+import type { LedgerHead } from "@quorate/core/ports";
 
 // A snapshot is a tree of chunks, each named by its hash:
 //

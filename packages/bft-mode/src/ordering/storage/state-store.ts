@@ -9,22 +9,22 @@ import {
   type TxId,
   type TxSnapshot,
   type TxStatus,
-  type ViolationType,
   utf8,
+  type ViolationType,
 } from "@quorate/core";
+import type { LedgerAppend, LedgerHead, LedgerStore } from "@quorate/core/ports";
 import { tileIn } from "@quorate/ledger";
-import type { LedgerAppend, LedgerHead, LedgerStore } from "@quorate/ports";
-import { SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
-import { cutTile } from "@quorate/tlog";
+import { cutTile } from "@quorate/ledger/tlog";
+import { SqliteFileError, type SqliteFormat } from "@quorate/platform/sqlite";
+import { CLOCKS, type Clock } from "../replicated/payload.ts";
+import { type Head, type Tx, type Violation, violationIdOf } from "../replicated/state.ts";
+import { decodeFields, decodeRow, encodeRow, type StoredId } from "../replicated/state-codec.ts";
+import type { StateTables } from "../replicated/state-tables.ts";
 import { Database, pack } from "./database.ts";
 import { withEvidenceInOrder } from "./evidence-order.ts";
 import { HeldRows, REPLACE_TX } from "./held-rows.ts";
 import { PART_SCHEMA, PartStore } from "./part-store.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
-import { CLOCKS, type Clock } from "../replicated/payload.ts";
-import { type Head, violationIdOf, type Tx, type Violation } from "../replicated/state.ts";
-import type { StateTables } from "../replicated/state-tables.ts";
-import { decodeFields, decodeRow, encodeRow, type StoredId } from "../replicated/state-codec.ts";
 
 /**
  * The tables of `state.db`. Under rules version 1, an id is stored as a binary row in `tx` plus a

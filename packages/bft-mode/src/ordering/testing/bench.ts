@@ -1,4 +1,3 @@
-import { type Block, hashOf } from "@quorate/consensus";
 import type { VerifiedVote } from "@quorate/core";
 import {
   addressOf,
@@ -14,13 +13,14 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
+import { type Block, hashOf } from "../../consensus/messages.ts";
+import { Mempool } from "../mempool/mempool.ts";
 import { applyBlock } from "../replicated/apply-block.ts";
 import type { HeardVotes } from "../replicated/heard-votes.ts";
-import { LogLedger } from "../reports/log-ledger.ts";
-import { Mempool } from "../mempool/mempool.ts";
 import { formatPayload, type Payload, parsePayload } from "../replicated/payload.ts";
-import { StateStore } from "../storage/state-store.ts";
 import { ReplicatedTally } from "../replicated/tally.ts";
+import { LogLedger } from "../reports/log-ledger.ts";
+import { StateStore } from "../storage/state-store.ts";
 
 export const DOMAIN = { chainId: 31_337, contract: addressOf("11") };
 

@@ -1,4 +1,4 @@
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import type { ObservedLog } from "../consumer/ids.ts";
 import type { ReadOptions } from "./views.ts";
 

@@ -1,11 +1,9 @@
 // Reads the state of one sender-to-recipient path from LayerZero's endpoint contract. That contract
 // executes a packet only when all earlier nonces are verified.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type AgreedChain, codeAt, readAgreed } from "@quorate/evm";
 import { maxUint256, toEventSelector } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { readAgreed } from "../../client/agreement.ts";
-import { codeAt } from "../../client/chain-reads.ts";
 import type { BlockOptions, Delivery, DeliveryState } from "./adapter.ts";
 import { recentEvents } from "./recent-events.ts";
 import {
@@ -14,8 +12,8 @@ import {
   contractAt,
   encodeWords,
   type MessagePath,
-  readMessagePath,
   type ReadOptions,
+  readMessagePath,
   requireView,
   type Word,
 } from "./views.ts";

@@ -1,6 +1,6 @@
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
 import { decodeAbiParameters, keccak256, parseAbiParameters, slice, toEventSelector } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
 import { logHashOf, type ObservedLog, type Route } from "../consumer/ids.ts";
 import type { Adapter, BlockOptions, Delivery } from "./adapter.ts";
 import { openChannel, type Packet } from "./layerzero-channel.ts";
@@ -8,8 +8,8 @@ import {
   addressIn,
   callView,
   contractAt,
-  readMessagePath,
   type ReadOptions,
+  readMessagePath,
   requireView,
 } from "./views.ts";
 

@@ -1,8 +1,6 @@
-import { ChainError, type Hex } from "@quorate/ports";
+import { ChainError, type Hex } from "@quorate/core/ports";
+import { type AgreedChain, type ChainLog, type LogFilter, searchLogs } from "@quorate/evm";
 import { toEventSelector } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { searchLogs } from "../../client/agreed-logs.ts";
-import type { ChainLog, LogFilter } from "../../logs/log-shapes.ts";
 import type { BlockOptions } from "./adapter.ts";
 
 interface RecentEvent {

@@ -1,10 +1,9 @@
 // The view functions of the adapters and their bridges. They take and return only 32-byte words.
 
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
+import { type AgreedChain, passing } from "@quorate/evm";
 import { concatHex, numberToHex, toFunctionSelector } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { passing } from "../../client/chain-errors.ts";
-import { callAt, type ContractAt } from "../consumer/consumer-views.ts";
+import { type ContractAt, callAt } from "../consumer/consumer-views.ts";
 
 /** A number, an address or a hash. */
 export type Word = bigint | number | string;

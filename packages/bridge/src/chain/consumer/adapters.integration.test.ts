@@ -19,11 +19,11 @@ import {
 } from "viem";
 import { describe, expect, test } from "vitest";
 import { openAdapter } from "../adapters/open-adapter.ts";
-import { AgreedChain } from "../../calls/agreed-chain.ts";
+import { AgreedChain } from "../../../../evm/src/calls/agreed-chain.ts";
 import { guardCalls } from "../guard/guard-calls.ts";
-import { approvalGuardContract } from "../../testing/approval-guard-contract.ts";
-import { compileAdapters } from "../../testing/compile-adapters.ts";
-import { DELAY, RECIPIENT, useGuardStage } from "../../testing/guard-stage.ts";
+import { approvalGuardContract } from "../testing/approval-guard-contract.ts";
+import { compileAdapters } from "../testing/compile-adapters.ts";
+import { DELAY, RECIPIENT, useGuardStage } from "../testing/guard-stage.ts";
 import { attemptIdOf, logHashOf, logKeyOf } from "./ids.ts";
 
 const built = compileAdapters();

@@ -1,16 +1,16 @@
 // Reads a consumer contract (a guard or a QuorateLogConsumer) for `deposits` and for `payableLogs`.
 
+import type { ReadContract } from "@quorate/evm";
 import { decodeFunctionResult, encodeFunctionData, parseAbiItem } from "viem";
 import {
-  callAt,
   type ContractAt,
+  callAt,
   differencesFromRoute,
   LOG_TUPLE,
   type LogState,
   readLogState,
   readViews,
 } from "./consumer-views.ts";
-import { type ReadContract } from "../../rpc/read-contract.ts";
 import { attemptIdOf, type Hex, logKeyOf, type ObservedLog, type Route } from "./ids.ts";
 import { type Block, type Cluster, resultsOf } from "./results.ts";
 

@@ -1,6 +1,7 @@
 // Calls the view functions that a QuorateLogConsumer and a guard share, and those that decide a
 // payment. This is not in `deposits`, because the node and the consumer kit need it too.
 
+import type { ReadContract } from "@quorate/evm";
 import {
   decodeFunctionResult,
   encodeFunctionData,
@@ -9,7 +10,6 @@ import {
   parseAbiItem,
 } from "viem";
 import { checkedHex, type Hex, type ObservedLog, type Route } from "./ids.ts";
-import { type ReadContract } from "../../rpc/read-contract.ts";
 
 /** A contract at a block's number or tag. */
 export interface ContractAt {

@@ -1,4 +1,4 @@
-import { mayHoldCredential, plainTextRefusal } from "@quorate/ports";
+import { mayHoldCredential, plainTextRefusal } from "@quorate/core/ports";
 import { type HttpTransport, http } from "viem";
 
 /**

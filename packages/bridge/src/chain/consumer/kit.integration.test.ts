@@ -1,25 +1,21 @@
 import { readFileSync } from "node:fs";
+import { deployRecorder, recorder256Abi, recorderAbi } from "@quorate/evm";
 import { CHAIN_CLUSTER, deliveryOf } from "@quorate/testkit";
 import {
   decodeErrorResult,
   encodeAbiParameters,
-  parseAbiParameters,
   encodeDeployData,
   encodeFunctionData,
   keccak256,
   pad,
+  parseAbiParameters,
   parseEther,
   toHex,
 } from "viem";
 import { getBalance, readContract } from "viem/actions";
 import { describe, expect, test } from "vitest";
-import { payoutAbi } from "../setup/bridge.generated.ts";
-import { deployBridge } from "../setup/deploy-bridge.ts";
-import { openWallet } from "../setup/wallet.ts";
-import { deployRecorder, recorder256Abi, recorderAbi } from "../../index.ts";
-import { evmCluster, useAnvilWorld } from "../../testing/anvil-world.ts";
-import { compileWithKit } from "../../testing/compile-kit.ts";
-import { parts } from "../../testing/test-world.ts";
+import { evmCluster, useAnvilWorld } from "../../../../evm/src/testing/anvil-world.ts";
+import { parts } from "../../../../evm/src/testing/test-world.ts";
 import {
   attemptIdOf,
   keyOf,
@@ -28,6 +24,10 @@ import {
   resultOf,
   resultsOf,
 } from "../../consumer/kit.ts";
+import { payoutAbi } from "../setup/bridge.generated.ts";
+import { deployBridge } from "../setup/deploy-bridge.ts";
+import { openWallet } from "../setup/wallet.ts";
+import { compileWithKit } from "../testing/compile-kit.ts";
 
 const page = readFileSync(
   new URL("../../../../../docs/build/consumers.md", import.meta.url),

@@ -6,7 +6,7 @@ import { openWallet } from "../setup/wallet.ts";
 import { deployGuardedBridge } from "../setup/deploy-guarded-bridge.ts";
 import { guardCalls } from "../guard/guard-calls.ts";
 import { mockRecorderAbi, mockRecorderBytecode } from "../guard/guard.generated.ts";
-import { useAnvilWorld } from "../../testing/anvil-world.ts";
+import { useAnvilWorld } from "../../../../evm/src/testing/anvil-world.ts";
 import { attemptIdOf, logHashOf, logKeyOf, payableLogs } from "../../consumer/kit.ts";
 
 const world = await useAnvilWorld();

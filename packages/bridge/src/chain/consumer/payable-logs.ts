@@ -1,6 +1,7 @@
-import { createClient, custom, type Client } from "viem";
+import type { ReadContract } from "@quorate/evm";
+import { isRevert } from "@quorate/evm/rpc-errors";
+import { type Client, createClient, custom } from "viem";
 import { getBlock } from "viem/actions";
-import { isRevert } from "../../rpc/rpc-errors.ts";
 import { eventTopicOf } from "../source/event-topic.ts";
 import { attemptsToSearch, lookPauseMs } from "./attempts.ts";
 import {
@@ -9,7 +10,6 @@ import {
   type ConsumerFacts,
   readConsumerFacts,
 } from "./consumer-state.ts";
-import type { ReadContract } from "../../rpc/read-contract.ts";
 import { httpTransport } from "./http-transport.ts";
 import {
   checkedHex,

@@ -1,11 +1,15 @@
-import type { AbortOptions, Clock } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+import { type AbortOptions, type Clock, distinctEndpoints } from "@quorate/core/ports";
+import {
+  contractReaderOf,
+  createRpcEndpoint,
+  Panel,
+  type RpcCall,
+  readData,
+  readQuantity,
+  withOptions,
+} from "@quorate/evm";
 import { isAddress } from "viem";
-import { Panel } from "../../rpc/panel.ts";
-import { createRpcEndpoint, type RpcCall, withOptions } from "../../rpc/json-rpc.ts";
-import { readData, readQuantity } from "../../rpc/rpc-shapes.ts";
 import { readViews } from "./consumer-views.ts";
-import { contractReaderOf } from "../../rpc/contract-reader.ts";
 
 /** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */
 export interface ConsumerViews {

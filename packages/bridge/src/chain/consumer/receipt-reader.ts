@@ -1,4 +1,4 @@
-import { BlockSpan } from "@quorate/core/internal";
+import { BlockSpan } from "@quorate/core";
 import { type Client, numberToHex, type RpcLog, type RpcTransactionReceipt, zeroHash } from "viem";
 import { getBlock } from "viem/actions";
 import { type Hex, numberLogs, type ObservedLog } from "./ids.ts";

@@ -1,6 +1,6 @@
 import { zeroAddress } from "viem";
 import { expect, test } from "vitest";
-import { approvalGuardContract } from "../../testing/approval-guard-contract.ts";
+import { approvalGuardContract } from "../testing/approval-guard-contract.ts";
 import {
   APPROVAL_PAYOUT,
   CAPACITY,
@@ -8,7 +8,7 @@ import {
   depositOf,
   RECIPIENT,
   useGuardStage,
-} from "../../testing/guard-stage.ts";
+} from "../testing/guard-stage.ts";
 import { guardCalls as calls, NATIVE_ASSET } from "./guard-calls.ts";
 
 const stage = await useGuardStage();

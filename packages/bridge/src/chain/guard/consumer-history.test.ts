@@ -1,10 +1,10 @@
 import { encodeAbiParameters, parseAbiParameters } from "viem";
 import { describe, expect, test } from "vitest";
-import { AgreedChain } from "../../calls/agreed-chain.ts";
-import { listingChain, recordIn, word } from "../../testing/listing-chain.ts";
-import { CONTRACT, OTHER } from "../../testing/scripted-chain.ts";
-import { refusal, serve } from "../../testing/scripted-rpc.ts";
-import { hex, parts } from "../../testing/test-world.ts";
+import { AgreedChain } from "../../../../evm/src/calls/agreed-chain.ts";
+import { listingChain, recordIn, word } from "../../../../evm/src/testing/listing-chain.ts";
+import { CONTRACT, OTHER } from "../../../../evm/src/testing/scripted-chain.ts";
+import { refusal, serve } from "../../../../evm/src/testing/scripted-rpc.ts";
+import { hex, parts } from "../../../../evm/src/testing/test-world.ts";
 import { ConsumerHistory } from "./consumer-history.ts";
 import { topicOf } from "./guard-events.ts";
 

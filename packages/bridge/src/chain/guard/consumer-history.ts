@@ -1,21 +1,27 @@
 // Searches a consumer's past events on demand, for commands. Nothing is stored between two queries.
 
 import { isRecord } from "@quorate/core";
-import { type AbortOptions, ChainError } from "@quorate/ports";
-import { numberToHex, parseAbi, encodeFunctionData } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { type LogSearch, searchBack } from "../../client/agreed-logs.ts";
-import { readAgreed } from "../../client/agreement.ts";
-import { blockByNumber } from "../../client/chain-reads.ts";
-import type { Work } from "../../client/endpoint-pool.ts";
-import { LogUnion } from "../../client/log-union.ts";
+import { type AbortOptions, ChainError } from "@quorate/core/ports";
+import {
+  type AgreedChain,
+  blockByNumber,
+  type LogSearch,
+  LogUnion,
+  listOf,
+  nullOn,
+  type Page,
+  quantityOrNull,
+  readAgreed,
+  readBytes,
+  readData,
+  receiptByHash,
+  receiptIn,
+  searchBack,
+  type Work,
+} from "@quorate/evm";
+import { encodeFunctionData, numberToHex, parseAbi } from "viem";
 import type { ContractAt } from "../consumer/consumer-views.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
-import { receiptByHash, receiptIn } from "../../logs/blocks.ts";
-import type { Page } from "../../logs/log-pages.ts";
-import { listOf } from "../../logs/log-shapes.ts";
-import { nullOn } from "../../rpc/json-rpc.ts";
-import { quantityOrNull, readBytes, readData } from "../../rpc/rpc-shapes.ts";
 import { type AssetUnit, readAssetUnit, readTokenBalance } from "./assets.ts";
 import { NATIVE_ASSET } from "./guard-calls.ts";
 import {

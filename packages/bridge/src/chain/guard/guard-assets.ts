@@ -1,5 +1,5 @@
-import { type AbortOptions, ChainError } from "@quorate/ports";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
+import { type AbortOptions, ChainError } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
 import type { Hex } from "../consumer/ids.ts";
 import { type AssetUnit, readAssetUnit, readTokenBalance } from "./assets.ts";
 import { NATIVE_ASSET } from "./guard-calls.ts";

@@ -1,6 +1,6 @@
 // guard.generated.ts is committed, so that the demo needs no Solidity compiler.
 import { expect, test } from "vitest";
-import { BASIC_PAYOUTS, compileWithKit } from "../../testing/compile-kit.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../testing/compile-kit.ts";
 
 test("the committed build of the guard is what its source compiles to", async () => {
   const { QuorateGuard, QuorateApprovalGuard, GuardedPayout, ApprovalPayout, MockQuorateRecorder } =

@@ -1,7 +1,6 @@
+import { type ChainLog, entriesOf, type LogFilter, malformed, readLogs } from "@quorate/evm";
 import { decodeEventLog, encodeEventTopics } from "viem";
 import { checkedHex, type Hex } from "../consumer/ids.ts";
-import { type ChainLog, entriesOf, type LogFilter, readLogs } from "../../logs/log-shapes.ts";
-import { malformed } from "../../rpc/json-rpc.ts";
 import { approvalGuardAbi, guardAbi } from "./guard.generated.ts";
 
 const ABI = [...guardAbi, ...approvalGuardAbi] as const;

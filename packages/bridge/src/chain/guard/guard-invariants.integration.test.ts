@@ -2,9 +2,9 @@
 // mistakes in the contract, which takes a compilation each.
 
 import { expect, test } from "vitest";
-import { BASIC_PAYOUTS, compileWithKit } from "../../testing/compile-kit.ts";
-import { playGuard } from "../../testing/guard-play.ts";
-import { useGuardStage } from "../../testing/guard-stage.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../testing/compile-kit.ts";
+import { playGuard } from "../testing/guard-play.ts";
+import { useGuardStage } from "../testing/guard-stage.ts";
 
 const RUNS = Number(process.env.QUORATE_PROPERTY_RUNS || 1);
 const FIRST_SEED = Number(process.env.QUORATE_PROPERTY_SEED || 1);

@@ -1,8 +1,8 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { toFunctionSelector, toHex } from "viem";
 import { describe, expect, test } from "vitest";
-import { AgreedChain } from "../../calls/agreed-chain.ts";
-import { createRpcEndpoint } from "../../rpc/json-rpc.ts";
+import { AgreedChain } from "../../../../evm/src/calls/agreed-chain.ts";
+import { createRpcEndpoint } from "../../../../evm/src/rpc/json-rpc.ts";
 import { ConsumerHistory } from "./consumer-history.ts";
 import { GuardReader } from "./guard-reader.ts";
 import { approvalPayoutBytecode, guardedPayoutBytecode } from "./guard.generated.ts";

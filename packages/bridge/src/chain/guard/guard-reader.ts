@@ -1,3 +1,4 @@
+import { contractReaderOf, malformed } from "@quorate/evm";
 import {
   type ContractFunctionArgs,
   type ContractFunctionName,
@@ -6,17 +7,15 @@ import {
   encodeFunctionData,
 } from "viem";
 import {
-  callAt,
   type ContractAt,
+  callAt,
   type LogState,
   readLogState,
   readViews,
 } from "../consumer/consumer-views.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
-import { contractReaderOf } from "../../rpc/contract-reader.ts";
-import { malformed } from "../../rpc/json-rpc.ts";
-import type { Allowance } from "./guard-calls.ts";
 import { approvalGuardAbi, guardAbi } from "./guard.generated.ts";
+import type { Allowance } from "./guard-calls.ts";
 
 /**
  * One JSON-RPC request. `GuardReader` trusts the answer, so a caller with several endpoints must

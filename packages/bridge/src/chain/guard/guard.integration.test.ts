@@ -10,7 +10,7 @@ import {
   zeroAddress,
 } from "viem";
 import { beforeAll, describe, expect, test } from "vitest";
-import { BASIC_PAYOUTS, compileWithKit } from "../../testing/compile-kit.ts";
+import { BASIC_PAYOUTS, compileWithKit } from "../testing/compile-kit.ts";
 import {
   APPROVAL_PAYOUT,
   CAPACITY,
@@ -21,7 +21,7 @@ import {
   RECIPIENT,
   REFILL,
   useGuardStage,
-} from "../../testing/guard-stage.ts";
+} from "../testing/guard-stage.ts";
 import { guardCalls as calls, NATIVE_ASSET } from "./guard-calls.ts";
 
 const stage = await useGuardStage();

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { encodeFunctionData } from "viem";
 import { openWallet } from "../setup/wallet.ts";
 import { attemptIdOf, logHashOf, logKeyOf } from "../consumer/ids.ts";
-import { useAnvilWorld } from "../../testing/anvil-world.ts";
+import { useAnvilWorld } from "../../../../evm/src/testing/anvil-world.ts";
 import { deployGuardedBridge } from "../setup/deploy-guarded-bridge.ts";
 import { guardCalls } from "./guard-calls.ts";
 import { mockRecorderAbi, mockRecorderBytecode } from "./guard.generated.ts";

@@ -2,8 +2,8 @@
 
 import { basename } from "node:path";
 import { err, isRecord, ok, type Result } from "@quorate/core";
-import { parseSavedJson, readText } from "@quorate/files";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { parseSavedJson, readText } from "@quorate/platform/files";
 import type { Abi, AbiFunction } from "viem";
 
 /** A compiled consumer. */

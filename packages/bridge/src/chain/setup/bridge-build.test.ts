@@ -1,6 +1,6 @@
 // bridge.generated.ts is committed, so that the demo needs no Solidity compiler.
 import { expect, test } from "vitest";
-import { compileWithKit } from "../../testing/compile-kit.ts";
+import { compileWithKit } from "../testing/compile-kit.ts";
 
 test("the committed build of the example bridge is what its source compiles to", async () => {
   const { Vault, Payout } = compileWithKit(`

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { AgreedChain } from "../../calls/agreed-chain.ts";
-import { listingChain } from "../../testing/listing-chain.ts";
-import { block } from "../../testing/scripted-chain.ts";
-import { hex, parts } from "../../testing/test-world.ts";
+import { AgreedChain } from "../../../../evm/src/calls/agreed-chain.ts";
+import { listingChain } from "../../../../evm/src/testing/listing-chain.ts";
+import { block } from "../../../../evm/src/testing/scripted-chain.ts";
+import { hex, parts } from "../../../../evm/src/testing/test-world.ts";
 import { finalizedDepth } from "./chain-facts.ts";
 
 /** A chain of 20 blocks. Its endpoint gives this answer for the finalized block. */

@@ -1,19 +1,27 @@
 // Chain reads that are needed to set up a bridge. Each function may reject with a ChainError.
 
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
+import {
+  type AgreedChain,
+  CallSender,
+  codeAt,
+  commandPolicy,
+  finalBlock,
+  middleOf,
+  NO_CAP_WEI,
+  type PayerOptions,
+  type PoolDependencies,
+  quantity,
+  readAgreed,
+  readSeveral,
+  requireBlock,
+  SENDING,
+  toEvmAddress,
+  type Work,
+} from "@quorate/evm";
 import { toFunctionSelector } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { CallSender } from "../../calls/call-sender.ts";
-import { commandPolicy } from "../../calls/policies.ts";
-import { middleOf, readAgreed, readSeveral } from "../../client/agreement.ts";
-import { codeAt, finalBlock } from "../../client/chain-reads.ts";
-import type { PoolDependencies, Work } from "../../client/endpoint-pool.ts";
-import { callAt, type ContractAt } from "../consumer/consumer-views.ts";
+import { type ContractAt, callAt } from "../consumer/consumer-views.ts";
 import { NATIVE_ASSET } from "../guard/guard-calls.ts";
-import { NO_CAP_WEI, type PayerOptions, SENDING } from "../../calls/payer.ts";
-import { requireBlock } from "../../rpc/common-reads.ts";
-import { toEvmAddress } from "../../rpc/hex.ts";
-import { quantity } from "../../rpc/rpc-shapes.ts";
 
 export function hasCode({ pool }: AgreedChain, address: string, block?: number): Promise<boolean> {
   const tag = block === undefined ? "latest" : quantity(BigInt(block));

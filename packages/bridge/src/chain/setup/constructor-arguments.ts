@@ -1,7 +1,7 @@
 // Fills a constructor's parameters by their names.
 
 import { err, isRecord, ok, type Result } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { type AbiParameter, concatHex, encodeAbiParameters } from "viem";
 import type { Artifact } from "./artifact.ts";
 

@@ -1,19 +1,28 @@
 import type { EvmAddress } from "@quorate/core";
-import type { ChainReceipt, Hex } from "@quorate/ports";
+import type { ChainReceipt, Hex } from "@quorate/core/ports";
+import {
+  type AgreedChain,
+  addressHex,
+  blockGas,
+  chainOf,
+  chooseEstimate,
+  codeAt,
+  createLocalSigner,
+  currentCount,
+  gatherEstimates,
+  type PayerOptions,
+  type PoolDependencies,
+  pay,
+  plausibleCount,
+  plausibleEstimate,
+  quantity,
+  readAgreed,
+  toEvmAddress,
+  withHeadroom,
+} from "@quorate/evm";
 import { getContractAddress, size } from "viem";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { currentCount } from "../../calls/payer-reads.ts";
-import { plausibleCount, plausibleEstimate } from "../../calls/plausible.ts";
-import { readAgreed } from "../../client/agreement.ts";
-import { codeAt } from "../../client/chain-reads.ts";
-import type { PoolDependencies } from "../../client/endpoint-pool.ts";
-import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "../../client/gas.ts";
-import { runConstructor } from "./deployed-code.ts";
-import { chainOf, pay, type PayerOptions } from "../../calls/payer.ts";
-import { addressHex, toEvmAddress } from "../../rpc/hex.ts";
-import { quantity } from "../../rpc/rpc-shapes.ts";
-import { createLocalSigner } from "../../signer/local-signer.ts";
 import { costOfCall } from "./chain-facts.ts";
+import { runConstructor } from "./deployed-code.ts";
 
 /**
  * An account and nonce, which together can create at most one contract. Storing them before sending

@@ -1,19 +1,19 @@
+import { requestLogs } from "@quorate/evm";
 import { BaseError, encodeDeployData, isHex } from "viem";
 import { call, getBlockNumber } from "viem/actions";
-import { type BridgeBase, type BridgeOptions, deployBothSides } from "./deploy-bridge.ts";
-import { openWallet, type Wallet } from "./wallet.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { recordedAttemptOf } from "../consumer/results.ts";
-import { requestLogs } from "../../logs/list-logs.ts";
-import { guardCalls, guardErrorOf, NATIVE_ASSET } from "../guard/guard-calls.ts";
-import { type GuardEvent, guardFilter, readGuardEvents } from "../guard/guard-events.ts";
-import { GuardReader, type GuardRequest } from "../guard/guard-reader.ts";
 import {
   approvalPayoutAbi,
   approvalPayoutBytecode,
   guardedPayoutAbi,
   guardedPayoutBytecode,
 } from "../guard/guard.generated.ts";
+import { guardCalls, guardErrorOf, NATIVE_ASSET } from "../guard/guard-calls.ts";
+import { type GuardEvent, guardFilter, readGuardEvents } from "../guard/guard-events.ts";
+import { GuardReader, type GuardRequest } from "../guard/guard-reader.ts";
+import { type BridgeBase, type BridgeOptions, deployBothSides } from "./deploy-bridge.ts";
+import { openWallet, type Wallet } from "./wallet.ts";
 
 export interface GuardedBridgeOptions extends BridgeOptions {
   readonly owner: string;

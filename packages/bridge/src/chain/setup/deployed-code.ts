@@ -1,13 +1,10 @@
 // What the code at an address shows about the account. Each read may reject with a ChainError.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type AgreedChain, codeAt, readAgreed, readData } from "@quorate/evm";
 import { isHex, toFunctionSelector } from "viem";
 import { addressIn } from "../adapters/views.ts";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { readAgreed } from "../../client/agreement.ts";
-import { codeAt } from "../../client/chain-reads.ts";
 import { instructionsOf, withoutMetadata } from "./runtime-code.ts";
-import { readData } from "../../rpc/rpc-shapes.ts";
 
 /**
  * Whether a contract's code contains an event's topic. `unknown` means that it may delegate to code

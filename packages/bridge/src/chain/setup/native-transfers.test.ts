@@ -1,9 +1,9 @@
 import { pad, toEventSelector, toHex } from "viem";
 import { expect, test } from "vitest";
-import { AgreedChain } from "../../calls/agreed-chain.ts";
+import { AgreedChain } from "../../../../evm/src/calls/agreed-chain.ts";
 import { NATIVE_ASSET } from "../guard/guard-calls.ts";
-import { serve } from "../../testing/scripted-rpc.ts";
-import { parts } from "../../testing/test-world.ts";
+import { serve } from "../../../../evm/src/testing/scripted-rpc.ts";
+import { parts } from "../../../../evm/src/testing/test-world.ts";
 import { simulateDelivery } from "./trial-transfer.ts";
 
 const [TRACED, PROTOCOL] = [`0x${"e".repeat(40)}`, `0x${"f".repeat(39)}e`];

@@ -1,14 +1,13 @@
 // Which assets a route moves, as far as its contracts show that. The answers only label amounts.
 
-import { type AbortOptions, ChainError } from "@quorate/ports";
+import { type AbortOptions, ChainError } from "@quorate/core/ports";
+import { type AgreedChain, nullOn } from "@quorate/evm";
 import { addressIn, contractAt } from "../adapters/views.ts";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { readWord } from "./chain-facts.ts";
 import type { Hex } from "../consumer/ids.ts";
-import { hasSelector } from "./deployed-code.ts";
-import { nullOn } from "../../rpc/json-rpc.ts";
 import { type AssetUnit, readAssetUnit } from "../guard/assets.ts";
 import { NATIVE_ASSET } from "../guard/guard-calls.ts";
+import { readWord } from "./chain-facts.ts";
+import { hasSelector } from "./deployed-code.ts";
 
 export interface Asset extends AssetUnit {
   readonly address: string;

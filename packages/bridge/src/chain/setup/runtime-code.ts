@@ -1,6 +1,6 @@
 // Compares a deployed contract's code with a compiled one.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { bytesToBigInt, hexToBytes } from "viem";
 
 /** An immutable variable whose value differs. */

@@ -1,7 +1,7 @@
 // stand-ins.generated.ts is committed, so that the commands need no Solidity compiler.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { compileWithKit } from "../../testing/compile-kit.ts";
+import { compileWithKit } from "../testing/compile-kit.ts";
 
 /** A creation code without a constructor ends in RETURN and INVALID, and the runtime code follows. */
 const runtimeCodeOf = ({ bytecode }) => `0x${bytecode.slice(bytecode.indexOf("f3fe") + 4)}`;

@@ -1,17 +1,22 @@
 // Facts about a source transaction that are shown to people. No vote or payment rests on them.
 
 import { isRecord } from "@quorate/core";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
+import {
+  type AgreedChain,
+  blockUpTo,
+  type Fields,
+  listOf,
+  malformed,
+  parseHex,
+  quantityOrNull,
+  readAgreed,
+  readBytes,
+  receiptIn,
+  type Work,
+} from "@quorate/evm";
 import { toEventSelector } from "viem";
 import { addressIn } from "../adapters/views.ts";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { readAgreed } from "../../client/agreement.ts";
-import type { Work } from "../../client/endpoint-pool.ts";
-import { blockUpTo, receiptIn } from "../../logs/blocks.ts";
-import { type Fields, listOf } from "../../logs/log-shapes.ts";
-import { parseHex } from "../../rpc/hex.ts";
-import { malformed } from "../../rpc/json-rpc.ts";
-import { quantityOrNull, readBytes } from "../../rpc/rpc-shapes.ts";
 
 export interface MinedTransaction {
   readonly transactionHash: Hex;

@@ -3,7 +3,8 @@
 // recorder. Each function rejects with a ChainError if too few endpoints support that method.
 
 import { isRecord } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type AgreedChain, describeRevert, malformed, parseHex, readAgreed } from "@quorate/evm";
 import {
   concatHex,
   encodeAbiParameters,
@@ -16,17 +17,12 @@ import {
   toEventSelector,
   toFunctionSelector,
 } from "viem";
-import { encodeWords, type Word } from "../adapters/views.ts";
 import { interoperableAddressOf } from "../adapters/installation/gateway.ts";
-import type { AgreedChain } from "../../calls/agreed-chain.ts";
-import { readAgreed } from "../../client/agreement.ts";
-import { describeRevert } from "../../client/revert.ts";
+import { encodeWords, type Word } from "../adapters/views.ts";
 import { encodePresentation } from "../consumer/consumer-state.ts";
 import { FIRST_ATTEMPT, logHashOf, type ObservedLog, type Route } from "../consumer/ids.ts";
 import { guardCalls, NATIVE_ASSET } from "../guard/guard-calls.ts";
 import { readPayment } from "../guard/guard-events.ts";
-import { parseHex } from "../../rpc/hex.ts";
-import { malformed } from "../../rpc/json-rpc.ts";
 import {
   creatorStandInCode,
   recorderStandInCode,

@@ -1,8 +1,8 @@
-import { askRpc, startAnvil } from "@quorate/devkit";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
 import { createWalletClient, http, pad, publicActions, zeroAddress } from "viem";
 import { foundry } from "viem/chains";
 import { afterAll, expect, test } from "vitest";
-import { compileWithKit } from "../../testing/compile-kit.ts";
+import { compileWithKit } from "../testing/compile-kit.ts";
 
 const built = compileWithKit(`
   import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";

@@ -1,3 +1,4 @@
+import { toAccount } from "@quorate/evm";
 import { type Client, createClient, type Hex, http, type TransactionReceipt } from "viem";
 import {
   estimateGas,
@@ -6,7 +7,6 @@ import {
   sendTransaction,
   waitForTransactionReceipt,
 } from "viem/actions";
-import { toAccount } from "../../signer/local-signer.ts";
 
 /** A funded account on a local chain. No other sender may use it meanwhile. */
 export interface WalletOptions {

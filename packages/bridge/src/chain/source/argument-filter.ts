@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { encodeAbiParameters, isAddress, keccak256, stringToHex } from "viem";
 import { parseEvent } from "./event-topic.ts";
 

@@ -1,9 +1,9 @@
 import { SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { Panel } from "../../rpc/panel.ts";
-import { listingChain, recordIn, word } from "../../testing/listing-chain.ts";
-import { CONTRACT, LATEST } from "../../testing/scripted-chain.ts";
-import { serve } from "../../testing/scripted-rpc.ts";
+import { Panel } from "../../../../evm/src/rpc/panel.ts";
+import { listingChain, recordIn, word } from "../../../../evm/src/testing/listing-chain.ts";
+import { CONTRACT, LATEST } from "../../../../evm/src/testing/scripted-chain.ts";
+import { serve } from "../../../../evm/src/testing/scripted-rpc.ts";
 import { LogEndpoint } from "./log-endpoint.ts";
 
 const TIME = 1_900_000_000;

@@ -1,6 +1,5 @@
-import type { BlockRef, Clock } from "@quorate/ports";
-import { requireBlock } from "../../rpc/common-reads.ts";
-import { malformed, type RpcCall } from "../../rpc/json-rpc.ts";
+import type { BlockRef, Clock } from "@quorate/core/ports";
+import { malformed, type RpcCall, requireBlock } from "@quorate/evm";
 
 /**
  * How far a height or time may be beyond the endpoint's head. Nodes behind one URL may have

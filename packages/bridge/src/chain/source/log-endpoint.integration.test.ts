@@ -1,7 +1,7 @@
 import { SimClock } from "@quorate/testkit";
 import { getContractAddress } from "viem";
 import { expect, test } from "vitest";
-import { useAnvilWorld } from "../../testing/anvil-world.ts";
+import { useAnvilWorld } from "../../../../evm/src/testing/anvil-world.ts";
 import { LogEndpoint } from "./log-endpoint.ts";
 
 const world = await useAnvilWorld();

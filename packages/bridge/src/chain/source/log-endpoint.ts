@@ -1,23 +1,32 @@
-import { isRecord } from "@quorate/core";
-import { BlockSpan } from "@quorate/core/internal";
-import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/ports";
-import { HeadPoller, type HeadTag, type PollOptions } from "../../heads/head-poller.ts";
-import { blockUpTo, receiptByHash } from "../../logs/blocks.ts";
-import { isAboutRate, listEntries, requestLogs } from "../../logs/list-logs.ts";
-import { pageLogs } from "../../logs/log-pages.ts";
-import { type BlockRange, listOf } from "../../logs/log-shapes.ts";
-import type { Rank } from "../../rpc/budget.ts";
-import { chainIdOf, requireBlock } from "../../rpc/common-reads.ts";
+import { BlockSpan, isRecord } from "@quorate/core";
+import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/core/ports";
 import {
+  type BlockRange,
+  blockUpTo,
+  chainIdOf,
   createRpcEndpoint,
+  HeadPoller,
+  type HeadTag,
+  isAboutRate,
   isRefusal,
+  listEntries,
+  listOf,
   malformed,
   nullOn,
+  type PollOptions,
+  pageLogs,
+  quantity,
+  type Rank,
   type RpcCall,
   RpcFailure,
-} from "../../rpc/json-rpc.ts";
-import { isOversized } from "../../rpc/rpc-errors.ts";
-import { quantity, readBytes, readData, readHeight } from "../../rpc/rpc-shapes.ts";
+  readBytes,
+  readData,
+  readHeight,
+  receiptByHash,
+  requestLogs,
+  requireBlock,
+} from "@quorate/evm";
+import { isOversized } from "@quorate/evm/rpc-errors";
 import type { ArgumentFilter } from "./argument-filter.ts";
 import { HeadBounds } from "./head-bounds.ts";
 import { receiptReaderOf } from "./receipt-stream.ts";

@@ -1,4 +1,4 @@
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { decodeEventLog } from "viem";
 import { parseEvent } from "./event-topic.ts";
 

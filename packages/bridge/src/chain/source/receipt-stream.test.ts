@@ -1,6 +1,6 @@
 import { SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { isOversized } from "../../rpc/rpc-errors.ts";
+import { isOversized } from "../../../../evm/src/rpc/rpc-errors.ts";
 import { LogEndpoint } from "./log-endpoint.ts";
 import { receiptReaderOf } from "./receipt-stream.ts";
 

@@ -3,8 +3,15 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isRecord } from "@quorate/core";
-import { type Fields, type LogFilter, matches } from "../../logs/log-shapes.ts";
-import { type Body, type BodyReader, malformed, RpcFailure } from "../../rpc/json-rpc.ts";
+import {
+  type Body,
+  type BodyReader,
+  type Fields,
+  type LogFilter,
+  malformed,
+  matches,
+  RpcFailure,
+} from "@quorate/evm";
 
 const MIB = 1_048_576;
 

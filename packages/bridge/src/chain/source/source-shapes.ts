@@ -2,21 +2,28 @@
 // unambiguous deviations from the standard are accepted.
 
 import { isRecord } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
-import { describesEarlierBlocks, heightOf, transactionsOf } from "../../logs/blocks.ts";
+import type { Hex } from "@quorate/core/ports";
 import {
   type BlockRange,
   byIndex,
   type ChainLog,
+  describesEarlierBlocks,
   entriesOf,
   type Fields,
-  listOf,
+  heightOf,
+  keccakOfHex,
   type LogFilter,
+  listOf,
+  malformed,
+  parseHex,
+  quantityOrNull,
+  RpcFailure,
+  readBytes,
+  readHeight,
   readLogs,
-} from "../../logs/log-shapes.ts";
-import { keccakOfHex, parseHex } from "../../rpc/hex.ts";
-import { malformed, RpcFailure } from "../../rpc/json-rpc.ts";
-import { quantityOrNull, readBytes, readHeight, readSeconds } from "../../rpc/rpc-shapes.ts";
+  readSeconds,
+  transactionsOf,
+} from "@quorate/evm";
 import type { ArgumentFilter } from "./argument-filter.ts";
 
 /** The logs of one event of one contract. */

@@ -1,7 +1,7 @@
 import { pad, parseEventLogs, toHex } from "viem";
 import { expect, test } from "vitest";
-import { guardCalls as calls } from "../bridge/guard/guard-calls.ts";
-import { approvalGuardAbi, guardAbi } from "../bridge/guard/guard.generated.ts";
+import { guardCalls as calls } from "../guard/guard-calls.ts";
+import { approvalGuardAbi, guardAbi } from "../guard/guard.generated.ts";
 import { CAPACITY, DAY, DELAY } from "./guard-stage.ts";
 
 const LARGE = 50n * CAPACITY;

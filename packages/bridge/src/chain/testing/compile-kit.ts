@@ -3,10 +3,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import solc from "solc";
 
-const ROOT = join(import.meta.dirname, "../../../..");
+const ROOT = join(import.meta.dirname, "../../../../..");
 
 /** The import of the payout contracts with a basic guard, which are not among the users' files. */
-export const BASIC_PAYOUTS = 'import "packages/chain-evm/contracts/BasicPayouts.sol";';
+export const BASIC_PAYOUTS = 'import "packages/bridge/contracts/BasicPayouts.sol";';
 
 /**
  * Compiles a source that imports from "contracts/" and "@openzeppelin/". Returns all its contracts
@@ -25,7 +25,7 @@ export function compileWithKit(
   };
   const input = { language: "Solidity", sources: { "Main.sol": { content } }, settings };
   const load = (path) => {
-    if (!/^(@openzeppelin\/|packages\/chain-evm\/)?contracts\//.test(path))
+    if (!/^(@openzeppelin\/|packages\/(evm|bridge)\/)?contracts\//.test(path))
       return { error: "users don't have it" };
     const file = join(ROOT, path.startsWith("@") ? "node_modules" : "", path);
     return { contents: edit(readFileSync(file, "utf8")) };

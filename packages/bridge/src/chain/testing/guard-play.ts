@@ -3,7 +3,7 @@
 import { prng } from "@quorate/testkit";
 import { keccak256, maxUint256, pad } from "viem";
 import { expect } from "vitest";
-import { guardCalls, NATIVE_ASSET } from "../bridge/guard/guard-calls.ts";
+import { guardCalls, NATIVE_ASSET } from "../guard/guard-calls.ts";
 import { GuardModel } from "./guard-model.ts";
 import { CAPACITY, DAY, DELAY, depositOf, RECIPIENT, REFILL } from "./guard-stage.ts";
 

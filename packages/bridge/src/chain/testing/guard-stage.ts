@@ -1,4 +1,4 @@
-import { askRpc, startAnvil } from "@quorate/devkit";
+import { askRpc, startAnvil } from "@quorate/dev/servers";
 import {
   decodeErrorResult,
   decodeFunctionResult,
@@ -10,11 +10,11 @@ import {
   toHex,
 } from "viem";
 import { afterAll, expect } from "vitest";
-import { attemptIdOf, logHashOf, logKeyOf } from "../bridge/consumer/ids.ts";
-import { guardCalls, NATIVE_ASSET } from "../bridge/guard/guard-calls.ts";
-import { readGuardEvents } from "../bridge/guard/guard-events.ts";
-import { GuardReader } from "../bridge/guard/guard-reader.ts";
-import * as built from "../bridge/guard/guard.generated.ts";
+import { attemptIdOf, logHashOf, logKeyOf } from "../consumer/ids.ts";
+import * as built from "../guard/guard.generated.ts";
+import { guardCalls, NATIVE_ASSET } from "../guard/guard-calls.ts";
+import { readGuardEvents } from "../guard/guard-events.ts";
+import { GuardReader } from "../guard/guard-reader.ts";
 
 export const DELAY = 1_000;
 export const CAPACITY = 100n;

@@ -1,8 +1,9 @@
 // Decides whether a theft is ruled out, for `quorate guard check`, `resume` and `move`.
 
-import { logHashOf, type Route } from "@quorate/chain-evm";
-import type { AssetUnit, GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { logHashOf, type Route } from "../../chain/consumer/ids.ts";
+import type { AssetUnit } from "../../chain/guard/assets.ts";
+import type { GuardEvent, PaymentEvent } from "../../chain/guard/guard-events.ts";
 import { Doubt } from "../errors.ts";
 import { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "../rules/theft.ts";
 import { paymentsAmong, verdictOn } from "../rules/verdict.ts";

@@ -1,8 +1,10 @@
 // Checks a search of a guard's events against the guard's state, in case all endpoints omit an event.
 
-import { RpcFailure } from "@quorate/chain-evm/internal";
-import type { ConsumerHistory, GuardEvent, GuardOrigin } from "@quorate/chain-evm/internal/bridge";
-import { ChainError } from "@quorate/ports";
+import { ChainError } from "@quorate/core/ports";
+import { RpcFailure } from "@quorate/evm";
+import type { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
+import type { GuardEvent } from "../../chain/guard/guard-events.ts";
+import type { GuardOrigin } from "../../chain/guard/guard-reader.ts";
 import { LANDMARK_KINDS, omissionIn } from "../rules/omission.ts";
 
 /** A guard's state at the last block of an event search. */

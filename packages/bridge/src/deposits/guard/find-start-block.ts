@@ -1,9 +1,9 @@
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
 import { messageOf } from "../errors.ts";
 import { safeStartBlocks } from "../rules/start-block.ts";
 import { readDeposits } from "../standing/read-deposits.ts";
-import type { SearchedGuard } from "./completeness.ts";
 import type { GuardSource } from "./compare-with-source.ts";
+import type { SearchedGuard } from "./completeness.ts";
 import { type OnProgress, settledHashOf } from "./search-events.ts";
 
 export interface StartBlock {

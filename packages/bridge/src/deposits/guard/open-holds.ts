@@ -1,5 +1,5 @@
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { GuardEvent, PaymentEvent } from "../../chain/guard/guard-events.ts";
 
 /** `until` is the end of the delay, in seconds since the Unix epoch. */
 export type OpenHold = PaymentEvent & { readonly until: number };

@@ -2,8 +2,8 @@
 // export`. It works from the guard's events, because `standing/reader.ts` costs requests for each
 // deposit.
 
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { GuardEvent, PaymentEvent } from "../../chain/guard/guard-events.ts";
 import { paymentsAmong } from "../rules/verdict.ts";
 import type { FinalLog } from "../standing/read-deposits.ts";
 import type { SearchedGuard } from "./completeness.ts";

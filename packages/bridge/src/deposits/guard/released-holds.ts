@@ -1,6 +1,6 @@
 // Finds the holds that fewer required approvals would release, for `quorate guard set-approvals`.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import type { SearchedGuard } from "./completeness.ts";
 import { inTurns, openHoldsAmong, type Searched } from "./search-events.ts";
 

@@ -1,7 +1,7 @@
 // Reads a guard's history for the commands, which have no state file.
 
-import type { GuardEvent } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { GuardEvent } from "../../chain/guard/guard-events.ts";
 import { checkCompleteness, kindsToCheck, type SearchedGuard } from "./completeness.ts";
 import { type OpenHold, OpenHolds } from "./open-holds.ts";
 export interface Search {

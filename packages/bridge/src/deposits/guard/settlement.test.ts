@@ -1,5 +1,5 @@
-import { logHashOf } from "@quorate/chain-evm";
 import { expect, test } from "vitest";
+import { logHashOf } from "../../chain/consumer/ids.ts";
 import { judgeSettlement } from "./settlement.ts";
 
 const word = (number) => `0x${number.toString(16).padStart(64, "0")}`;

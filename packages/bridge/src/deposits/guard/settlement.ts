@@ -1,7 +1,7 @@
 // Decides whether a guard's owner may settle a deposit, for `quorate guard settle`.
 
-import { logHashOf, logKeyOf, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { type ArgumentFilter, isKept } from "@quorate/chain-evm/internal/bridge";
+import { logHashOf, logKeyOf, type ObservedLog, type Route } from "../../chain/consumer/ids.ts";
+import { type ArgumentFilter, isKept } from "../../chain/source/argument-filter.ts";
 import { isAfterEnd, isExcluded } from "../rules/stage.ts";
 import type { FoundTransaction } from "../source/find-transaction.ts";
 import type { SearchedGuard } from "./completeness.ts";

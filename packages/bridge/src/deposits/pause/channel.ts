@@ -1,8 +1,7 @@
-import { lookAtChain } from "@quorate/chain-evm";
-import { AgreedChain, type CallSender, outlastingLag } from "@quorate/chain-evm/internal";
-import { ConsumerHistory } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
-import { type Clock, type FinalityMode, isRetryable, type Logger } from "@quorate/ports";
+import { type Clock, type FinalityMode, isRetryable, type Logger } from "@quorate/core/ports";
+import { AgreedChain, type CallSender, lookAtChain, outlastingLag } from "@quorate/evm";
+import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
 import { messageOf } from "../errors.ts";
 import type { PauseView } from "../rules/pause.ts";
 

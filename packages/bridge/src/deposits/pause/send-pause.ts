@@ -2,11 +2,11 @@
 // deposit, so any single endpoint may be used to send it. But one endpoint's report that the guard
 // is paused is not enough to stop trying.
 
-import { CallSender, pausePolicy, withDeadline } from "@quorate/chain-evm/internal";
-import { guardCalls, type Inclusion } from "@quorate/chain-evm/internal/bridge";
-import type { ChainSigner, Clock } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
-import { weiOfGwei } from "@quorate/settings";
+import { type ChainSigner, type Clock, distinctEndpoints } from "@quorate/core/ports";
+import { CallSender, pausePolicy, withDeadline } from "@quorate/evm";
+import { weiOfGwei } from "@quorate/platform/settings";
+import type { Inclusion } from "../../chain/guard/consumer-history.ts";
+import { guardCalls } from "../../chain/guard/guard-calls.ts";
 import { messageOf } from "../errors.ts";
 import { isPauseShown } from "../rules/pause.ts";
 import {

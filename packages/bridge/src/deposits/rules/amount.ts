@@ -1,7 +1,8 @@
 // Pure functions that format and parse token amounts. They never round.
 
-import { type AssetUnit, formatUnits, NATIVE_UNIT } from "@quorate/chain-evm/internal/bridge";
 import { err, ok, type Result } from "@quorate/core";
+import { formatUnits } from "viem";
+import { type AssetUnit, NATIVE_UNIT } from "../../chain/guard/assets.ts";
 
 /** The suffix that is accepted in place of any asset's symbol. */
 const ANY_SYMBOL = "tokens";

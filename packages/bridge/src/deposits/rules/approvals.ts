@@ -1,4 +1,4 @@
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 
 export interface ApprovalRule {
   readonly required: number;

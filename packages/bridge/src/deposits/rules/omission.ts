@@ -1,6 +1,6 @@
 // A pure rule that detects whether endpoints have omitted some of a guard's events.
 
-import type { GuardEvent } from "@quorate/chain-evm/internal/bridge";
+import type { GuardEvent } from "../../chain/guard/guard-events.ts";
 
 /**
  * The event kinds that reveal an incomplete search: the guard's current state tells which of them

@@ -1,10 +1,10 @@
 // Pure rules that detect whether two routes could accept the same source event. Each consumer
 // tracks an event under its own key, so both would pay it, and neither contract could notice.
 
-import type { Route } from "@quorate/chain-evm";
-import { type ArgumentFilter, argumentFilterOf } from "@quorate/chain-evm/internal/bridge";
-import { eventTopicOf } from "@quorate/chain-evm/source";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { Route } from "../../chain/consumer/ids.ts";
+import { type ArgumentFilter, argumentFilterOf } from "../../chain/source/argument-filter.ts";
+import { eventTopicOf } from "../../chain/source/event-topic.ts";
 import { SourceSettingError } from "../errors.ts";
 import { nameOfRoute, routeOf } from "./route.ts";
 

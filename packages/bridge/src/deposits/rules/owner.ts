@@ -1,7 +1,8 @@
 // Pure rules for the calls of a guard's owner: their arguments, which of them are timelocked, and
 // which look like mistakes.
 
-import type { Allowance, ForgedPayment, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
+import type { Allowance, ForgedPayment } from "../../chain/guard/guard-calls.ts";
+import type { PaymentEvent } from "../../chain/guard/guard-events.ts";
 import type { CheckVerdict } from "./theft.ts";
 
 /**

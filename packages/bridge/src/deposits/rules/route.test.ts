@@ -1,5 +1,5 @@
-import { logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { expect, test } from "vitest";
+import { logHashOf, logKeyOf } from "../../chain/consumer/ids.ts";
 import { mismatchesOf, nameOfRoute, routeOf, withIds } from "./route.ts";
 
 const hex = (digit, bytes) => `0x${digit.repeat(2 * bytes)}`;

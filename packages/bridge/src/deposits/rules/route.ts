@@ -1,10 +1,16 @@
 // Pure rules for routes: their names, the ids of their event logs, and whether a consumer matches a
 // route.
 
-import { logHashOf, logKeyOf, numberLogs, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { type ConsumerSource, differencesFromRoute } from "@quorate/chain-evm/internal/bridge";
-import type { SourceLog } from "@quorate/chain-evm/source";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type ConsumerSource, differencesFromRoute } from "../../chain/consumer/consumer-views.ts";
+import {
+  logHashOf,
+  logKeyOf,
+  numberLogs,
+  type ObservedLog,
+  type Route,
+} from "../../chain/consumer/ids.ts";
+import type { SourceLog } from "../../chain/source/source-shapes.ts";
 
 export function routeOf(settings: {
   readonly source: { readonly chainId: number; readonly address: string };

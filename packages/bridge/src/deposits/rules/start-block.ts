@@ -1,7 +1,7 @@
 // Finds the source block from which observers and relays must read after a guard has moved to
 // another recorder.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 
 interface Page {
   readonly through: number;

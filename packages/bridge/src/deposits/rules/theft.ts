@@ -1,8 +1,8 @@
 // Pure rules that tell whether an unverified payment or hold belongs to a past theft, or can still
 // do harm.
 
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { GuardEvent, PaymentEvent } from "../../chain/guard/guard-events.ts";
 import type { ClaimVerdict } from "./verdict.ts";
 
 /**

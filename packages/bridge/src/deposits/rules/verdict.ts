@@ -1,8 +1,8 @@
 // Pure rules that check whether a deposit that a guard has paid or holds exists on the source
 // chain.
 
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { GuardEvent, PaymentEvent } from "../../chain/guard/guard-events.ts";
 import { isAfterEnd, isExcluded } from "./stage.ts";
 
 /** A payment or a hold of the guard. It claims that the source has an event log with this hash. */

@@ -1,7 +1,8 @@
-import { ENDPOINT_GRACE_MS } from "@quorate/chain-evm/internal";
-import type { ArgumentFilter, SourceHeader } from "@quorate/chain-evm/internal/bridge";
-import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
+import { ENDPOINT_GRACE_MS } from "@quorate/evm";
+import type { ArgumentFilter } from "../../chain/source/argument-filter.ts";
+import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
+import type { SourceHeader, SourceLog } from "../../chain/source/source-shapes.ts";
 import { Doubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { FinalitySpread } from "./finality-spread.ts";

@@ -1,6 +1,7 @@
-import { isKept, type SourceReceipt } from "@quorate/chain-evm/internal/bridge";
-import type { LogEndpoint } from "@quorate/chain-evm/source";
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
+import { isKept } from "../../chain/source/argument-filter.ts";
+import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
+import type { SourceReceipt } from "../../chain/source/source-shapes.ts";
 import { messageOf } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";

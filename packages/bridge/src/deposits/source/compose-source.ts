@@ -1,9 +1,10 @@
-import { majorityOf } from "@quorate/chain-evm/internal";
-import { type ArgumentFilter, argumentFilterOf } from "@quorate/chain-evm/internal/bridge";
-import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
 import { ok } from "@quorate/core";
-import type { Clock, Hex, Logger, MetricsFactory } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
+import type { Clock, Hex, Logger, MetricsFactory } from "@quorate/core/ports";
+import { majorityOf } from "@quorate/evm";
+import type { ObserverSettings } from "@quorate/platform/settings";
+import { type ArgumentFilter, argumentFilterOf } from "../../chain/source/argument-filter.ts";
+import { eventTopicOf } from "../../chain/source/event-topic.ts";
+import { LogEndpoint } from "../../chain/source/log-endpoint.ts";
 import { SourceSettingError } from "../errors.ts";
 import { AgreedSource, type AgreedSourceDependencies } from "./agreed-source.ts";
 

@@ -1,4 +1,4 @@
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
 import { Doubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { SCAN_LIMITS } from "../limits.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { numberLogs, type ObservedLog } from "@quorate/chain-evm";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { numberLogs, type ObservedLog } from "../../chain/consumer/ids.ts";
 import { Doubt } from "../errors.ts";
 import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import type { SourceLog } from "@quorate/chain-evm/source";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { SourceLog } from "../../chain/source/source-shapes.ts";
 
 /**
  * A candidate transaction that may have logs of the event. It only says which receipt to verify,

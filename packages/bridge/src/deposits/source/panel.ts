@@ -1,10 +1,6 @@
-import {
-  type Answer as AnswerOf,
-  Panel as PanelOf,
-  type Question,
-} from "@quorate/chain-evm/internal";
-import type { LogEndpoint } from "@quorate/chain-evm/source";
-import type { Clock, Counter } from "@quorate/ports";
+import type { Clock, Counter } from "@quorate/core/ports";
+import { type Answer as AnswerOf, Panel as PanelOf, type Question } from "@quorate/evm";
+import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
 import { Doubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 

@@ -1,6 +1,6 @@
 // What a source's endpoints have shown at their last poll. None of these functions sends a request.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import type { AgreedSource } from "./agreed-source.ts";
 
 /**

@@ -2,14 +2,10 @@
 // and receipts, and a verdict is accepted when a quorum of endpoints agrees on it.
 
 import { isDeepStrictEqual } from "node:util";
-import {
-  type ArgumentFilter,
-  isKept,
-  type SourceHeader,
-  type SourceReceipt,
-} from "@quorate/chain-evm/internal/bridge";
-import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type ArgumentFilter, isKept } from "../../chain/source/argument-filter.ts";
+import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
+import type { SourceHeader, SourceLog, SourceReceipt } from "../../chain/source/source-shapes.ts";
 import { Doubt, messageOf } from "../errors.ts";
 import { digestOf, type Lead } from "./lead.ts";
 import type { Answer, Panel } from "./panel.ts";

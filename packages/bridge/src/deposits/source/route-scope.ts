@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
-import type { ArgumentFilter } from "@quorate/chain-evm/internal/bridge";
-import { atomically } from "@quorate/sqlite";
+import { atomically } from "@quorate/platform/sqlite";
+import type { ArgumentFilter } from "../../chain/source/argument-filter.ts";
 import { SourceSettingError } from "../errors.ts";
 import type { ScanState } from "./scan-state.ts";
 

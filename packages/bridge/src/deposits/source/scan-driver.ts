@@ -1,5 +1,5 @@
-import { idleIntervalMs, type PollSettings } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
+import { idleIntervalMs, type PollSettings } from "@quorate/evm";
 import { Doubt, isDoubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { mayHaveMissed, oldestHeadMs } from "./polled-heads.ts";

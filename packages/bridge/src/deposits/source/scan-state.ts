@@ -1,6 +1,6 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { Hex } from "@quorate/ports";
-import { atomically } from "@quorate/sqlite";
+import type { Hex } from "@quorate/core/ports";
+import { atomically } from "@quorate/platform/sqlite";
 import { SCAN_LIMITS } from "../limits.ts";
 import { type Lead, queueOf } from "./lead.ts";
 

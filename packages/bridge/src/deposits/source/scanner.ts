@@ -1,6 +1,6 @@
-import type { SourceLog } from "@quorate/chain-evm/source";
 import { backoffMs } from "@quorate/core";
-import type { Clock, Hex, Logger } from "@quorate/ports";
+import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import type { SourceLog } from "../../chain/source/source-shapes.ts";
 import { Doubt, isDoubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";

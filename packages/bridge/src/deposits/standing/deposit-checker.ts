@@ -1,23 +1,27 @@
 // Explains to the observer's tracker why a deposit is not paid yet. The result is only displayed:
 // no vote, payment or pause depends on it.
 
-import type { ObservedLog, Route } from "@quorate/chain-evm";
-import type { AgreedChain } from "@quorate/chain-evm/internal";
 import {
-  type Adapter,
-  type AssetUnit,
-  callView,
+  type AbortOptions,
+  type BlockRef,
+  ChainError,
+  type Clock,
+  type Hex,
+} from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
+import type { Adapter } from "../../chain/adapters/adapter.ts";
+import { openAdapter } from "../../chain/adapters/open-adapter.ts";
+import { callView, contractAt } from "../../chain/adapters/views.ts";
+import { firstAttempts } from "../../chain/consumer/attempts.ts";
+import {
   ConsumerAt,
   ConsumerError,
   type ConsumerFacts,
-  ConsumerHistory,
-  contractAt,
-  firstAttempts,
-  openAdapter,
   readConsumerFacts,
-  UNKNOWN_UNIT,
-} from "@quorate/chain-evm/internal/bridge";
-import { type AbortOptions, type BlockRef, ChainError, type Clock, type Hex } from "@quorate/ports";
+} from "../../chain/consumer/consumer-state.ts";
+import type { ObservedLog, Route } from "../../chain/consumer/ids.ts";
+import { type AssetUnit, UNKNOWN_UNIT } from "../../chain/guard/assets.ts";
+import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
 import { type SimulatedPayment, StandingReader } from "./reader.ts";
 
 export interface DepositToCheck {

@@ -1,13 +1,12 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
+import { ChainError, type Hex } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
+import { contractAt } from "../../chain/adapters/views.ts";
+import { NATIVE_UNIT, readAssetUnit } from "../../chain/guard/assets.ts";
 import {
-  contractAt,
   type MinedTransaction,
-  NATIVE_UNIT,
-  readAssetUnit,
   readEffects,
   type TokenEvent,
-} from "@quorate/chain-evm/internal/bridge";
-import { ChainError, type Hex } from "@quorate/ports";
+} from "../../chain/setup/transaction-facts.ts";
 import { formatAmount } from "../rules/amount.ts";
 
 export interface NonDeposit {

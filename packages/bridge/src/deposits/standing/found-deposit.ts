@@ -1,13 +1,11 @@
 // The result of looking up a source transaction. `quorate deposit --json` prints a `FoundDeposit`
 // as it is, so its fields are released.
 
-import type {
-  AssetUnit,
-  Delivery,
-  Inclusion,
-  LoggedTransfer,
-} from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { Delivery } from "../../chain/adapters/adapter.ts";
+import type { AssetUnit } from "../../chain/guard/assets.ts";
+import type { Inclusion } from "../../chain/guard/consumer-history.ts";
+import type { LoggedTransfer } from "../../chain/source/logged-transfer.ts";
 import type { HoldApprovals } from "../rules/approvals.ts";
 import type { Stage } from "../rules/stage.ts";
 

@@ -1,28 +1,23 @@
-import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
-import { type AgreedChain, RpcFailure } from "@quorate/chain-evm/internal";
-import {
-  type Adapter,
-  type ArgumentFilter,
-  type AssetUnit,
-  ConsumerAt,
-  ConsumerHistory,
-  findAttestation,
-  firstAttempts,
-  type Inclusion,
-  isKept,
-  type LoggedTransfer,
-  openAdapter,
-  type PaymentEvent,
-  readConsumerFacts,
-  readPaidToken,
-} from "@quorate/chain-evm/internal/bridge";
-import { ChainError, type FinalityMode, type Hex } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
+import { ChainError, type FinalityMode, type Hex } from "@quorate/core/ports";
+import { type AgreedChain, RpcFailure } from "@quorate/evm";
+import type { ObserverSettings } from "@quorate/platform/settings";
+import type { Adapter } from "../../chain/adapters/adapter.ts";
+import { openAdapter } from "../../chain/adapters/open-adapter.ts";
+import { findAttestation } from "../../chain/adapters/recent-events.ts";
+import { firstAttempts } from "../../chain/consumer/attempts.ts";
+import { ConsumerAt, readConsumerFacts } from "../../chain/consumer/consumer-state.ts";
+import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "../../chain/consumer/ids.ts";
+import type { AssetUnit } from "../../chain/guard/assets.ts";
+import { ConsumerHistory, type Inclusion } from "../../chain/guard/consumer-history.ts";
+import type { PaymentEvent } from "../../chain/guard/guard-events.ts";
+import { readPaidToken } from "../../chain/setup/route-assets.ts";
+import { type ArgumentFilter, isKept } from "../../chain/source/argument-filter.ts";
+import type { LoggedTransfer } from "../../chain/source/logged-transfer.ts";
 import { hasTokenAmount, withWholeAmounts } from "../rules/amount.ts";
 import { type HoldApprovals, holdApprovalsOf } from "../rules/approvals.ts";
 import { routeOf } from "../rules/route.ts";
 import { filterOf, type SourceConnection } from "../source/compose-source.ts";
-import { findTransaction, type FoundTransaction } from "../source/find-transaction.ts";
+import { type FoundTransaction, findTransaction } from "../source/find-transaction.ts";
 import { explainNonDeposit } from "./explain-non-deposit.ts";
 import type { FoundDeposit, LogStanding, NoDeposit, Payout, Settlement } from "./found-deposit.ts";
 import { StandingReader } from "./reader.ts";

@@ -1,8 +1,8 @@
 // Reads a route's deposits in block order, for commands that have no state file.
 
-import type { Route } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal/bridge";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import type { Route } from "../../chain/consumer/ids.ts";
+import { isKept } from "../../chain/source/argument-filter.ts";
 import { isDoubt } from "../errors.ts";
 import { withIds } from "../rules/route.ts";
 import type { AgreedSource } from "../source/agreed-source.ts";

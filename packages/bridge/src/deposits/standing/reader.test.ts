@@ -1,5 +1,5 @@
-// The reader on a scripted endpoint. test/integration/deposit-stages.test.ts covers real chains.
-import { AgreedChain } from "@quorate/chain-evm/internal";
+// The reader on a scripted endpoint. test/e2e/integration/deposit-stages.test.ts covers real chains.
+import { AgreedChain } from "@quorate/evm";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { StandingReader } from "./reader.ts";

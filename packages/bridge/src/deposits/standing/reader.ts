@@ -1,17 +1,14 @@
 // Reads the facts from which `rules/stage.ts` decides a deposit's stage.
 
-import type { ObservedLog } from "@quorate/chain-evm";
-import { type AgreedChain, readAgreed, simulate } from "@quorate/chain-evm/internal";
-import {
-  type Adapter,
-  type ConsumerAt,
-  encodePresentation,
-  findAttestation,
-  firstAttempts,
-  GuardReader,
-} from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
-import { type AbortOptions, type BlockRef, ChainError, type Hex } from "@quorate/ports";
+import { type AbortOptions, type BlockRef, ChainError, type Hex } from "@quorate/core/ports";
+import { type AgreedChain, readAgreed, simulate } from "@quorate/evm";
+import type { Adapter } from "../../chain/adapters/adapter.ts";
+import { findAttestation } from "../../chain/adapters/recent-events.ts";
+import { firstAttempts } from "../../chain/consumer/attempts.ts";
+import { type ConsumerAt, encodePresentation } from "../../chain/consumer/consumer-state.ts";
+import type { ObservedLog } from "../../chain/consumer/ids.ts";
+import { GuardReader } from "../../chain/guard/guard-reader.ts";
 import {
   type ConsumerState,
   type Facts,

@@ -1,12 +1,9 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import {
-  amountInCall,
-  type AssetUnit,
-  type ConsumerHistory,
-  readDepositedAsset,
-  UNKNOWN_UNIT,
-} from "@quorate/chain-evm/internal/bridge";
-import { ChainError, type Hex } from "@quorate/ports";
+import { ChainError, type Hex } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
+import { type AssetUnit, UNKNOWN_UNIT } from "../../chain/guard/assets.ts";
+import type { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
+import { amountInCall } from "../../chain/guard/guard-calls.ts";
+import { readDepositedAsset } from "../../chain/setup/route-assets.ts";
 import { formatAmount } from "../rules/amount.ts";
 
 function unknownIfUnserved(error: unknown): AssetUnit {

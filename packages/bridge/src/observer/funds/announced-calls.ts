@@ -1,6 +1,7 @@
-import { amountInCall, type AssetUnit } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount } from "@quorate/deposits/internal";
-import type { Hex, Logger } from "@quorate/ports";
+import type { Hex, Logger } from "@quorate/core/ports";
+import type { AssetUnit } from "../../chain/guard/assets.ts";
+import { amountInCall } from "../../chain/guard/guard-calls.ts";
+import { formatAmount } from "../../deposits/rules/amount.ts";
 
 /** A pending timelocked call that the guard's owner has announced, as a watch reports it. */
 interface Announcement {

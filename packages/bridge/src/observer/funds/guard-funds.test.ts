@@ -1,6 +1,6 @@
-import { inSimulatedTime, postTo, rawLog, word } from "@quorate/deposits/internal/testing";
 import { memoryLogger, memoryMetrics, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { inSimulatedTime, postTo, rawLog, word } from "../../deposits/testing/entry.ts";
 import { claimOn, WatchStage } from "../testing/watch-stage.ts";
 import { AnnouncedCalls } from "./announced-calls.ts";
 import { GuardFunds } from "./guard-funds.ts";

@@ -1,24 +1,17 @@
 import type { createNodeClient } from "@quorate/api";
-import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
-import {
-  type AssetBalance,
-  type AssetUnit,
-  ConsumerHistory,
-  readAssetBalance,
-} from "@quorate/chain-evm/internal/bridge";
-import {
-  type Claim,
-  decimalOf,
-  type Environment,
-  formatAmount,
-  Health,
-  isLowBalance,
-  messageOf,
-  type OpenHold,
-} from "@quorate/deposits/internal";
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
-import type { WatchSettings } from "@quorate/settings/internal";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
+import { AgreedChain, outlastingLag } from "@quorate/evm";
+import type { ObserverSettings, WatchSettings } from "@quorate/platform/settings";
+import type { AssetUnit } from "../../chain/guard/assets.ts";
+import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
+import { type AssetBalance, readAssetBalance } from "../../chain/guard/guard-assets.ts";
+import { messageOf } from "../../deposits/errors.ts";
+import type { OpenHold } from "../../deposits/guard/open-holds.ts";
+import { Health } from "../../deposits/health.ts";
+import { decimalOf, formatAmount } from "../../deposits/rules/amount.ts";
+import { isLowBalance } from "../../deposits/rules/balance.ts";
+import type { Claim } from "../../deposits/rules/verdict.ts";
+import type { Environment } from "../../deposits/source/compose-source.ts";
 import type { AnnouncedCalls } from "./announced-calls.ts";
 import { type FundsMetrics, fundsMetrics } from "./metrics.ts";
 import { type GuardPast, PaymentList } from "./payment-list.ts";

@@ -1,4 +1,4 @@
-import type { Counter, Gauge, MetricsFactory } from "@quorate/ports";
+import type { Counter, Gauge, MetricsFactory } from "@quorate/core/ports";
 
 export interface FundsMetrics {
   readonly balance: Gauge<"asset">;

@@ -1,6 +1,6 @@
-import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal/bridge";
-import { type OpenHold, OpenHolds } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { GuardEvent, PaymentEvent } from "../../chain/guard/guard-events.ts";
+import { type OpenHold, OpenHolds } from "../../deposits/guard/open-holds.ts";
 
 /** Limits on the payment list's work and memory. */
 const LIMITS = {

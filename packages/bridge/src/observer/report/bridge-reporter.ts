@@ -1,8 +1,10 @@
 import { createNodeClient } from "@quorate/api";
 import type { BridgeExchange } from "@quorate/api/internal";
-import { type Environment, Health, messageOf } from "@quorate/deposits/internal";
-import type { Task } from "@quorate/runtime/internal";
-import { readSecret } from "@quorate/settings";
+import type { Task } from "@quorate/core/runtime";
+import { readSecret } from "@quorate/platform/settings";
+import { messageOf } from "../../deposits/errors.ts";
+import { Health } from "../../deposits/health.ts";
+import type { Environment } from "../../deposits/source/compose-source.ts";
 import type { TrackerRunner } from "../tracker/tracker-runner.ts";
 import { answerQuery, bridgeIdOf, bridgeReportOf } from "./deposit-report.ts";
 

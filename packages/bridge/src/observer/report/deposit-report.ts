@@ -2,10 +2,11 @@
 
 import { createHash } from "node:crypto";
 import type { BridgeReport, DepositQuery, TrackedDeposit } from "@quorate/api/internal";
-import type { AssetUnit } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount, routeOf, withWholeAmounts } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import type { RouteSettings } from "@quorate/settings/internal";
+import type { Hex } from "@quorate/core/ports";
+import type { RouteSettings } from "@quorate/platform/settings";
+import type { AssetUnit } from "../../chain/guard/assets.ts";
+import { formatAmount, withWholeAmounts } from "../../deposits/rules/amount.ts";
+import { routeOf } from "../../deposits/rules/route.ts";
 import {
   type Deposit,
   type DepositBook,

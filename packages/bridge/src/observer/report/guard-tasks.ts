@@ -1,5 +1,5 @@
-import type { Environment } from "@quorate/deposits/internal";
-import type { Task } from "@quorate/runtime/internal";
+import type { Task } from "@quorate/core/runtime";
+import type { Environment } from "../../deposits/source/compose-source.ts";
 import { AnnouncedCalls } from "../funds/announced-calls.ts";
 import { GuardFunds } from "../funds/guard-funds.ts";
 import type { WatchedSettings } from "../watch/compose-watch.ts";

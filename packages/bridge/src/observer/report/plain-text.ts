@@ -1,4 +1,4 @@
-import { clipText } from "@quorate/core/internal";
+import { clipText } from "@quorate/core";
 
 /**
  * Fits a text into a report, which takes only printable ASCII that JSON does not escape. Nodes

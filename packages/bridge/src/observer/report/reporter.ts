@@ -1,7 +1,9 @@
 import { createNodeClient } from "@quorate/api";
-import { type Environment, Health, messageOf } from "@quorate/deposits/internal";
-import type { Task } from "@quorate/runtime/internal";
-import { type ObserverSettings, readSecret } from "@quorate/settings";
+import type { Task } from "@quorate/core/runtime";
+import { type ObserverSettings, readSecret } from "@quorate/platform/settings";
+import { messageOf } from "../../deposits/errors.ts";
+import { Health } from "../../deposits/health.ts";
+import type { Environment } from "../../deposits/source/compose-source.ts";
 
 /** How often a report is built, in ms. An unchanged report is sent only every `REPEAT_MS`. */
 const LOOK_MS = 1_000;

@@ -1,5 +1,5 @@
 import type { createNodeClient } from "@quorate/api";
-import type { ObserverSettings } from "@quorate/settings";
+import type { ObserverSettings } from "@quorate/platform/settings";
 import type { AnnouncedCalls } from "../funds/announced-calls.ts";
 import type { FundsReport } from "../funds/guard-funds.ts";
 import type { WatchState } from "../watch/watch-state.ts";

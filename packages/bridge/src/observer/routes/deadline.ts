@@ -1,7 +1,7 @@
-import { LogProbe } from "@quorate/chain-evm/internal";
-import type { Clock } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
-import { formatDuration } from "@quorate/settings/duration";
+import type { Clock } from "@quorate/core/ports";
+import { LogProbe } from "@quorate/evm";
+import type { ObserverSettings } from "@quorate/platform/settings";
+import { formatDuration } from "@quorate/platform/settings/duration";
 
 /**
  * How far apart OP Stack nodes may see a block become final. Each polls Ethereum's finality on its

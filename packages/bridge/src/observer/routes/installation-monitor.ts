@@ -1,21 +1,16 @@
 import type { NodeClient } from "@quorate/api";
-import type { Route } from "@quorate/chain-evm";
-import { AgreedChain } from "@quorate/chain-evm/internal";
-import {
-  type Finding,
-  Installation,
-  isAdapterTopic,
-  JOB_TOPIC,
-} from "@quorate/chain-evm/internal/bridge";
-import {
-  type AgreedSource,
-  type Environment,
-  type Health,
-  messageOf,
-} from "@quorate/deposits/internal";
-import type { Hex, MetricsFactory } from "@quorate/ports";
-import type { Task } from "@quorate/runtime/internal";
-import type { ObserverSettings } from "@quorate/settings";
+import type { Hex, MetricsFactory } from "@quorate/core/ports";
+import type { Task } from "@quorate/core/runtime";
+import { AgreedChain } from "@quorate/evm";
+import type { ObserverSettings } from "@quorate/platform/settings";
+import type { Finding } from "../../chain/adapters/installation/findings.ts";
+import { Installation, isAdapterTopic } from "../../chain/adapters/installation/installation.ts";
+import { JOB_TOPIC } from "../../chain/adapters/open-adapter.ts";
+import type { Route } from "../../chain/consumer/ids.ts";
+import { messageOf } from "../../deposits/errors.ts";
+import type { Health } from "../../deposits/health.ts";
+import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
+import type { Environment } from "../../deposits/source/compose-source.ts";
 
 /** The parts of a route's connections that the monitor uses. */
 interface Connections extends Environment {

@@ -1,6 +1,7 @@
 import type { NodeStatus } from "@quorate/api";
-import { type Coverage, nameOfRoute, routeKeyOf } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type Coverage, routeKeyOf } from "../../deposits/rules/overlap.ts";
+import { nameOfRoute } from "../../deposits/rules/route.ts";
 import { ObserverError } from "../errors.ts";
 import type { ObserverState } from "../state.ts";
 import type { RouteHistory } from "./route-history.ts";

@@ -4,7 +4,7 @@ import {
   describeOverlap,
   routeKeyOf,
   undeclaredOverlaps,
-} from "@quorate/deposits/internal";
+} from "../../deposits/rules/overlap.ts";
 import type { RouteHistory } from "./route-history.ts";
 import { findServedRoutes } from "./served-routes.ts";
 

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
-import { type Coverage, routeKeyOf } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { openSqlite, type SqliteFormat } from "@quorate/sqlite";
+import type { Hex } from "@quorate/core/ports";
+import { openSqlite, type SqliteFormat } from "@quorate/platform/sqlite";
+import { type Coverage, routeKeyOf } from "../../deposits/rules/overlap.ts";
 
 const FORMAT: SqliteFormat = {
   name: "the route history",

@@ -1,5 +1,5 @@
-import type { MetricsText } from "@quorate/http";
-import type { Gauge, Labels, MetricOptions, MetricsFactory } from "@quorate/ports";
+import type { Gauge, Labels, MetricOptions, MetricsFactory } from "@quorate/core/ports";
+import type { MetricsText } from "@quorate/platform/http";
 
 /**
  * Lets several routes register the same metrics, each with its own `route` label. A restarted route

@@ -2,11 +2,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { DISPATCH_TOPIC } from "@quorate/chain-evm/internal/bridge";
-import { Doubt, FinalitySpread, Scanner } from "@quorate/deposits/internal";
-import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "@quorate/deposits/internal/testing";
-import { observerSchema } from "@quorate/settings";
+import { observerSchema } from "@quorate/platform/settings";
 import {
   loopbackServer,
   memoryLogger,
@@ -16,6 +12,12 @@ import {
   scratchFile,
 } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { DISPATCH_TOPIC } from "../../chain/adapters/open-adapter.ts";
+import { attemptIdOf, logHashOf, logKeyOf } from "../../chain/consumer/ids.ts";
+import { Doubt } from "../../deposits/errors.ts";
+import { FinalitySpread } from "../../deposits/source/finality-spread.ts";
+import { Scanner } from "../../deposits/source/scanner.ts";
+import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "../../deposits/testing/entry.ts";
 import { RouteRunner } from "../route-runner.ts";
 import { runRoutes } from "../run-observer.ts";
 import { ScriptedNode } from "../testing/scripted-node.ts";

@@ -1,8 +1,8 @@
 import { existsSync, globSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Coverage, routeKeyOf } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { type Coverage, routeKeyOf } from "../../deposits/rules/overlap.ts";
 import { RouteHistory } from "./route-history.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { ApiError, type createNodeClient, type NodeClient, type NodeStatus } from "@quorate/api";
-import { passesChecksum } from "@quorate/chain-evm/internal/bridge";
-import { eventTopicOf } from "@quorate/chain-evm/source";
-import { mismatchesOf, routeOf } from "@quorate/deposits/internal";
-import type { FinalityMode } from "@quorate/ports";
-import type { RouteSettings } from "@quorate/settings/internal";
+import type { FinalityMode } from "@quorate/core/ports";
+import type { RouteSettings } from "@quorate/platform/settings";
+import { passesChecksum } from "../../chain/consumer/read-consumer.ts";
+import { eventTopicOf } from "../../chain/source/event-topic.ts";
+import { mismatchesOf, routeOf } from "../../deposits/rules/route.ts";
 
 /**
  * What is known about the consumer contract.

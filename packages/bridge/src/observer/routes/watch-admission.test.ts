@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { coverageOf } from "@quorate/deposits/internal";
-import { EVENT, VAULT } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { coverageOf } from "../../deposits/rules/overlap.ts";
+import { EVENT, VAULT } from "../../deposits/testing/entry.ts";
 import { RouteAdmission } from "./route-admission.ts";
 import { RouteHistory } from "./route-history.ts";
 import { WatchAdmission } from "./watch-admission.ts";

@@ -1,13 +1,12 @@
+import type { ObserverSettings } from "@quorate/platform/settings";
+import { messageOf, SourceSettingError } from "../../deposits/errors.ts";
 import {
   type Coverage,
   coverageOf,
   describeOverlap,
-  messageOf,
   routeKeyOf,
-  SourceSettingError,
   undeclaredOverlaps,
-} from "@quorate/deposits/internal";
-import type { ObserverSettings } from "@quorate/settings";
+} from "../../deposits/rules/overlap.ts";
 import type { RouteAdmission } from "./route-admission.ts";
 
 /**

@@ -1,5 +1,5 @@
-import { rawLog } from "@quorate/deposits/internal/testing";
 import { describe, expect, test } from "vitest";
+import { rawLog } from "../../deposits/testing/entry.ts";
 import { setStage, voteOn } from "../testing/stage.ts";
 
 const log = rawLog(5, 1);

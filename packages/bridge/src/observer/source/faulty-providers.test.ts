@@ -1,8 +1,8 @@
-import { AgreedSource } from "@quorate/deposits/internal";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
-import { observerSchema } from "@quorate/settings";
+import { observerSchema } from "@quorate/platform/settings";
 import { SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { AgreedSource } from "../../deposits/source/agreed-source.ts";
+import { rawLog, word } from "../../deposits/testing/entry.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
 
 describe("two endpoints go on while the third serves blocks but no logs", () => {

@@ -1,5 +1,5 @@
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test } from "vitest";
+import { rawLog, word } from "../../deposits/testing/entry.ts";
 import { setStage, voteOn } from "../testing/stage.ts";
 
 const later = rawLog(50, 99);

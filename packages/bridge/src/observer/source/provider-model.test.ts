@@ -1,8 +1,8 @@
 import { dirname } from "node:path";
-import { LogEndpoint } from "@quorate/chain-evm/source";
-import { Auditor } from "@quorate/deposits/internal";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { LogEndpoint } from "../../chain/source/log-endpoint.ts";
+import { Auditor } from "../../deposits/source/auditor.ts";
 import { playProviders } from "../testing/observer-model.ts";
 
 // QUORATE_PROPERTY_RUNS=50 plays 2,000 seeds, from QUORATE_PROPERTY_SEED on.

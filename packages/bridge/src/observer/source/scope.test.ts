@@ -1,6 +1,6 @@
-import { numberLogs } from "@quorate/chain-evm";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test, vi } from "vitest";
+import { numberLogs } from "../../chain/consumer/ids.ts";
+import { rawLog, word } from "../../deposits/testing/entry.ts";
 import { dryRun } from "../dry-run.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
 

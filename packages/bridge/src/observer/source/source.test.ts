@@ -1,6 +1,6 @@
-import { eventTopicOf } from "@quorate/chain-evm/source";
-import { EVENT, rawLog, TOPIC, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test } from "vitest";
+import { eventTopicOf } from "../../chain/source/event-topic.ts";
+import { EVENT, rawLog, TOPIC, word } from "../../deposits/testing/entry.ts";
 import { setStage, voteOn } from "../testing/stage.ts";
 
 const log = rawLog(5, 1);

@@ -1,22 +1,22 @@
 // A seeded world of one source chain, three faulty providers and an observer, in simulated time.
 
 import { writeFileSync } from "node:fs";
-import { numberLogs } from "@quorate/chain-evm";
-import { SCAN_LIMITS } from "@quorate/deposits/internal";
+import { observerSchema } from "@quorate/platform/settings";
+import { memoryLogger, prng, quietMetrics, SimClock } from "@quorate/testkit";
+import { numberLogs } from "../../chain/consumer/ids.ts";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
 import {
-  drawLogs,
   DRAWN_BLOCKS,
+  drawLogs,
   EVENT,
   inflictFaults,
   inSimulatedTime,
-  postTo,
   Provider,
+  postTo,
   type ScriptedChain,
   VAULT,
   word,
-} from "@quorate/deposits/internal/testing";
-import { observerSchema } from "@quorate/settings";
-import { memoryLogger, prng, quietMetrics, SimClock } from "@quorate/testkit";
+} from "../../deposits/testing/entry.ts";
 import { composeConnections } from "../compose.ts";
 import { Observer } from "../observer.ts";
 import { ObserverState } from "../state.ts";

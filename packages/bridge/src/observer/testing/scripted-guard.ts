@@ -1,14 +1,15 @@
-import { callHashOf, NOTICE_TOPICS, PAYMENT_TOPICS } from "@quorate/chain-evm/internal/bridge";
 import { keccak256 } from "@quorate/core";
-import type { Claim } from "@quorate/deposits/internal";
+import type { Hex } from "@quorate/core/ports";
+import { callHashOf } from "../../chain/guard/guard-calls.ts";
+import { NOTICE_TOPICS, PAYMENT_TOPICS } from "../../chain/guard/guard-events.ts";
+import type { Claim } from "../../deposits/rules/verdict.ts";
 import {
   type RawLog,
   type ScriptedChain,
   TOPIC,
   VAULT,
   word,
-} from "@quorate/deposits/internal/testing";
-import type { Hex } from "@quorate/ports";
+} from "../../deposits/testing/entry.ts";
 import { ROUTE } from "./stage.ts";
 
 export type GuardAction =

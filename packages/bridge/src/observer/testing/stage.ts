@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { EVENT, type RawLog, ScriptedEndpoint, VAULT } from "@quorate/deposits/internal/testing";
-import { observerSchema } from "@quorate/settings";
+import { observerSchema } from "@quorate/platform/settings";
 import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
+import { attemptIdOf, logHashOf, logKeyOf } from "../../chain/consumer/ids.ts";
+import { EVENT, type RawLog, ScriptedEndpoint, VAULT } from "../../deposits/testing/entry.ts";
 import { composeConnections } from "../compose.ts";
 import { Observer } from "../observer.ts";
 import { ObserverState } from "../state.ts";

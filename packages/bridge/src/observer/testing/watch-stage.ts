@@ -1,24 +1,24 @@
 // A watch between two scripted chains with three providers each, in simulated time.
 
 import { rmSync } from "node:fs";
-import { logHashOf, logKeyOf } from "@quorate/chain-evm";
-import type { Claim } from "@quorate/deposits/internal";
+import type { Hex } from "@quorate/core/ports";
+import { observerSchema } from "@quorate/platform/settings";
+import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
+import { logHashOf, logKeyOf } from "../../chain/consumer/ids.ts";
+import type { Claim } from "../../deposits/rules/verdict.ts";
 import {
   EVENT,
   inSimulatedTime,
-  postTo,
   Provider,
+  postTo,
   type RawLog,
   type ScriptedChain,
   VAULT,
-} from "@quorate/deposits/internal/testing";
-import type { Hex } from "@quorate/ports";
-import { observerSchema } from "@quorate/settings";
-import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
+} from "../../deposits/testing/entry.ts";
 import { composeWatch, type WatchedSettings } from "../watch/compose-watch.ts";
 import type { ApprovalOutcome, ApprovingGuardian, PauseOutcome } from "../watch/guardian.ts";
-import { openWatchFile, watchFileOf } from "../watch/watch-file.ts";
 import { Watch } from "../watch/watch.ts";
+import { openWatchFile, watchFileOf } from "../watch/watch-file.ts";
 import { ScriptedGuard } from "./scripted-guard.ts";
 import { ROUTE, signal } from "./stage.ts";
 

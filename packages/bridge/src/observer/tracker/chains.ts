@@ -1,18 +1,13 @@
 import { createNodeClient } from "@quorate/api";
-import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
-import { ConsumerHistory } from "@quorate/chain-evm/internal/bridge";
-import {
-  type AgreedSource,
-  type CheckedDeposits,
-  composeSource,
-  DepositChecker,
-  type Environment,
-  Health,
-  routeOf,
-  withIds,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { type ObserverSettings, readSecret } from "@quorate/settings";
+import type { Hex } from "@quorate/core/ports";
+import { AgreedChain, outlastingLag } from "@quorate/evm";
+import { type ObserverSettings, readSecret } from "@quorate/platform/settings";
+import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
+import { Health } from "../../deposits/health.ts";
+import { routeOf, withIds } from "../../deposits/rules/route.ts";
+import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
+import { composeSource, type Environment } from "../../deposits/source/compose-source.ts";
+import { type CheckedDeposits, DepositChecker } from "../../deposits/standing/deposit-checker.ts";
 import { storedLogOf } from "./inbox.ts";
 import { TRACKER_LIMITS } from "./limits.ts";
 import type { TrackerChains } from "./tracker.ts";

@@ -1,6 +1,6 @@
-import { word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { word } from "../../deposits/testing/entry.ts";
 import { DepositBook, depositFileOf } from "./deposit-book.ts";
 import { depositOfEvent } from "./transitions.ts";
 

@@ -1,8 +1,13 @@
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
-import type { ObservedLog } from "@quorate/chain-evm";
-import type { CheckedDeposits, DepositFinding } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { Hex } from "@quorate/core/ports";
+import {
+  atomically,
+  openSqlite,
+  SqliteFileError,
+  type SqliteFormat,
+} from "@quorate/platform/sqlite";
+import type { ObservedLog } from "../../chain/consumer/ids.ts";
+import type { CheckedDeposits, DepositFinding } from "../../deposits/standing/deposit-checker.ts";
 import { TRACKER_LIMITS } from "./limits.ts";
 
 /**

@@ -1,8 +1,8 @@
-import type { ObservedLog } from "@quorate/chain-evm";
-import { readNotice, readPayment } from "@quorate/chain-evm/internal/bridge";
-import { RecentCache } from "@quorate/core/internal";
-import type { VerifiedTransaction } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import { RecentCache } from "@quorate/core";
+import type { Hex } from "@quorate/core/ports";
+import type { ObservedLog } from "../../chain/consumer/ids.ts";
+import { readNotice, readPayment } from "../../chain/guard/guard-events.ts";
+import type { VerifiedTransaction } from "../../deposits/source/scanner.ts";
 import type { Payment } from "./deposit-book.ts";
 import { TRACKER_LIMITS } from "./limits.ts";
 

@@ -1,4 +1,4 @@
-import type { Gauge, MetricsFactory } from "@quorate/ports";
+import type { Gauge, MetricsFactory } from "@quorate/core/ports";
 import { UNPAID_STAGES } from "./deposit-book.ts";
 
 export interface TrackerMetrics {

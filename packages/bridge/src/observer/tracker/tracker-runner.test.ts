@@ -1,16 +1,16 @@
 // The tracker with its own file and clients, behind a scripted node and source.
 import { rmSync, writeFileSync } from "node:fs";
 import { json } from "node:stream/consumers";
-import { EVENT, postTo, Provider, rawLog, VAULT } from "@quorate/deposits/internal/testing";
-import { observerSchema } from "@quorate/settings";
+import { observerSchema } from "@quorate/platform/settings";
 import {
   loopbackServer,
   memoryLogger,
   memoryMetrics,
-  scratchFile,
   SimClock,
+  scratchFile,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { EVENT, Provider, postTo, rawLog, VAULT } from "../../deposits/testing/entry.ts";
 import { ObserverState } from "../state.ts";
 import { ROUTE, signal } from "../testing/stage.ts";
 import { claimOn } from "../testing/watch-stage.ts";

@@ -1,13 +1,10 @@
-import { eventTopicOf } from "@quorate/chain-evm/source";
 import { backoffMs } from "@quorate/core";
-import {
-  type Environment,
-  Health,
-  messageOf,
-  nameOfRoute,
-  routeOf,
-} from "@quorate/deposits/internal";
-import type { RouteSettings } from "@quorate/settings/internal";
+import type { RouteSettings } from "@quorate/platform/settings";
+import { eventTopicOf } from "../../chain/source/event-topic.ts";
+import { messageOf } from "../../deposits/errors.ts";
+import { Health } from "../../deposits/health.ts";
+import { nameOfRoute, routeOf } from "../../deposits/rules/route.ts";
+import type { Environment } from "../../deposits/source/compose-source.ts";
 import { ObserverError } from "../errors.ts";
 import type { ObserverState } from "../state.ts";
 import { composeChains } from "./chains.ts";

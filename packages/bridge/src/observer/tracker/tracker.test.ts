@@ -1,10 +1,11 @@
 // The tracker on the voter's real state file, with a scripted consumer.
-// test/integration/deposit-tracking.test.ts covers real chains.
-import { NOTICE_TOPICS } from "@quorate/chain-evm/internal/bridge";
-import { EVENT, rawLog, word } from "@quorate/deposits/internal/testing";
-import { SILENT } from "@quorate/ports";
-import { scratchFile, SimClock } from "@quorate/testkit";
+// test/e2e/integration/deposit-tracking.test.ts covers real chains.
+
+import { SILENT } from "@quorate/core/ports";
+import { SimClock, scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { NOTICE_TOPICS } from "../../chain/guard/guard-events.ts";
+import { EVENT, rawLog, word } from "../../deposits/testing/entry.ts";
 import { ObserverState } from "../state.ts";
 import { ScriptedGuard } from "../testing/scripted-guard.ts";
 import { DepositBook } from "./deposit-book.ts";

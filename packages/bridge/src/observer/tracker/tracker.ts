@@ -1,6 +1,6 @@
-import type { ObservedLog } from "@quorate/chain-evm";
-import type { CheckedDeposits, DepositCheck } from "@quorate/deposits/internal";
-import type { AbortOptions, Clock, Hex } from "@quorate/ports";
+import type { AbortOptions, Clock, Hex } from "@quorate/core/ports";
+import type { ObservedLog } from "../../chain/consumer/ids.ts";
+import type { CheckedDeposits, DepositCheck } from "../../deposits/standing/deposit-checker.ts";
 import { NO_ATTEMPT, type ObserverState, type StoredEvent } from "../state.ts";
 import { type Deposit, type DepositBook, type Payment, UNPAID_STAGES } from "./deposit-book.ts";
 import type { Inbox } from "./inbox.ts";

@@ -1,5 +1,5 @@
-import { EVENT, rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test } from "vitest";
+import { EVENT, rawLog, word } from "../../deposits/testing/entry.ts";
 import {
   depositOfEvent,
   isOvertaken,

@@ -1,9 +1,9 @@
 // Pure rules for how a tracked deposit changes, and when it is checked next.
 
-import type { ObservedLog } from "@quorate/chain-evm";
-import { loggedTransferOf } from "@quorate/chain-evm/internal/bridge";
-import type { DepositFinding } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { ObservedLog } from "../../chain/consumer/ids.ts";
+import { loggedTransferOf } from "../../chain/source/logged-transfer.ts";
+import type { DepositFinding } from "../../deposits/standing/deposit-checker.ts";
 import type { StoredEvent } from "../state.ts";
 import type { Deposit, Payment, Stage } from "./deposit-book.ts";
 import { TRACKER_LIMITS } from "./limits.ts";

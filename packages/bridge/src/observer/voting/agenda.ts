@@ -1,7 +1,7 @@
 import type { TransactionView } from "@quorate/api";
-import { attemptIdOf } from "@quorate/chain-evm";
-import { SCAN_LIMITS } from "@quorate/deposits/internal";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import { attemptIdOf } from "../../chain/consumer/ids.ts";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { OpenEvent, SourceEvent } from "../state.ts";
 import type { IdStanding } from "./standing.ts";

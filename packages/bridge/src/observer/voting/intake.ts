@@ -1,13 +1,10 @@
-import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal/bridge";
-import {
-  type AgreedSource,
-  type FinalLog,
-  type TransactionSink,
-  type VerifiedTransaction,
-  withIds,
-} from "@quorate/deposits/internal";
-import type { Clock, Hex, Logger } from "@quorate/ports";
+import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import { FIRST_ATTEMPT, type Route } from "../../chain/consumer/ids.ts";
+import { isKept } from "../../chain/source/argument-filter.ts";
+import { withIds } from "../../deposits/rules/route.ts";
+import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
+import type { TransactionSink, VerifiedTransaction } from "../../deposits/source/scanner.ts";
+import type { FinalLog } from "../../deposits/standing/read-deposits.ts";
 import type { ObserverCounters } from "../metrics.ts";
 import { NO_ATTEMPT, type ObserverState } from "../state.ts";
 import type { Agenda } from "./agenda.ts";

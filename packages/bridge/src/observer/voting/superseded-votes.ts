@@ -1,6 +1,6 @@
 import { ApiError, type NodeClient } from "@quorate/api";
-import { attemptIdOf, FIRST_ATTEMPT } from "@quorate/chain-evm";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { attemptIdOf, FIRST_ATTEMPT } from "../../chain/consumer/ids.ts";
 import type { ObserverState, SupersededEvent } from "../state.ts";
 import { readStanding } from "./standing.ts";
 

@@ -1,6 +1,6 @@
 import type { NodeClient } from "@quorate/api";
-import { attemptIdOf, FIRST_ATTEMPT, logKeyOf, type Route } from "@quorate/chain-evm";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { attemptIdOf, FIRST_ATTEMPT, logKeyOf, type Route } from "../../chain/consumer/ids.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { SourceEvent } from "../state.ts";
 import { readStanding } from "./standing.ts";

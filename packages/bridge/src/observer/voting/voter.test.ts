@@ -1,7 +1,7 @@
 import { refuse } from "@quorate/api";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { rawLog, word } from "../../deposits/testing/entry.ts";
 import { dryRun } from "../dry-run.ts";
 import { ObserverState } from "../state.ts";
 import { DEADLINE_MS } from "../testing/scripted-node.ts";

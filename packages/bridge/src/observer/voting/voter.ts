@@ -1,13 +1,13 @@
 import { ApiError, type NodeClient, type NodeStatus, RETRY_AFTER_SECONDS } from "@quorate/api";
-import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
 import { backoffMs, formatValueHex } from "@quorate/core";
-import type { Health } from "@quorate/deposits/internal";
-import type { Clock, Hex, Logger } from "@quorate/ports";
+import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import { FIRST_ATTEMPT, type Route } from "../../chain/consumer/ids.ts";
+import type { Health } from "../../deposits/health.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { ObserverCounters } from "../metrics.ts";
 import { NO_ATTEMPT, type ObserverState } from "../state.ts";
 import { type Agenda, type Entry, idOf } from "./agenda.ts";
-import { readStanding, readStatus, type IdStanding } from "./standing.ts";
+import { type IdStanding, readStanding, readStatus } from "./standing.ts";
 import { holdBySupersededVotes } from "./superseded-votes.ts";
 import { findMisplaced, findSurplus } from "./surplus-ordinals.ts";
 

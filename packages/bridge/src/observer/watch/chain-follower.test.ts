@@ -1,6 +1,6 @@
-import { SCAN_LIMITS } from "@quorate/deposits/internal";
-import { inSimulatedTime, rawLog, word } from "@quorate/deposits/internal/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
+import { inSimulatedTime, rawLog, word } from "../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { signal } from "../testing/stage.ts";
 import { WatchStage } from "../testing/watch-stage.ts";

@@ -1,18 +1,14 @@
 import type { DatabaseSync } from "node:sqlite";
-import {
-  type AgreedSource,
-  type Cursor,
-  type DriverOptions,
-  type FinalTransaction,
-  type Health,
-  isDoubt,
-  SCAN_LIMITS,
-  ScanDriver,
-  ScanState,
-  type VerifiedTransaction,
-} from "@quorate/deposits/internal";
-import type { Clock, Hex, Logger } from "@quorate/ports";
-import { atomically } from "@quorate/sqlite";
+import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import { atomically } from "@quorate/platform/sqlite";
+import { isDoubt } from "../../deposits/errors.ts";
+import type { Health } from "../../deposits/health.ts";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
+import type { FinalTransaction } from "../../deposits/rules/verdict.ts";
+import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
+import { type DriverOptions, ScanDriver } from "../../deposits/source/scan-driver.ts";
+import { type Cursor, ScanState } from "../../deposits/source/scan-state.ts";
+import type { VerifiedTransaction } from "../../deposits/source/scanner.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 
 /** One chain's endpoints, and the health checks that report their problems. */

@@ -1,6 +1,6 @@
-import { word } from "@quorate/deposits/internal/testing";
 import { SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { word } from "../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { ClaimBook } from "./claim-book.ts";
 import { openWatchFile } from "./watch-file.ts";

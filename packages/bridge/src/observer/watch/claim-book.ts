@@ -1,7 +1,9 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { backoffMs } from "@quorate/core";
-import { type Claim, type Judgement, SCAN_LIMITS, type Standing } from "@quorate/deposits/internal";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
+import type { Judgement, Standing } from "../../deposits/rules/judge.ts";
+import type { Claim } from "../../deposits/rules/verdict.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 
 /**

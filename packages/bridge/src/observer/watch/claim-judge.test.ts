@@ -1,8 +1,10 @@
 // The judge's rounds, with scripted witnesses. pausing.test.ts covers it in a whole watch.
-import { Doubt, Health } from "@quorate/deposits/internal";
-import { word } from "@quorate/deposits/internal/testing";
+
 import { memoryLogger, memoryMetrics, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { Doubt } from "../../deposits/errors.ts";
+import { Health } from "../../deposits/health.ts";
+import { word } from "../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { ClaimBook } from "./claim-book.ts";
 import { ClaimJudge } from "./claim-judge.ts";

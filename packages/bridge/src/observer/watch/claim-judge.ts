@@ -1,10 +1,5 @@
-import {
-  Doubt,
-  type Evidence,
-  judge,
-  type Judgement,
-  type Standing,
-} from "@quorate/deposits/internal";
+import { Doubt } from "../../deposits/errors.ts";
+import { type Evidence, type Judgement, judge, type Standing } from "../../deposits/rules/judge.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { ClaimBook, OpenClaim } from "./claim-book.ts";
 import type { WatchConnections, WatchedSettings } from "./compose-watch.ts";

@@ -1,22 +1,14 @@
-import type { Route } from "@quorate/chain-evm";
-import { majorityOf } from "@quorate/chain-evm/internal";
-import {
-  type GuardOrigin,
-  NOTICE_TOPICS,
-  PAYMENT_TOPICS,
-} from "@quorate/chain-evm/internal/bridge";
-import { LogEndpoint } from "@quorate/chain-evm/source";
-import {
-  AgreedSource,
-  composeSource,
-  type Environment,
-  Health,
-  mismatchesOf,
-  routeOf,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
-import type { WatchSettings } from "@quorate/settings/internal";
+import type { Hex } from "@quorate/core/ports";
+import { majorityOf } from "@quorate/evm";
+import type { ObserverSettings, WatchSettings } from "@quorate/platform/settings";
+import type { Route } from "../../chain/consumer/ids.ts";
+import { NOTICE_TOPICS, PAYMENT_TOPICS } from "../../chain/guard/guard-events.ts";
+import type { GuardOrigin } from "../../chain/guard/guard-reader.ts";
+import { LogEndpoint } from "../../chain/source/log-endpoint.ts";
+import { Health } from "../../deposits/health.ts";
+import { mismatchesOf, routeOf } from "../../deposits/rules/route.ts";
+import { AgreedSource } from "../../deposits/source/agreed-source.ts";
+import { composeSource, type Environment } from "../../deposits/source/compose-source.ts";
 import { ObserverError } from "../errors.ts";
 import { refuseSoleProvider } from "../sole-provider.ts";
 import type { WatchedChain } from "./chain-follower.ts";

@@ -1,7 +1,7 @@
 // Pure rules that check whether a guard delays its held payments long enough for a watch to verify
 // them and pause it.
 
-import { formatDuration } from "@quorate/settings/duration";
+import { formatDuration } from "@quorate/platform/settings/duration";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,5 +1,5 @@
-import type { StallMonitor } from "@quorate/chain-evm/internal";
-import type { Health } from "@quorate/deposits/internal";
+import type { StallMonitor } from "@quorate/evm";
+import type { Health } from "../../deposits/health.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { ChainFollower, WatchedChain } from "./chain-follower.ts";
 import type { Duty } from "./watch-state.ts";

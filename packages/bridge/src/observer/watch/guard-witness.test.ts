@@ -1,6 +1,8 @@
-import { AgreedSource, Doubt, Health } from "@quorate/deposits/internal";
 import { SimClock } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
+import { Doubt } from "../../deposits/errors.ts";
+import { Health } from "../../deposits/health.ts";
+import { AgreedSource } from "../../deposits/source/agreed-source.ts";
 import { GuardWitness } from "./guard-witness.ts";
 
 const ACCOUNT = `0x${"0b".repeat(20)}`;

@@ -1,7 +1,10 @@
-import { type GuardOrigin, GuardReader } from "@quorate/chain-evm/internal/bridge";
-import type { LogEndpoint } from "@quorate/chain-evm/source";
-import { type AgreedSource, type Claim, Doubt, type Standing } from "@quorate/deposits/internal";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
+import { type GuardOrigin, GuardReader } from "../../chain/guard/guard-reader.ts";
+import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
+import { Doubt } from "../../deposits/errors.ts";
+import type { Standing } from "../../deposits/rules/judge.ts";
+import type { Claim } from "../../deposits/rules/verdict.ts";
+import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
 
 /** The guard's state at the newest block that a quorum of endpoints has. */
 export interface GuardLook {

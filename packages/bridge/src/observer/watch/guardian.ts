@@ -1,16 +1,5 @@
 import { addAbortListener } from "node:events";
-import { openKey } from "@quorate/chain-evm";
-import {
-  approvalPolicy,
-  type Call,
-  CallSender,
-  GUARDIAN_GAS,
-  pausePolicy,
-  type Reserve,
-} from "@quorate/chain-evm/internal";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
-import { inCoins } from "@quorate/deposits/internal";
 import {
   type AbortOptions,
   ChainError,
@@ -18,9 +7,19 @@ import {
   type Hex,
   type Logger,
   SignerError,
-} from "@quorate/ports";
-import { weiOfGwei } from "@quorate/settings";
-import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
+} from "@quorate/core/ports";
+import {
+  approvalPolicy,
+  type Call,
+  CallSender,
+  GUARDIAN_GAS,
+  openKey,
+  pausePolicy,
+  type Reserve,
+} from "@quorate/evm";
+import { guardianKeySourceOf, type WatchSettings, weiOfGwei } from "@quorate/platform/settings";
+import { guardCalls } from "../../chain/guard/guard-calls.ts";
+import { inCoins } from "../../deposits/rules/amount.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { GuardLook } from "./guard-witness.ts";
 import { type ApprovalOutcome, ApprovalSender } from "./sending/approval-sender.ts";

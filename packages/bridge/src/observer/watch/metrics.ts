@@ -1,5 +1,5 @@
-import { isDangerousCall } from "@quorate/chain-evm/internal/bridge";
-import { type Counter, type Hex, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { type Counter, type Hex, type MetricsFactory, oneLabel } from "@quorate/core/ports";
+import { isDangerousCall } from "../../chain/guard/dangerous-call.ts";
 import { WATCH_LAPSES, type WatchState } from "./watch-state.ts";
 
 /** What the gauges read at each scrape. */

@@ -1,7 +1,9 @@
 import type { DatabaseSync } from "node:sqlite";
-import { describeGuardCall, readNotice } from "@quorate/chain-evm/internal/bridge";
-import { SCAN_LIMITS, type VerifiedTransaction } from "@quorate/deposits/internal";
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
+import { describeGuardCall } from "../../chain/guard/guard-calls.ts";
+import { readNotice } from "../../chain/guard/guard-events.ts";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
+import type { VerifiedTransaction } from "../../deposits/source/scanner.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { Announcement } from "./watch-state.ts";
 

@@ -1,5 +1,6 @@
-import { messageOf, type Step } from "@quorate/deposits/internal";
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
+import { messageOf } from "../../deposits/errors.ts";
+import type { Step } from "../../deposits/steps.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { Duty } from "./watch-state.ts";
 

@@ -1,5 +1,5 @@
-import { inSimulatedTime, rawLog, word } from "@quorate/deposits/internal/testing";
 import { expect, test } from "vitest";
+import { inSimulatedTime, rawLog, word } from "../../deposits/testing/entry.ts";
 import { ROUTE, signal } from "../testing/stage.ts";
 import { claimOn, WatchStage } from "../testing/watch-stage.ts";
 import { composeWatch } from "./compose-watch.ts";

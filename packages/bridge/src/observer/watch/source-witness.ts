@@ -1,16 +1,11 @@
-import type { Route } from "@quorate/chain-evm";
-import { isPrunedHistory } from "@quorate/chain-evm/internal";
-import {
-  type AgreedSource,
-  type Claim,
-  describeDoubt,
-  Doubt,
-  type Evidence,
-  evidenceOn,
-  type FinalTransaction,
-  withIds,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { isPrunedHistory } from "@quorate/evm";
+import type { Route } from "../../chain/consumer/ids.ts";
+import { Doubt } from "../../deposits/errors.ts";
+import { type Evidence, evidenceOn } from "../../deposits/rules/judge.ts";
+import { withIds } from "../../deposits/rules/route.ts";
+import type { Claim, FinalTransaction } from "../../deposits/rules/verdict.ts";
+import { type AgreedSource, describeDoubt } from "../../deposits/source/agreed-source.ts";
 import type { ChainFollower } from "./chain-follower.ts";
 
 export interface WitnessDependencies {

@@ -1,6 +1,11 @@
 import type { DatabaseSync } from "node:sqlite";
-import { LEAD_QUEUE_INDEX, SCAN_TABLES } from "@quorate/deposits/internal";
-import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import {
+  atomically,
+  openSqlite,
+  SqliteFileError,
+  type SqliteFormat,
+} from "@quorate/platform/sqlite";
+import { LEAD_QUEUE_INDEX, SCAN_TABLES } from "../../deposits/source/scan-state.ts";
 
 /**
  * The format of both of a watch's files. Only the file for the guard's chain has payments, holds,

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { inSimulatedTime, postTo, rawLog, word } from "@quorate/deposits/internal/testing";
 import { memoryLogger, memoryMetrics, quietMetrics, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { inSimulatedTime, postTo, rawLog, word } from "../../deposits/testing/entry.ts";
 import { claimOn, GUARDIAN, WatchStage } from "../testing/watch-stage.ts";
 import { watchFileOf } from "./watch-file.ts";
 import { WatchRunner } from "./watch-runner.ts";

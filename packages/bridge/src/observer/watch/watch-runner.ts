@@ -1,18 +1,15 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Check } from "@quorate/api";
-import type { GuardOrigin } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
-import {
-  type Claim,
-  Doubt,
-  type Environment,
-  type Health,
-  messageOf,
-  SCAN_LIMITS,
-  tasksOf,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { runTasks } from "@quorate/runtime/internal";
+import type { Hex } from "@quorate/core/ports";
+import { runTasks } from "@quorate/core/runtime";
+import type { GuardOrigin } from "../../chain/guard/guard-reader.ts";
+import { Doubt, messageOf } from "../../deposits/errors.ts";
+import type { Health } from "../../deposits/health.ts";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
+import type { Claim } from "../../deposits/rules/verdict.ts";
+import type { Environment } from "../../deposits/source/compose-source.ts";
+import { tasksOf } from "../../deposits/steps.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { Runner } from "../runner.ts";
 import {
@@ -24,9 +21,9 @@ import {
 import { problemOf } from "./duties.ts";
 import { openGuardian } from "./guardian.ts";
 import { type WatchFigures, watchGauges, watchStateGauges } from "./metrics.ts";
+import { Watch, type WatchDependencies } from "./watch.ts";
 import { explainWatchError, openWatchFile, watchFileOf } from "./watch-file.ts";
 import { idleState, type WatchState } from "./watch-state.ts";
-import { Watch, type WatchDependencies } from "./watch.ts";
 
 interface WatchEnvironment extends Environment, Pick<WatchDependencies, "onGuardTransaction"> {
   /** Called once the guard has been read, whatever its kind. See `WatchAdmission`. */

@@ -1,7 +1,7 @@
 // A watch's self-reported state, and the pure rules for when it is healthy.
 
-import type { Claim } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import type { Claim } from "../../deposits/rules/verdict.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 
 /**

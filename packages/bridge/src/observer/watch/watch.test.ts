@@ -1,8 +1,8 @@
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { SCAN_LIMITS } from "@quorate/deposits/internal";
-import { inSimulatedTime, rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { guardCalls } from "../../chain/guard/guard-calls.ts";
+import { SCAN_LIMITS } from "../../deposits/limits.ts";
+import { inSimulatedTime, rawLog, word } from "../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { signal } from "../testing/stage.ts";
 import { claimOn, MARGIN_STEPS, STEP_MS, WatchStage } from "../testing/watch-stage.ts";

@@ -1,18 +1,14 @@
 import type { DatabaseSync } from "node:sqlite";
-import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
-import { readPayment } from "@quorate/chain-evm/internal/bridge";
-import {
-  Doubt,
-  type FinalTransaction,
-  isDoubt,
-  type Step,
-  tasksOf,
-  type VerifiedTransaction,
-  withIds,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import type { Task } from "@quorate/runtime/internal";
-import { atomically } from "@quorate/sqlite";
+import type { Hex } from "@quorate/core/ports";
+import type { Task } from "@quorate/core/runtime";
+import { StallMonitor, stallGauges } from "@quorate/evm";
+import { atomically } from "@quorate/platform/sqlite";
+import { readPayment } from "../../chain/guard/guard-events.ts";
+import { Doubt, isDoubt } from "../../deposits/errors.ts";
+import { withIds } from "../../deposits/rules/route.ts";
+import type { FinalTransaction } from "../../deposits/rules/verdict.ts";
+import type { VerifiedTransaction } from "../../deposits/source/scanner.ts";
+import { type Step, tasksOf } from "../../deposits/steps.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { Approver, type ApproverDependencies } from "./approvals/approver.ts";
 import type { Hold } from "./approvals/receipt-verifier.ts";

@@ -2,26 +2,26 @@
 // stand-in whose transactions end as the test says. `stage.ts` has real chains and the real sender.
 
 import { writeFileSync } from "node:fs";
-import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { recordKeyOf } from "@quorate/core";
+import { relaySchema } from "@quorate/platform/settings";
+import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
+import { decodeFunctionData, encodeFunctionResult, parseAbi, toFunctionSelector } from "viem";
+import { onTestFinished } from "vitest";
+import { attemptIdOf, logHashOf, logKeyOf } from "../../chain/consumer/ids.ts";
 import {
   EVENT,
   inSimulatedTime,
-  postTo,
   Provider,
+  postTo,
   rawLog,
   TOPIC,
   VAULT,
   word,
-} from "@quorate/deposits/internal/testing";
-import { relaySchema } from "@quorate/settings/internal";
-import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
-import { decodeFunctionData, encodeFunctionResult, parseAbi, toFunctionSelector } from "viem";
-import { onTestFinished } from "vitest";
+} from "../../deposits/testing/entry.ts";
 import { composeRelay } from "../compose.ts";
 import { STAGES } from "../entry.ts";
-import { relayTransaction } from "../relay-transaction.ts";
 import { Relay } from "../relay.ts";
+import { relayTransaction } from "../relay-transaction.ts";
 import { RelayState } from "../state.ts";
 
 export const POLL_MS = 2_000;

@@ -2,20 +2,18 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
-import { attemptIdOf, DEPOSIT_EVENT, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import {
-  deployGuardedBridge,
-  mockRecorderAbi,
-  mockRecorderBytecode,
-} from "@quorate/chain-evm/internal/bridge";
-import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
-import { relaySchema } from "@quorate/settings/internal";
-import { createMetrics, systemClock } from "@quorate/telemetry";
+import { SILENT } from "@quorate/core/ports";
+import { askRpc, startAnvil, waitUntil } from "@quorate/dev/servers";
+import { relaySchema } from "@quorate/platform/settings";
+import { createMetrics, systemClock } from "@quorate/platform/telemetry";
 import { scratchFile } from "@quorate/testkit";
 import { encodeFunctionData, toHex } from "viem";
 import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
 import { afterAll, expect, onTestFinished } from "vitest";
+import { attemptIdOf, logHashOf, logKeyOf } from "../../chain/consumer/ids.ts";
+import { mockRecorderAbi, mockRecorderBytecode } from "../../chain/guard/guard.generated.ts";
+import { DEPOSIT_EVENT, deployBridge } from "../../chain/setup/deploy-bridge.ts";
+import { deployGuardedBridge } from "../../chain/setup/deploy-guarded-bridge.ts";
 import { composeRelay } from "../compose.ts";
 import { Relay } from "../relay.ts";
 import { RelayState } from "../state.ts";

@@ -4,9 +4,9 @@ import {
   obstacleToApproval,
   type WatchConnections,
   type WatchedSettings,
-} from "@quorate/observer/internal";
-import { spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
+} from "@quorate/bridge/observer";
 import { type DoctorCheck, type Probe, probe, verdicts } from "../../doctor/check.ts";
+import { spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
 
 /** The threshold of the charter in force. Null for a watch without a node. */
 export type Threshold = Probe<number> | null;

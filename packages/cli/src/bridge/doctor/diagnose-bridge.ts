@@ -1,7 +1,6 @@
 import { dirname } from "node:path";
-import type { Clock } from "@quorate/ports";
-import { loadSettings, observerSchema } from "@quorate/settings";
-import { loadRoutes, relaySchema } from "@quorate/settings/internal";
+import type { Clock } from "@quorate/core/ports";
+import { loadRoutes, loadSettings, observerSchema, relaySchema } from "@quorate/platform/settings";
 import { type DoctorCheck, verdicts } from "../../doctor/check.ts";
 import { type Given, originOf, withRpcChecks } from "../../doctor/diagnose.ts";
 import { checkFreeSpace } from "../../doctor/free-space.ts";

@@ -1,6 +1,6 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import { ConsumerHistory, readAssetBalance } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
+import { ConsumerHistory, readAssetBalance } from "@quorate/bridge/chain";
+import { formatAmount, isLowBalance } from "@quorate/bridge/deposits";
+import type { AgreedChain } from "@quorate/evm";
 import { type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
 
 /**

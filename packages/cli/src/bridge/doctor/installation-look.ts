@@ -1,7 +1,6 @@
-import type { Finding } from "@quorate/chain-evm/internal/bridge";
-import type { Connections } from "@quorate/observer";
-import { InstallationMonitor } from "@quorate/observer/internal";
-import type { ObserverSettings } from "@quorate/settings";
+import type { Finding } from "@quorate/bridge/chain";
+import { type Connections, InstallationMonitor } from "@quorate/bridge/observer";
+import type { ObserverSettings } from "@quorate/platform/settings";
 import { check, type DoctorCheck, notChecked, probe } from "../../doctor/check.ts";
 
 /** Timeout in ms. It is long, because the application's events may have to be searched first. */

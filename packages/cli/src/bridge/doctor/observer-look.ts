@@ -1,23 +1,24 @@
-import { LogProbe } from "@quorate/chain-evm/internal";
-import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
-import { hostOf } from "@quorate/core";
-import type { Environment } from "@quorate/deposits/internal";
-import { composeConnections, type Connections, readStatus } from "@quorate/observer";
+import { eventTopicOf, LogEndpoint } from "@quorate/bridge/chain";
+import type { Environment } from "@quorate/bridge/deposits";
 import {
+  type Connections,
+  composeConnections,
   deadlineProblem,
   knownSpreadMs,
+  readStatus,
   refuseTwins,
   skippedBlocksProblem,
   verifyRoute,
-} from "@quorate/observer/internal";
-import { type Clock, type Hex, localOrigin, SILENT } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
-import type { RouteSettings, Routes } from "@quorate/settings/internal";
-import { createMetrics } from "@quorate/telemetry";
-import { askHealth } from "../../doctor/healthcheck.ts";
-import { peekConfig } from "../../shell/find-tokens.ts";
+} from "@quorate/bridge/observer";
+import { hostOf } from "@quorate/core";
+import { type Clock, type Hex, localOrigin, SILENT } from "@quorate/core/ports";
+import { LogProbe } from "@quorate/evm";
+import type { ObserverSettings, RouteSettings, Routes } from "@quorate/platform/settings";
+import { createMetrics } from "@quorate/platform/telemetry";
 import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
+import { askHealth } from "../../doctor/healthcheck.ts";
 import { checkHeads } from "../../doctor/rpc/heads.ts";
+import { peekConfig } from "../../shell/find-tokens.ts";
 import { lookAtInstallation } from "./installation-look.ts";
 import { checkRunningWatches, lookAtWatch } from "./watch-look.ts";
 

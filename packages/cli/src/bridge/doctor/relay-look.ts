@@ -1,24 +1,23 @@
 import type { Check } from "@quorate/api";
-import { AgreedChain, outlastingLag } from "@quorate/chain-evm/internal";
-import { ConsumerAt, type ConsumerFacts } from "@quorate/chain-evm/internal/bridge";
-import { hostOf } from "@quorate/core";
-import { inCoins } from "@quorate/deposits/internal";
-import { type Clock, SILENT } from "@quorate/ports";
-import { lacksSecondProvider } from "@quorate/ports/internal";
+import { ConsumerAt, type ConsumerFacts } from "@quorate/bridge/chain";
+import { inCoins } from "@quorate/bridge/deposits";
 import {
   CHANNEL_CHECK,
-  composeRelay,
   type Connections,
+  composeRelay,
   DELAY_CHECKS,
   verifyConsumer,
-} from "@quorate/relay/internal";
-import type { RelaySettings } from "@quorate/settings/internal";
-import { createMetrics } from "@quorate/telemetry";
+} from "@quorate/bridge/relay";
+import { hostOf } from "@quorate/core";
+import { type Clock, lacksSecondProvider, SILENT } from "@quorate/core/ports";
+import { AgreedChain, outlastingLag } from "@quorate/evm";
+import type { RelaySettings } from "@quorate/platform/settings";
+import { createMetrics } from "@quorate/platform/telemetry";
+import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
+import { checkHeads } from "../../doctor/rpc/heads.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import type { Env } from "../../shell/options.ts";
-import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
 import { checkGuardBalance } from "./guard-balance.ts";
-import { checkHeads } from "../../doctor/rpc/heads.ts";
 import { checkEndpoint, checkProcess } from "./observer-look.ts";
 
 /** Warn if the relay's balance covers fewer than this many payments at the maximum gas. */

@@ -1,9 +1,7 @@
 import { DatabaseSync } from "node:sqlite";
-import { logHashOf } from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { runObserver } from "@quorate/observer";
-import { runRoutes } from "@quorate/observer/internal";
-import { observerSchema } from "@quorate/settings";
+import { deployGuardedBridge, logHashOf } from "@quorate/bridge/chain";
+import { runObserver, runRoutes } from "@quorate/bridge/observer";
+import { observerSchema } from "@quorate/platform/settings";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { startBridgeChains } from "../../testing/bridge-stage.ts";

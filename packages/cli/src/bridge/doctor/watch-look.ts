@@ -1,7 +1,5 @@
 import type { Check } from "@quorate/api";
-import { AgreedChain, LogProbe, outlastingLag } from "@quorate/chain-evm/internal";
-import { hostOf } from "@quorate/core";
-import type { Environment } from "@quorate/deposits/internal";
+import type { Environment } from "@quorate/bridge/deposits";
 import {
   composeWatch,
   delayProblem,
@@ -10,13 +8,14 @@ import {
   openGuardian,
   readOwnGuard,
   type WatchConnections,
-} from "@quorate/observer/internal";
-import type { ObserverSettings } from "@quorate/settings";
-import type { WatchSettings } from "@quorate/settings/internal";
+} from "@quorate/bridge/observer";
+import { hostOf } from "@quorate/core";
+import { AgreedChain, LogProbe, outlastingLag } from "@quorate/evm";
+import type { ObserverSettings, WatchSettings } from "@quorate/platform/settings";
 import { check, type DoctorCheck, probe, verdicts } from "../../doctor/check.ts";
+import { checkHeads } from "../../doctor/rpc/heads.ts";
 import { checkApprovals, type Threshold } from "./approval-checks.ts";
 import { checkGuardBalance } from "./guard-balance.ts";
-import { checkHeads } from "../../doctor/rpc/heads.ts";
 
 /**
  * Checks that a route's watch would detect a theft and could pause the guard. Sends no transaction.

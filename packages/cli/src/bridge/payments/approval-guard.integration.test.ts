@@ -1,7 +1,6 @@
 import { text } from "node:stream/consumers";
-import { logHashOf } from "@quorate/chain-evm";
-import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { askRpc } from "@quorate/devkit";
+import { deployGuardedBridge, guardCalls, logHashOf } from "@quorate/bridge/chain";
+import { askRpc } from "@quorate/dev/servers";
 import { describe, expect, test } from "vitest";
 import { RECIPIENT, startBridgeChains } from "../../testing/bridge-stage.ts";
 import { failure, readJson, serve } from "../../testing/fixtures.ts";

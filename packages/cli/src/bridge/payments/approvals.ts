@@ -1,7 +1,7 @@
 // Reads which guardians have approved a held (timelocked) payment, and which have not.
 
-import type { GuardReader } from "@quorate/chain-evm/internal/bridge";
-import type { ApprovalRule, HoldApprovals } from "@quorate/deposits/internal";
+import type { GuardReader } from "@quorate/bridge/chain";
+import type { ApprovalRule, HoldApprovals } from "@quorate/bridge/deposits";
 import { CliError } from "../../shell/failure.ts";
 import type { GuardAccess } from "./route-access.ts";
 

@@ -1,6 +1,6 @@
 // How `deposit` describes a message that an adapter attests and another bridge delivers.
 
-import type { Delivery, DeliveryState } from "@quorate/chain-evm/internal/bridge";
+import type { Delivery, DeliveryState } from "@quorate/bridge/chain";
 
 const MEANINGS: Readonly<Record<DeliveryState, string>> = {
   pending: "the bridge has not delivered it yet",

@@ -1,21 +1,21 @@
-import { UNKNOWN_UNIT } from "@quorate/chain-evm/internal/bridge";
+import { UNKNOWN_UNIT } from "@quorate/bridge/chain";
 import {
   DepositLookUp,
   Doubt,
-  formatAmount,
   type FoundDeposit,
+  formatAmount,
   type LogStanding,
   type NoDeposit,
   type Settlement,
-} from "@quorate/deposits/internal";
-import { type Hex, isRetryable } from "@quorate/ports";
+} from "@quorate/bridge/deposits";
+import { type Hex, isRetryable } from "@quorate/core/ports";
+import { waitFor } from "../../client/voting/wait-for.ts";
 import { argument, command, flagOr, toggle } from "../../shell/command.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
 import { CliError, exitCodeIf, usageError } from "../../shell/failure.ts";
 import { wholeNumber } from "../../shell/options.ts";
-import { fields } from "../../shell/table.ts";
 import { interruptible } from "../../shell/signals.ts";
-import { waitFor } from "../../client/voting/wait-for.ts";
+import { fields } from "../../shell/table.ts";
 import { describeApprovals } from "./approvals.ts";
 import { describeDelivery, NEXT_DELIVERY_STEP } from "./delivery-words.ts";
 import {
@@ -24,12 +24,12 @@ import {
   openChain,
   openSource,
   openSourceChain,
-  refuseSoleProviders,
   type RoutePlace,
-  severalRoutesOf,
+  refuseSoleProviders,
   SOURCE,
-  transferIn,
+  severalRoutesOf,
   TRUST,
+  transferIn,
 } from "./route-access.ts";
 import { hashOf } from "./words.ts";
 

@@ -1,12 +1,12 @@
 import {
   blocksDeposit,
   type CheckVerdict,
-  compareWithSource,
   type Comparison,
+  compareWithSource,
   type Finding,
   formatAmount,
   isClean,
-} from "@quorate/deposits/internal";
+} from "@quorate/bridge/deposits";
 import { command } from "../../shell/command.ts";
 import { table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";

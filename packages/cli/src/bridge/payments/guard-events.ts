@@ -1,4 +1,4 @@
-import type { OnProgress, Reporter } from "@quorate/deposits/internal";
+import type { OnProgress, Reporter } from "@quorate/bridge/deposits";
 import { flag } from "../../shell/command.ts";
 import { wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";

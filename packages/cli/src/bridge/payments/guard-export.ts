@@ -1,5 +1,4 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import { isKept } from "@quorate/chain-evm/internal/bridge";
+import { isKept } from "@quorate/bridge/chain";
 import {
   type AgreedSource,
   depositedUnitOf,
@@ -11,11 +10,12 @@ import {
   readDeposits,
   routeOf,
   withIds,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
-import { choice, command, flag, toggle, type ValuesOf } from "../../shell/command.ts";
+} from "@quorate/bridge/deposits";
+import type { Hex } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { formatsOf } from "../../client/export/formats.ts";
+import { choice, command, flag, toggle, type ValuesOf } from "../../shell/command.ts";
 import { usageError } from "../../shell/failure.ts";
 import { wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
@@ -27,7 +27,7 @@ import {
   verifyCursor,
 } from "./export/cursor.ts";
 import { DAY_SECONDS, firstBlockSince, parseDay } from "./export/dates.ts";
-import { COLUMNS, type Listed, readRow, type Row } from "./export/rows.ts";
+import { COLUMNS, type Listed, type Row, readRow } from "./export/rows.ts";
 import { describeTotal, Totals } from "./export/totals.ts";
 import { FROM_BLOCK, pacedNotes, reporterOf } from "./guard-events.ts";
 import {
@@ -36,8 +36,8 @@ import {
   openGuard,
   openSourceChain,
   openSourceOf,
-  refuseSoleProviders,
   type RoutePlace,
+  refuseSoleProviders,
   SOURCE,
   TRUST,
   warnOfStalls,

@@ -1,9 +1,9 @@
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+import { guardCalls } from "@quorate/bridge/chain";
+import { findStartBlock, paymentsToUnspend } from "@quorate/bridge/deposits";
 import { parseClusterId } from "@quorate/core";
-import { findStartBlock, paymentsToUnspend } from "@quorate/deposits/internal";
-import { loadCharter } from "@quorate/files";
-import type { Hex } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import type { Hex } from "@quorate/core/ports";
+import { toolDependencies } from "@quorate/founding";
+import { loadCharter } from "@quorate/platform/files";
 import { command, flag, flagOr, required, toggle } from "../../shell/command.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
 import { CliError, must } from "../../shell/failure.ts";

@@ -1,11 +1,7 @@
 import { text } from "node:stream/consumers";
-import {
-  deployGuardedBridge,
-  guardCalls,
-  PAYMENT_TOPICS,
-} from "@quorate/chain-evm/internal/bridge";
+import { deployGuardedBridge, guardCalls, PAYMENT_TOPICS } from "@quorate/bridge/chain";
 import { charterToJson } from "@quorate/core";
-import { askRpc } from "@quorate/devkit";
+import { askRpc } from "@quorate/dev/servers";
 import { describe, expect, test } from "vitest";
 import { startBridgeChains } from "../../testing/bridge-stage.ts";
 import { failure, serve } from "../../testing/fixtures.ts";

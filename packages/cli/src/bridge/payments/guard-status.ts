@@ -1,4 +1,4 @@
-import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal/bridge";
+import { describeGuardCall, type GuardEvent } from "@quorate/bridge/chain";
 import {
   formatAmount,
   holdApprovalsOf,
@@ -6,8 +6,8 @@ import {
   isLowBalance,
   openHoldsAmong,
   searchGuardEvents,
-} from "@quorate/deposits/internal";
-import { ChainError } from "@quorate/ports";
+} from "@quorate/bridge/deposits";
+import { ChainError } from "@quorate/core/ports";
 import { command, type ValuesOf } from "../../shell/command.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output, Style } from "../../shell/terminal.ts";

@@ -1,37 +1,37 @@
-import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal/bridge";
+import { guardCalls, NATIVE_ASSET } from "@quorate/bridge/chain";
 import {
   formatAmount,
   isRaise,
   obstacleToResume,
   slipOfAllowance,
   slipOfDelay,
-} from "@quorate/deposits/internal";
-import { parseDuration } from "@quorate/settings/duration";
+} from "@quorate/bridge/deposits";
+import { parseDuration } from "@quorate/platform/settings/duration";
 import { InvalidArgumentError } from "commander";
 import { argument, group, required, toggle } from "../../shell/command.ts";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { ALLOW_MISMATCH, isAllowed } from "../mismatches.ts";
 import { readApprovalRule } from "./approvals.ts";
-import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
-import { DELAY_SECONDS_MIN, whyNoMultisig } from "./owner/safe-settings.ts";
 import { check, renderCheck, runComparison } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
 import { exportDeposits } from "./guard-export.ts";
 import { move } from "./guard-move.ts";
 import { pause } from "./guard-pause.ts";
-import { settle } from "./owner/guard-settle.ts";
 import { status } from "./guard-status.ts";
+import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
+import { settle } from "./owner/guard-settle.ts";
 import { withdraw } from "./owner/guard-withdraw.ts";
 import { announced, atOnce } from "./owner/owner-calls.ts";
 import { printing } from "./owner/print-calls.ts";
+import { DELAY_SECONDS_MIN, whyNoMultisig } from "./owner/safe-settings.ts";
 import { type GuardAccess, openChain, refuseSoleProviders, SOURCE } from "./route-access.ts";
 import {
+  ASSET,
   address,
   addresses,
   amountFrom,
   amountText,
-  ASSET,
   assetOf,
   durationOf,
   hashOf,

@@ -1,10 +1,16 @@
 import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attemptIdOf, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
-import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal/bridge";
+import {
+  attemptIdOf,
+  deployBridge,
+  deployGuardedBridge,
+  guardCalls,
+  logHashOf,
+  logKeyOf,
+} from "@quorate/bridge/chain";
 import { charterToJson } from "@quorate/core";
-import { askRpc } from "@quorate/devkit";
+import { askRpc } from "@quorate/dev/servers";
 import { TEST_KEYSTORE } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { DELAY, RECIPIENT, startBridgeChains } from "../../testing/bridge-stage.ts";

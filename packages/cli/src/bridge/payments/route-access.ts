@@ -1,16 +1,15 @@
 // Connects `quorate deposit` and `quorate guard` to a route's chains. They need no node and no
 // token.
 
-import { DEPOSIT_EVENT, type ObservedLog } from "@quorate/chain-evm";
-import { AgreedChain, HeadReader, majorityOf, outlastingLag } from "@quorate/chain-evm/internal";
 import {
   ConsumerHistory,
+  DEPOSIT_EVENT,
   type GuardOrigin,
   type GuardStatus,
   type LoggedTransfer,
   loggedTransferOf,
-} from "@quorate/chain-evm/internal/bridge";
-import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
+  type ObservedLog,
+} from "@quorate/bridge/chain";
 import {
   composeSource,
   describeMissingGuard,
@@ -21,26 +20,34 @@ import {
   routeOf,
   type SourceConnection,
   Units,
-} from "@quorate/deposits/internal";
-import type { FinalityMode, Hex } from "@quorate/ports";
-import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
-import { toolDependencies } from "@quorate/provision";
+} from "@quorate/bridge/deposits";
+import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
+import {
+  distinctEndpoints,
+  type FinalityMode,
+  type Hex,
+  lacksSecondProvider,
+} from "@quorate/core/ports";
+import { AgreedChain, HeadReader, majorityOf, outlastingLag } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import {
   describeProblems,
+  loadRoutes,
   loadSettings,
-  observerSchema,
   type ObserverSettings,
-} from "@quorate/settings";
-import { loadRoutes, relaySchema, type WatchSettings } from "@quorate/settings/internal";
+  observerSchema,
+  relaySchema,
+  type WatchSettings,
+} from "@quorate/platform/settings";
+import { chainIdAt } from "../../shell/chains.ts";
 import { flag, type ValuesOf } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { findConfigFile, isBridgeFile, peekConfig } from "../../shell/find-tokens.ts";
 import { httpUrls, parsedBy } from "../../shell/options.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readBridgeFile } from "../bridge-file.ts";
-import { chainIdAt } from "../../shell/chains.ts";
 
 const ROUTE = {
   config: flag(

@@ -1,8 +1,8 @@
-import { type AssetUnit, NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal/bridge";
+import { type AssetUnit, NATIVE_ASSET, passesChecksum } from "@quorate/bridge/chain";
+import { isAmount, parseAmount } from "@quorate/bridge/deposits";
 import { parseEvmAddress } from "@quorate/core";
-import { isAmount, parseAmount } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { formatDuration } from "@quorate/settings/duration";
+import type { Hex } from "@quorate/core/ports";
+import { formatDuration } from "@quorate/platform/settings/duration";
 import { InvalidArgumentError } from "commander";
 import { argument } from "../../shell/command.ts";
 import { usageError } from "../../shell/failure.ts";

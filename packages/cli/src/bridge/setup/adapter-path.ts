@@ -6,10 +6,10 @@ import {
   argumentFilterOf,
   bareName,
   type ContractAt,
+  eventTopicOf,
   integerOf,
   readMessagePath,
-} from "@quorate/chain-evm/internal/bridge";
-import { eventTopicOf } from "@quorate/chain-evm/source";
+} from "@quorate/bridge/chain";
 import { isRecord } from "@quorate/core";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
 import type { BridgeFile, Tree } from "../bridge-file.ts";

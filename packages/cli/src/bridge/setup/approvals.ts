@@ -1,18 +1,18 @@
 // Chooses and checks k, the number of approvals that a bridge's guard requires. The bridge file
 // stores k among the constructor's arguments, where every bridge file has it.
 
-import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal/bridge";
-import type { Bridge } from "@quorate/settings/internal";
-import { COMMAND } from "../../shell/command-name.ts";
+import { type Artifact, bareName, integerOf } from "@quorate/bridge/chain";
+import type { Bridge } from "@quorate/platform/settings";
 import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
+import { COMMAND } from "../../shell/command-name.ts";
+import { type BridgeFile, withGroups } from "../bridge-file.ts";
+import { applyOverrides } from "../mismatches.ts";
 import {
   APPROVALS_ARGUMENT,
   APPROVALS_KEY,
   spareGuardianAdvice,
   whyTooFew,
 } from "../payments/approval-count.ts";
-import { type BridgeFile, withGroups } from "../bridge-file.ts";
-import { applyOverrides } from "../mismatches.ts";
 
 const UNKNOWN_THRESHOLD = `the cluster's present threshold is unknown, and k must exceed it. Give --threshold, as ${COMMAND} trustee list shows it`;
 

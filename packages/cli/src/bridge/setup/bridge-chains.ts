@@ -1,17 +1,17 @@
 // Connects the `bridge` commands to the source and destination chains.
 
-import { AgreedChain, newestBlockNumber, outlastingLag } from "@quorate/chain-evm/internal";
 import {
   type Allowance,
   type AssetUnit,
   type ContractAt,
   readAssetUnit,
-} from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
+import { parseAmount } from "@quorate/bridge/deposits";
 import { hostOf } from "@quorate/core";
-import { parseAmount } from "@quorate/deposits/internal";
-import { ChainError } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
-import type { BridgeProblem } from "@quorate/settings/internal";
+import { ChainError } from "@quorate/core/ports";
+import { AgreedChain, newestBlockNumber, outlastingLag } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import type { BridgeProblem } from "@quorate/platform/settings";
 import { required, type ValuesOf } from "../../shell/command.ts";
 import { httpUrls } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";

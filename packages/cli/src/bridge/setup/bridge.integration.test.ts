@@ -9,18 +9,19 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
-import { DEPOSIT_EVENT, payoutAbi } from "@quorate/chain-evm";
 import {
   approvalGuardAbi,
   approvalPayoutAbi,
   approvalPayoutBytecode,
+  DEPOSIT_EVENT,
+  eventTopicOf,
   guardAbi,
   guardedPayoutAbi,
   guardedPayoutBytecode,
+  payoutAbi,
   payoutBytecode,
-} from "@quorate/chain-evm/internal/bridge";
-import { eventTopicOf } from "@quorate/chain-evm/source";
-import { startAnvil } from "@quorate/devkit";
+} from "@quorate/bridge/chain";
+import { startAnvil } from "@quorate/dev/servers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
 import { startKeyedProvider } from "../../testing/keyed-provider.ts";

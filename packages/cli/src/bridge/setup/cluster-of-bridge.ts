@@ -1,16 +1,16 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readWords } from "@quorate/chain-evm/internal/bridge";
+import { readWords } from "@quorate/bridge/chain";
 import { type Charter, valueBitsOf } from "@quorate/core";
-import { clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
-import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
+import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
+import type { Bridge, BridgeProblem } from "@quorate/platform/settings";
+import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
 import { check, type DoctorCheck, notChecked } from "../../doctor/check.ts";
 import { flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { must, usageError } from "../../shell/failure.ts";
-import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
-import type { BridgeChains } from "./bridge-chains.ts";
 import { type BridgeFile, refusal } from "../bridge-file.ts";
+import type { BridgeChains } from "./bridge-chains.ts";
 import type { Account } from "./funds.ts";
 
 export const CLUSTER = flag(

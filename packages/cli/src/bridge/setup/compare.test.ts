@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { eventTopicOf } from "@quorate/chain-evm/source";
+import { eventTopicOf } from "@quorate/bridge/chain";
 import { expect, test } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { readBridgeFile } from "../bridge-file.ts";

@@ -1,6 +1,5 @@
 // Compares the chains with a bridge file. Each check is named after the key that it verifies.
 
-import { newestBlockNumber } from "@quorate/chain-evm/internal";
 import {
   bareName,
   GuardReader,
@@ -9,20 +8,21 @@ import {
   NATIVE_ASSET,
   readViews,
   readWord,
-} from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
+import { formatAmount } from "@quorate/bridge/deposits";
+import { finalityProblem } from "@quorate/bridge/observer";
 import { isRecord } from "@quorate/core";
-import { formatAmount } from "@quorate/deposits/internal";
-import { finalityProblem } from "@quorate/observer/internal";
-import type { Bridge } from "@quorate/settings/internal";
-import { COMMAND } from "../../shell/command-name.ts";
+import { newestBlockNumber } from "@quorate/evm";
+import type { Bridge } from "@quorate/platform/settings";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "../../doctor/check.ts";
+import { COMMAND } from "../../shell/command-name.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { type BridgeFile, placeOf, refusal, type Tree } from "../bridge-file.ts";
 import { APPROVALS_ARGUMENT } from "../payments/approval-count.ts";
 import { durationOf } from "../payments/words.ts";
 import { addressOfWord, checkMailboxFilter, readPath } from "./adapter-path.ts";
 import { compareApprovals } from "./approvals.ts";
 import type { BridgeChains, PlannedAllowance } from "./bridge-chains.ts";
-import { type BridgeFile, placeOf, refusal, type Tree } from "../bridge-file.ts";
 
 export interface BridgeAccess {
   readonly file: BridgeFile;

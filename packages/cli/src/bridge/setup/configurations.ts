@@ -4,10 +4,10 @@
 import { existsSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { isRecord } from "@quorate/core";
-import { type NodeSettings } from "@quorate/settings";
+import type { NodeSettings } from "@quorate/platform/settings";
+import { readConfig } from "../../cluster/create/cluster-directory.ts";
 import { usageError } from "../../shell/failure.ts";
 import type { KeySettings } from "../../shell/keys/sending-key.ts";
-import { readConfig } from "../../cluster/create/cluster-directory.ts";
 import { type BridgeFile, refusal, type Tree } from "../bridge-file.ts";
 import { quorumFor } from "./providers.ts";
 

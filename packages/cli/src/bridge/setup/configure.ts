@@ -3,30 +3,35 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
-import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
-import { relaySchema } from "@quorate/settings/internal";
+import { withChecksum } from "@quorate/evm";
+import {
+  describeProblems,
+  loadSettings,
+  type NodeSettings,
+  nodeSchema,
+  relaySchema,
+} from "@quorate/platform/settings";
+import { readCard } from "../../cluster/access/card-file.ts";
+import { updateConfig } from "../../cluster/create/cluster-directory.ts";
 import { command, flag, flagOr, group, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
+import { writeConfig } from "../../shell/config/write-config.ts";
 import { usageError } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { warnIfBesideNode } from "../../shell/keys/directories.ts";
 import { SIGNER } from "../../shell/keys/remote-signer.ts";
 import { secretFilesOf } from "../../shell/keys/secret-files.ts";
 import { addressOf, chooseKey, type SendingKey } from "../../shell/keys/sending-key.ts";
 import { wholeNumber } from "../../shell/options.ts";
-import { shellWord } from "../../shell/shell-word.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { copyHeaders, headersSetting, useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
+import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { readCard } from "../../cluster/access/card-file.ts";
-import { updateConfig } from "../../cluster/create/cluster-directory.ts";
-import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { type BridgeFile, FILE, readBridgeFile, refusal, type Tree } from "../bridge-file.ts";
+import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { checkOwnerKey, insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { observerConfig, readExistingConfig, relayConfig, watchIn } from "./configurations.ts";
-import { writeConfig } from "../../shell/config/write-config.ts";
 import { type Account, checkAccounts, guardiansOf, tellNext, unfunded } from "./funds.ts";
 import { OWN_SOURCE_ENDPOINT, quorumFor } from "./providers.ts";
 import { checkRisks } from "./risks.ts";

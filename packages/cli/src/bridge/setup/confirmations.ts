@@ -1,15 +1,15 @@
 // Lists the values of a bridge file that no tool can verify, each with its effect, for the user to
 // confirm.
 
-import { bareName, DISPATCH_TOPIC, integerOf, JOB_TOPIC } from "@quorate/chain-evm/internal/bridge";
-import { withChecksum } from "@quorate/chain-evm/internal";
-import { formatAmount } from "@quorate/deposits/internal";
-import type { Bridge } from "@quorate/settings/internal";
+import { bareName, DISPATCH_TOPIC, integerOf, JOB_TOPIC } from "@quorate/bridge/chain";
+import { formatAmount } from "@quorate/bridge/deposits";
+import { withChecksum } from "@quorate/evm";
+import type { Bridge } from "@quorate/platform/settings";
 import { fields } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
+import type { BridgeFile } from "../bridge-file.ts";
 import { durationOf } from "../payments/words.ts";
 import { argumentNamed } from "./adapter-path.ts";
-import type { BridgeFile } from "../bridge-file.ts";
 import type { BridgeCluster } from "./cluster-of-bridge.ts";
 import type { BridgeAccess } from "./compare.ts";
 

@@ -5,16 +5,16 @@ import {
   type ContractCreator,
   creationDataOf,
   hasConstant,
-} from "@quorate/chain-evm/internal/bridge";
-import { withChecksum } from "@quorate/chain-evm/internal";
+} from "@quorate/bridge/chain";
+import { formatAmount } from "@quorate/bridge/deposits";
 import { err, type Result } from "@quorate/core";
-import { formatAmount } from "@quorate/deposits/internal";
-import { ChainError, type Hex } from "@quorate/ports";
-import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
+import { ChainError, type Hex } from "@quorate/core/ports";
+import { withChecksum } from "@quorate/evm";
+import type { Bridge, BridgeProblem } from "@quorate/platform/settings";
 import { CliError } from "../../shell/failure.ts";
 import { fields } from "../../shell/table.ts";
-import { assetOf, durationOf } from "../payments/words.ts";
 import { type BridgeFile, refusal } from "../bridge-file.ts";
+import { assetOf, durationOf } from "../payments/words.ts";
 import type { BridgeAccess } from "./compare.ts";
 
 /** The maximum size of a contract's code on most chains (EIP-170). */

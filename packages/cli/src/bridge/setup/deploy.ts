@@ -1,4 +1,3 @@
-import { loadKeyFile } from "@quorate/chain-evm";
 import {
   addressOfCreation,
   ContractCreator,
@@ -6,26 +5,18 @@ import {
   hasCode,
   JOB_TOPIC,
   loadArtifact,
-} from "@quorate/chain-evm/internal/bridge";
-import { withChecksum } from "@quorate/chain-evm/internal";
+} from "@quorate/bridge/chain";
+import { inCoins } from "@quorate/bridge/deposits";
 import { parseEvmAddress } from "@quorate/core";
-import { inCoins } from "@quorate/deposits/internal";
-import { toolDependencies } from "@quorate/provision";
+import { loadKeyFile, withChecksum } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import { shortDeadlineWarning } from "../../cluster/create/bridge-needs.ts";
 import { command, flag, required, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { offerToCancel } from "../../shell/consent.ts";
 import { CliError, must } from "../../shell/failure.ts";
 import { parsedBy } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { shortDeadlineWarning } from "../../cluster/create/bridge-needs.ts";
-import { THRESHOLD } from "../payments/approval-count.ts";
-import { checkMailboxFilter, plannedPath } from "./adapter-path.ts";
-import {
-  checkDeployedApprovals,
-  checkPlannedApprovals,
-  withDefaultApprovals,
-} from "./approvals.ts";
-import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
   type BridgeFile,
   FILE,
@@ -34,6 +25,15 @@ import {
   saveBridgeFile,
   withGroups,
 } from "../bridge-file.ts";
+import { ALLOW_MISMATCH, applyOverrides } from "../mismatches.ts";
+import { THRESHOLD } from "../payments/approval-count.ts";
+import { checkMailboxFilter, plannedPath } from "./adapter-path.ts";
+import {
+  checkDeployedApprovals,
+  checkPlannedApprovals,
+  withDefaultApprovals,
+} from "./approvals.ts";
+import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
   type BridgeCluster,
   CLUSTER,
@@ -60,7 +60,6 @@ import {
 } from "./funds.ts";
 import { deploySource, INSTALL_DVN } from "./layerzero/deploy-source.ts";
 import { checkFinalityDepth } from "./layerzero/finality-depth.ts";
-import { ALLOW_MISMATCH, applyOverrides } from "../mismatches.ts";
 import { checkRisks } from "./risks.ts";
 import { compareWithDeployed, findEarlierConsumers } from "./routes/deployed-routes.ts";
 import { readSuccessor } from "./routes/successor.ts";

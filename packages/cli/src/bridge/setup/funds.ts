@@ -1,12 +1,12 @@
 // Checks which of a bridge's accounts need funding.
 
-import { GUARDIAN_GAS, withChecksum } from "@quorate/chain-evm/internal";
-import { costOfCall, NATIVE_ASSET, readTokenBalance } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount, inCoins } from "@quorate/deposits/internal";
-import { toolDependencies } from "@quorate/provision";
-import type { Bridge } from "@quorate/settings/internal";
-import { COMMAND } from "../../shell/command-name.ts";
+import { costOfCall, NATIVE_ASSET, readTokenBalance } from "@quorate/bridge/chain";
+import { formatAmount, inCoins } from "@quorate/bridge/deposits";
+import { GUARDIAN_GAS, withChecksum } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import type { Bridge } from "@quorate/platform/settings";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
+import { COMMAND } from "../../shell/command-name.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { approvalsOf } from "./approvals.ts";
 import type { BridgeAccess } from "./compare.ts";

@@ -1,11 +1,10 @@
 import { existsSync } from "node:fs";
 import { link, mkdir, open, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
-import { withChecksum } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
-import { NewFiles } from "@quorate/files";
-import { makeEvmKey } from "@quorate/provision";
+import { createLocalSigner, loadKeyFile, withChecksum } from "@quorate/evm";
+import { makeEvmKey } from "@quorate/founding";
+import { NewFiles } from "@quorate/platform/files";
 import { argument, command } from "../../shell/command.ts";
 import { CliError, codeOf, usageError } from "../../shell/failure.ts";
 import { warnIfBesideNode } from "../../shell/keys/directories.ts";

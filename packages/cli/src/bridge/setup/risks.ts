@@ -1,12 +1,7 @@
 // Finds the set-ups that work, but can lose the bridge's money. `bridge deploy` and `bridge check`
 // fail for them. `bridge configure` does not, because a bridge that holds money needs its watches.
 
-import {
-  DISPATCH_TOPIC,
-  finalizedDepth,
-  hasSelector,
-  JOB_TOPIC,
-} from "@quorate/chain-evm/internal/bridge";
+import { DISPATCH_TOPIC, finalizedDepth, hasSelector, JOB_TOPIC } from "@quorate/bridge/chain";
 import { type DoctorCheck, notChecked, probe, verdicts } from "../../doctor/check.ts";
 import { DELAY_SECONDS_MIN, whyNoMultisig } from "../payments/owner/safe-settings.ts";
 import type { BridgeAccess } from "./compare.ts";

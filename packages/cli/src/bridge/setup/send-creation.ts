@@ -1,6 +1,6 @@
-import type { ContractCreator, Creation } from "@quorate/chain-evm/internal/bridge";
-import { ChainError } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import type { ContractCreator, Creation } from "@quorate/bridge/chain";
+import { ChainError } from "@quorate/core/ports";
+import { toolDependencies } from "@quorate/founding";
 import { CliError } from "../../shell/failure.ts";
 
 /** The number of the payer's recent nonces that are searched for an earlier deployment. */

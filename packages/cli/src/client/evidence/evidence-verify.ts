@@ -5,15 +5,15 @@ import {
   verifyEvidenceFile,
   whyNewer,
 } from "@quorate/core";
-import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { loadEvidence, readJson, whyCharterIsNewer } from "@quorate/files";
-import * as precharter from "@quorate/precharter/evidence";
+import * as precharter from "@quorate/legacy/evidence";
+import { verifyEd25519 as verify } from "@quorate/platform/crypto";
+import { loadEvidence, readJson, whyCharterIsNewer } from "@quorate/platform/files";
 import { argument, command, flag, repeated } from "../../shell/command.ts";
+import type { CommandContext } from "../../shell/context.ts";
 import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
 import type { Style } from "../../shell/terminal.ts";
-import type { CommandContext } from "../../shell/context.ts";
-import { localCharter, namedCharter, fingerprintOfFlag } from "./trusted-charters.ts";
+import { fingerprintOfFlag, localCharter, namedCharter } from "./trusted-charters.ts";
 
 export type FileVerdict =
   | ({
@@ -94,7 +94,7 @@ const isUnchecked = (verdict: FileVerdict): boolean =>
 async function ownCharters(context: CommandContext): Promise<ReadonlySet<string>> {
   const first = namedCharter(process.env) ?? (await localCharter(process.env, context));
   if (first === null) return new Set();
-  const { createCharterFile } = await import("@quorate/settings");
+  const { createCharterFile } = await import("@quorate/platform/settings");
   const { charters } = await createCharterFile(first.chartersFile).load();
   return new Set([first.fingerprint, ...charters.map(({ charter }) => charter.fingerprint)]);
 }

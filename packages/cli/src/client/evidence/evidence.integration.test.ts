@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { type MisbehavingPeer, startMisbehavingPeer } from "@quorate/localcluster";
+import { type MisbehavingPeer, startMisbehavingPeer } from "@quorate/dev/cluster";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { afterAll, expect, it } from "vitest";
 import {

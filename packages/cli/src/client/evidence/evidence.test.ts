@@ -7,9 +7,9 @@ import {
   parseEvidenceId,
   unwrap,
 } from "@quorate/core";
-import { FILE_BYTES_MAX } from "@quorate/files";
-import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { onlySet, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
+import { verifyEd25519 as verify } from "@quorate/platform/crypto";
+import { FILE_BYTES_MAX } from "@quorate/platform/files";
+import { nodeAt, onlySet, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { beforeAll, describe, expect, it } from "vitest";
 import { done, failure, quorate, runProcess, serve, useScratch } from "../../testing/fixtures.ts";
 

@@ -1,7 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { type Bytes32, isRecord, parseBytes32 } from "@quorate/core";
-import { readJson } from "@quorate/files";
-import { loadClusterFile } from "@quorate/files/internal";
+import { loadClusterFile, readJson } from "@quorate/platform/files";
 import type { CommandContext } from "../../shell/context.ts";
 import { must } from "../../shell/failure.ts";
 import { clusterConfigs, kindIn, namedConfig, peekConfig, urlIn } from "../../shell/find-tokens.ts";

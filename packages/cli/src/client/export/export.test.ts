@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
-import { recoverSigner } from "@quorate/chain-evm";
-import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
-import { readVotes } from "@quorate/files/votes";
+import { recoverSigner } from "@quorate/evm";
 import { audit, LedgerCopy, sampleLedger } from "@quorate/ledger";
+import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
+import { readVotes } from "@quorate/platform/files/votes";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   done,

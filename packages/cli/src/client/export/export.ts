@@ -1,5 +1,5 @@
 import { hostOf } from "@quorate/core";
-import { ledgerAt } from "@quorate/ledger-io";
+import { ledgerAt } from "@quorate/ledger/io";
 import {
   configuredKind,
   ledgerAccessTo,

@@ -1,7 +1,7 @@
 import type { SubmitterClient } from "@quorate/api";
 import { parseWideValue, unwrap, type Value } from "@quorate/core";
+import type { LedgerFiles } from "@quorate/core/ports";
 import { headIn, isUncompared, readManifest, readText, shardsOf } from "@quorate/ledger";
-import type { LedgerFiles } from "@quorate/ports";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { readPatiently } from "../voting/look-up.ts";
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ApiError, type NodeClient, RETRY_AFTER_SECONDS } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import type { FileVote } from "@quorate/files/votes";
-import { formatDuration } from "@quorate/settings/duration";
+import type { FileVote } from "@quorate/platform/files/votes";
+import { formatDuration } from "@quorate/platform/settings/duration";
 import { CliError } from "../../shell/failure.ts";
 import { outvoted, usedBefore } from "./conflicts.ts";
 import { lookUp, lookUpEach } from "./look-up.ts";

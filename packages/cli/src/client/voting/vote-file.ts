@@ -1,7 +1,7 @@
 import type { NodeClient, NodeStatus } from "@quorate/api";
 import { formatValue, valueBitsOf } from "@quorate/core";
-import { type FileVote, isPipe, readVotes, streamInput } from "@quorate/files/votes";
-import { formatDuration } from "@quorate/settings/duration";
+import { type FileVote, isPipe, readVotes, streamInput } from "@quorate/platform/files/votes";
+import { formatDuration } from "@quorate/platform/settings/duration";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, describeError, exitCodeIf, usageError } from "../../shell/failure.ts";
 import { exitCodeAfter, interruptible } from "../../shell/signals.ts";

@@ -9,7 +9,7 @@ import {
   type TxStatus,
   valueBitsOf,
 } from "@quorate/core";
-import { streamInput, HASH_ALGORITHMS, hashFile, InputError } from "@quorate/files/votes";
+import { HASH_ALGORITHMS, hashFile, InputError, streamInput } from "@quorate/platform/files/votes";
 import { configuredKind, localNodeUrls, nodeClientFrom } from "../../shell/clients.ts";
 import {
   argument,
@@ -30,9 +30,9 @@ import {
   usageErrors,
 } from "../../shell/failure.ts";
 import { httpUrl } from "../../shell/options.ts";
+import type { Output } from "../../shell/terminal.ts";
 import { receiptLine } from "../render/receipts.ts";
 import { isLone, missingVotes, paintStatus, renderTransaction } from "../render/transaction.ts";
-import type { Output } from "../../shell/terminal.ts";
 import {
   answerDryRun,
   type Conflict,

@@ -1,6 +1,6 @@
 import type { ReadStream, WriteStream } from "node:tty";
 import { stripVTControlCharacters } from "node:util";
-import { clipText } from "@quorate/core/internal";
+import { clipText } from "@quorate/core";
 import { printable } from "../../shell/terminal.ts";
 
 /** The alternate screen, without cursor and without line wrapping. */

@@ -1,7 +1,7 @@
-import { recoverSigner } from "@quorate/chain-evm";
 import type { Card } from "@quorate/core";
-import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { loadCard } from "@quorate/files";
+import { recoverSigner } from "@quorate/evm";
+import { verifyEd25519 as verify } from "@quorate/platform/crypto";
+import { loadCard } from "@quorate/platform/files";
 import { must } from "../../shell/failure.ts";
 
 /**

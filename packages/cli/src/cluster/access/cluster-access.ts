@@ -1,18 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import {
-  createEvmChain,
-  loadKeyFile,
-  openTrusteeKey,
-  recorderAddressOf,
-  recoverSigner,
-  sendCall,
-  type TrusteeKey,
-} from "@quorate/chain-evm";
+import { LogFiles } from "@quorate/bft-mode/ordering";
 import { valueBitsOf } from "@quorate/core";
-import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { bansInForce, TrustedCharters } from "@quorate/engine";
-import { LogFiles } from "@quorate/ordering/internal";
 import type {
   Chain,
   ChainReceipt,
@@ -21,16 +10,31 @@ import type {
   Hex,
   TallyStore,
   TransactionLists,
-} from "@quorate/ports";
-import { toolDependencies, withClusterStore } from "@quorate/provision";
-import { createCharterFile, evmKeySourceOf, securityOf } from "@quorate/settings";
-import { peekEtcdSize } from "@quorate/settings/internal";
-import type { EtcdTallyStore } from "@quorate/store-etcd";
+} from "@quorate/core/ports";
+import { bansInForce, TrustedCharters } from "@quorate/engine";
+import type { EtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import {
+  createEvmChain,
+  loadKeyFile,
+  openTrusteeKey,
+  recorderAddressOf,
+  recoverSigner,
+  sendCall,
+  type TrusteeKey,
+} from "@quorate/evm";
+import { toolDependencies, withClusterStore } from "@quorate/founding";
+import { verifyEd25519 as verify } from "@quorate/platform/crypto";
+import {
+  createCharterFile,
+  evmKeySourceOf,
+  peekEtcdSize,
+  securityOf,
+} from "@quorate/platform/settings";
 import { flag } from "../../shell/command.ts";
+import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
 import { type CommandContext, type ListedGuard } from "../../shell/context.ts";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
 
 /** The store, chain and keys that the charter and certificate commands use. */
 export interface ClusterAccess {

@@ -3,8 +3,8 @@
 import { existsSync } from "node:fs";
 import { open, realpath, rm, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { NewFiles } from "@quorate/files";
-import { type ApiToken, formatTokenList, parseTokenList } from "@quorate/http/api-tokens";
+import { NewFiles } from "@quorate/platform/files";
+import { type ApiToken, formatTokenList, parseTokenList } from "@quorate/platform/http/api-tokens";
 import { CliError, codeOf, messageOf } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 

@@ -1,5 +1,5 @@
 import type { Charter } from "@quorate/core";
-import { formatDuration } from "@quorate/settings/duration";
+import { formatDuration } from "@quorate/platform/settings/duration";
 
 /**
  * The minimum deadline advised for a bridge. Healthy nodes of an OP Stack chain can see the same

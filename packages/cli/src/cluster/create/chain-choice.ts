@@ -1,10 +1,8 @@
-import { type ChainLook, lookAtChain, WELL_KNOWN_FACTORY } from "@quorate/chain-evm";
-import { DevNode } from "@quorate/chain-evm/internal";
 import { hostOf, type ValueBits } from "@quorate/core";
-import { ChainError } from "@quorate/ports";
-import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
-import { IDLE_POLL_MS } from "@quorate/settings/internal";
-import { systemClock } from "@quorate/telemetry";
+import { ChainError } from "@quorate/core/ports";
+import { type ChainLook, DevNode, lookAtChain, WELL_KNOWN_FACTORY } from "@quorate/evm";
+import { FEE_CAP_GWEI_DEFAULT, IDLE_POLL_MS } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { type Finality, isDevelopmentChain } from "../../shell/chains.ts";
 import { messageOf, usageError } from "../../shell/failure.ts";
 

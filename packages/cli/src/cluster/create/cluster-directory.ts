@@ -1,9 +1,8 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { err, isRecord, precharterMessage, type Result, whyNewer } from "@quorate/core";
-import { readJson } from "@quorate/files";
-import { loadClusterFile } from "@quorate/files/internal";
-import { OPERATOR_FILE } from "@quorate/provision";
+import { OPERATOR_FILE } from "@quorate/founding";
+import { loadClusterFile, readJson } from "@quorate/platform/files";
 import {
   describeProblems,
   loadSettings,
@@ -11,9 +10,9 @@ import {
   nodeSchema,
   type Problem,
   replaceFile,
+  settleTree,
   submitterSchema,
-} from "@quorate/settings";
-import { settleTree } from "@quorate/settings/internal";
+} from "@quorate/platform/settings";
 import { argument } from "../../shell/command.ts";
 import { CliError } from "../../shell/failure.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";

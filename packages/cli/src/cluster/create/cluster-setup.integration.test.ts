@@ -1,6 +1,6 @@
 import { cp, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { startAnvil, startEtcd, stopAll } from "@quorate/devkit";
+import { startAnvil, startEtcd, stopAll } from "@quorate/dev/servers";
 import { beforeAll, expect, it } from "vitest";
 import { done, failure, quorate, readJson, saidBy, useScratch } from "../../testing/fixtures.ts";
 import { updateConfig } from "./cluster-directory.ts";

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { unwrap } from "@quorate/core";
-import { holderOf, readTokensFile } from "@quorate/http/api-tokens";
-import { loadSettings, nodeSchema, submitterSchema } from "@quorate/settings";
+import { holderOf, readTokensFile } from "@quorate/platform/http/api-tokens";
+import { loadSettings, nodeSchema, submitterSchema } from "@quorate/platform/settings";
 import { beforeAll, describe, expect, it } from "vitest";
 import { done, useScratch } from "../../testing/fixtures.ts";
 import { COMPOSE_TRUSTEES } from "./compose-files.ts";

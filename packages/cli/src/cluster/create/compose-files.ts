@@ -2,8 +2,8 @@ import { hash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { chown, mkdir, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
-import { nodeIdsOf } from "@quorate/provision";
+import { createLocalSigner, loadKeyFile } from "@quorate/evm";
+import { nodeIdsOf } from "@quorate/founding";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import { openClusterDirectory } from "./cluster-directory.ts";
 import {

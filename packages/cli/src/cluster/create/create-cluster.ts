@@ -4,12 +4,12 @@ import {
   type Card,
   type Committee,
   DEFAULT_RULES,
-  RULES_VERSION,
   parseClusterId,
+  RULES_VERSION,
   safeThreshold,
   thresholdProblems,
 } from "@quorate/core";
-import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
+import { listenAddressFor, parsePostgresUrl } from "@quorate/core/ports";
 import {
   type AddressPlan,
   BASE_PORT_DEFAULT,
@@ -20,7 +20,9 @@ import {
   planCluster,
   portsFrom,
   writeCluster,
-} from "@quorate/provision";
+} from "@quorate/founding";
+import { boundsText, charterSummary } from "../../client/render/charter.ts";
+import { DEVELOPMENT_CHAINS, finalityFrom } from "../../shell/chains.ts";
 import {
   argument,
   command,
@@ -30,18 +32,14 @@ import {
   toggle,
   type ValuesOf,
 } from "../../shell/command.ts";
-import { DEVELOPMENT_CHAINS, finalityFrom } from "../../shell/chains.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../shell/options.ts";
-import { endpointsFrom } from "./own-endpoints.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { givenHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";
-import { boundsText, charterSummary } from "../../client/render/charter.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "./unsafe-threshold.ts";
 import { readCard } from "../access/card-file.ts";
 import { chooseChain, forDevelopment, hasUsualFactory } from "./chain-choice.ts";
 import {
@@ -50,6 +48,8 @@ import {
   hasSubmitter,
   writeComposeFiles,
 } from "./compose-files.ts";
+import { endpointsFrom } from "./own-endpoints.ts";
+import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "./unsafe-threshold.ts";
 import { VALUE_BITS } from "./value-bits.ts";
 
 /** The local servers that a new cluster uses unless flags name others. */

@@ -1,13 +1,8 @@
 import { dirname, join, resolve } from "node:path";
-import {
-  deployRecorder,
-  loadKeyFile,
-  recorderAddressOf,
-  WELL_KNOWN_FACTORY,
-} from "@quorate/chain-evm";
 import type { EvmAddress } from "@quorate/core";
-import { toolDependencies } from "@quorate/provision";
-import { createLogger } from "@quorate/telemetry";
+import { deployRecorder, loadKeyFile, recorderAddressOf, WELL_KNOWN_FACTORY } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import { createLogger } from "@quorate/platform/telemetry";
 import { argument, command, flag, required } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";

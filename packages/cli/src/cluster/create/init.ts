@@ -1,10 +1,10 @@
 import { type Charter, hostOf } from "@quorate/core";
-import { initCluster } from "@quorate/provision";
-import { securityOf } from "@quorate/settings";
+import { initCluster } from "@quorate/founding";
+import { securityOf } from "@quorate/platform/settings";
+import { charterSummary } from "../../client/render/charter.ts";
 import { command, flag } from "../../shell/command.ts";
 import { CliError } from "../../shell/failure.ts";
 import { httpUrls } from "../../shell/options.ts";
-import { charterSummary } from "../../client/render/charter.ts";
 import { type ClusterDirectory, DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
 
 export const init = command({

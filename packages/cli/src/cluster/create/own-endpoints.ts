@@ -1,8 +1,8 @@
 // The chain endpoints that a command writes into a configuration.
 
 import { hostOf } from "@quorate/core";
-import { lacksSecondProvider } from "@quorate/ports/internal";
-import type { Endpoints } from "@quorate/provision";
+import { lacksSecondProvider } from "@quorate/core/ports";
+import type { Endpoints } from "@quorate/founding";
 import { usageError } from "../../shell/failure.ts";
 
 /**

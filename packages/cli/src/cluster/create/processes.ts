@@ -1,9 +1,9 @@
-import { verifyEd25519 } from "@quorate/crypto-sodium";
+import type { NodeFormats } from "@quorate/core/ports";
 import { verifiedFormats } from "@quorate/engine";
-import type { NodeFormats } from "@quorate/ports";
-import type { ClusterAccess } from "../access/cluster-access.ts";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { usageError } from "../../shell/failure.ts";
 import { table } from "../../shell/table.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 
 // Determines which processes are ready for a new version of etcd's data, or of the rules.
 

@@ -1,15 +1,14 @@
 import { cp, readFile, rename, writeFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import { openAuthority, startEtcd } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
-import { diagnosisOf } from "@quorate/ports/internal";
-import { securityOf } from "@quorate/settings";
-import { rotatingSecurityOf } from "@quorate/settings/internal";
-import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
-import { systemClock } from "@quorate/telemetry";
+import { diagnosisOf, SILENT } from "@quorate/core/ports";
+import { startEtcd } from "@quorate/dev/servers";
+import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/etcd-mode/etcd-store";
+import { openAuthority } from "@quorate/founding/pki";
+import { rotatingSecurityOf, securityOf } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
-import { checkCertificates } from "../../doctor/tls/certificates.ts";
 import { findMemberFaults } from "../../doctor/etcd-look.ts";
+import { checkCertificates } from "../../doctor/tls/certificates.ts";
 import { saidBy, useScratch } from "../../testing/fixtures.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseNodeId } from "@quorate/core";
-import { toolDependencies } from "@quorate/provision";
-import { securityOf } from "@quorate/settings";
-import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
+import { isWrongPassword, secureEtcd } from "@quorate/etcd-mode/etcd-store";
+import { toolDependencies } from "@quorate/founding";
+import { securityOf } from "@quorate/platform/settings";
 import { ETCD_UPGRADE } from "../../doctor/versions/known-faults.ts";
 import { command, flagOr, toggle, type ValuesOf } from "../../shell/command.ts";
 import { CliError, usageError } from "../../shell/failure.ts";

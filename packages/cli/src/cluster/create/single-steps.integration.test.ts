@@ -1,5 +1,5 @@
 import { existsSync, writeFileSync } from "node:fs";
-import { startAnvil, startEtcd, stopAll } from "@quorate/devkit";
+import { startAnvil, startEtcd, stopAll } from "@quorate/dev/servers";
 import { afterAll, expect, test } from "vitest";
 import { failure, quorate, readJson, useScratch } from "../../testing/fixtures.ts";
 

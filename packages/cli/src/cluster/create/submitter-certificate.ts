@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import { existsSync, lstatSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { httpOrigin, withoutBrackets } from "@quorate/ports";
+import { httpOrigin, withoutBrackets } from "@quorate/core/ports";
 import { certificatesIn } from "../../doctor/tls/certificates.ts";
 import { CliError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";

@@ -1,10 +1,10 @@
-import { startEtcd } from "@quorate/devkit";
+import { once } from "node:events";
+import { startEtcd } from "@quorate/dev/servers";
 import { signFormats } from "@quorate/engine";
-import { toolDependencies } from "@quorate/localcluster";
-import { createEtcdTallyStore, secureEtcd } from "@quorate/store-etcd";
+import { createEtcdTallyStore, secureEtcd } from "@quorate/etcd-mode/etcd-store";
+import { toolDependencies } from "@quorate/founding";
 import { castVotes, TallyFixture, testCluster } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
-import { once } from "node:events";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";

@@ -1,11 +1,11 @@
 import { DATA_VERSIONS, RULES_VERSION } from "@quorate/core";
 import { fillOpenIndex } from "@quorate/engine";
-import type { EtcdTallyStore } from "@quorate/store-etcd";
-import { systemClock } from "@quorate/telemetry";
-import { type ClusterAccess, withCluster } from "../access/cluster-access.ts";
+import type { EtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
+import { systemClock } from "@quorate/platform/telemetry";
 import { command, flag, repeated, toggle } from "../../shell/command.ts";
 import { EXIT, usageError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { type ClusterAccess, withCluster } from "../access/cluster-access.ts";
 import {
   isBlocking,
   leaveOut,

@@ -1,8 +1,7 @@
-import { createEvmChain, createLocalSigner } from "@quorate/chain-evm";
-import { isDeployed, quoteRecorder } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
-import { ChainError } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import { ChainError } from "@quorate/core/ports";
+import { createEvmChain, createLocalSigner, isDeployed, quoteRecorder } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import type { Output } from "../../shell/terminal.ts";
 import type { ClusterDirectory } from "../create/cluster-directory.ts";
 import { deployContractOf } from "../create/deploy-contract.ts";

@@ -4,7 +4,6 @@ import { existsSync } from "node:fs";
 import { readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { WELL_KNOWN_FACTORY } from "@quorate/chain-evm";
 import { unwrap } from "@quorate/core";
 import {
   type AnvilServer,
@@ -13,9 +12,10 @@ import {
   startAnvil,
   startEtcd,
   stopAll,
-} from "@quorate/devkit";
-import { loadClusterFile } from "@quorate/files/internal";
-import { withClusterStore } from "@quorate/provision";
+} from "@quorate/dev/servers";
+import { WELL_KNOWN_FACTORY } from "@quorate/evm";
+import { withClusterStore } from "@quorate/founding";
+import { loadClusterFile } from "@quorate/platform/files";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { useEtcdMembers } from "../../testing/etcd-members.ts";
 import {

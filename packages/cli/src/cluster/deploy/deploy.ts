@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { loadKeyFile } from "@quorate/chain-evm";
+import { loadKeyFile } from "@quorate/evm";
 import { Option } from "commander";
 import { command, flag, option, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { EXIT, usageError } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { DIRECTORY, openClusterDirectory } from "../create/cluster-directory.ts";
@@ -19,6 +19,7 @@ import {
 } from "../create/etcd-credentials.ts";
 import { endpointsFrom } from "../create/own-endpoints.ts";
 import { refuseUnfitNames } from "../create/secure-etcd.ts";
+import { SUBMITTER_AUTHORITY } from "../create/submitter-certificate.ts";
 import { publishClusterFile } from "../join/publish.ts";
 import { ensureContract } from "./contract.ts";
 import { openEtcdDeployment } from "./deployment.ts";
@@ -37,7 +38,6 @@ import {
   publicUrlsFrom,
   submitterUrlsOf,
 } from "./submitter.ts";
-import { SUBMITTER_AUTHORITY } from "../create/submitter-certificate.ts";
 import { checkTransport, ensureHttps } from "./submitter-tls.ts";
 
 const INPUTS = {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { SubmitterSettings } from "@quorate/settings";
+import type { SubmitterSettings } from "@quorate/platform/settings";
 import { CliError } from "../../shell/failure.ts";
 import { type ClusterDirectory, openClusterDirectory } from "../create/cluster-directory.ts";
 import { CLUSTER_FILE } from "../join/publish.ts";

@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { hostOf } from "@quorate/core";
-import { type Endpoints, OPERATOR_FILE } from "@quorate/provision";
-import { replaceFile } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+import { type Endpoints, OPERATOR_FILE } from "@quorate/founding";
+import { replaceFile } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { type ClusterDirectory, updateConfig } from "../create/cluster-directory.ts";

@@ -3,8 +3,8 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { plainTextRefusal } from "@quorate/ports";
-import { replaceFile } from "@quorate/settings";
+import { plainTextRefusal } from "@quorate/core/ports";
+import { replaceFile } from "@quorate/platform/settings";
 import { usageError } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
 import { updateConfig } from "../create/cluster-directory.ts";
@@ -18,8 +18,8 @@ import type { EtcdDeployment } from "./deployment.ts";
 import {
   isForOtherUrl,
   type Member,
-  memberConfig,
   type MemberSettings,
+  memberConfig,
   membersOf,
   updatedMemberConfig,
 } from "./member-config.ts";

@@ -1,5 +1,5 @@
 import * as fs from "node:fs";
-import { openAuthority } from "@quorate/pki";
+import { openAuthority } from "@quorate/founding/pki";
 import { expect, onTestFinished, test } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { writeCertificates } from "../create/etcd-credentials.ts";

@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { type Charter, err, ok, type Result } from "@quorate/core";
-import { isLoopback } from "@quorate/ports";
+import { isLoopback } from "@quorate/core/ports";
 import { memberHostOf } from "../create/etcd-credentials.ts";
 
 /** An etcd member, as it follows from its client URL. */

@@ -1,8 +1,8 @@
-import { createEvmChain, openSigner } from "@quorate/chain-evm";
 import { assert, type EvmAddress, valueBitsOf } from "@quorate/core";
-import { SILENT } from "@quorate/ports";
-import { weiOfGwei } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+import { SILENT } from "@quorate/core/ports";
+import { createEvmChain, openSigner } from "@quorate/evm";
+import { weiOfGwei } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { BATCHES_WARN, highestOf, lookAtChain } from "../../doctor/chain-look.ts";
 import { isDevelopmentChain } from "../../shell/chains.ts";
 import type { Output } from "../../shell/terminal.ts";

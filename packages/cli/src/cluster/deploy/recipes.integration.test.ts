@@ -13,7 +13,7 @@ import {
   startAnvil,
   startPostgres,
   stopAll,
-} from "@quorate/devkit";
+} from "@quorate/dev/servers";
 import { beforeAll, expect, it } from "vitest";
 import { useEtcdMembers } from "../../testing/etcd-members.ts";
 import {

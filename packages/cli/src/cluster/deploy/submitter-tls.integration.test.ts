@@ -3,10 +3,10 @@ import * as fs from "node:fs";
 import { createServer } from "node:https";
 import { relative } from "node:path";
 import { unwrap } from "@quorate/core";
-import { askRpc, freePort, startAnvil, startEtcd, stopAll } from "@quorate/devkit";
-import { clusterFingerprint, loadClusterFile, parseClusterFile } from "@quorate/files/internal";
-import { openAuthority } from "@quorate/pki";
-import { loadSettings, nodeSchema, submitterSchema } from "@quorate/settings";
+import { askRpc, freePort, startAnvil, startEtcd, stopAll } from "@quorate/dev/servers";
+import { openAuthority } from "@quorate/founding/pki";
+import { clusterFingerprint, loadClusterFile, parseClusterFile } from "@quorate/platform/files";
+import { loadSettings, nodeSchema, submitterSchema } from "@quorate/platform/settings";
 import { afterEach, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { checkSubmitterCertificate } from "../../doctor/tls/submitter-certificate.ts";
 import {

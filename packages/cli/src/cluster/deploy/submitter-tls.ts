@@ -6,23 +6,14 @@
 import { existsSync } from "node:fs";
 import { chmod } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { openAuthority } from "@quorate/pki";
-import { isLoopback, PLAIN_HOSTS, plainHostsOf, plainTextRefusal } from "@quorate/ports";
-import { replaceFile } from "@quorate/settings";
+import { isLoopback, PLAIN_HOSTS, plainHostsOf, plainTextRefusal } from "@quorate/core/ports";
+import { openAuthority } from "@quorate/founding/pki";
+import { replaceFile } from "@quorate/platform/settings";
 import { certificatesIn } from "../../doctor/tls/certificates.ts";
 import { usageError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readConfig, updateConfig } from "../create/cluster-directory.ts";
 import { isUsable } from "../create/etcd-credentials.ts";
-import { hostnameOf, isHttps, refusePlainUrl } from "../create/submitter-url.ts";
-import type { EtcdDeployment } from "./deployment.ts";
-import { outcomesOf, type Step } from "./step.ts";
-import {
-  type ListenAddress,
-  listenAddressOf,
-  type SubmitterChoices,
-  servedUrlsOf,
-} from "./submitter.ts";
 import {
   API_CA_FILE,
   API_FILES,
@@ -37,6 +28,15 @@ import {
   SUBMITTER_CA_FILE,
   submitterPath,
 } from "../create/submitter-certificate.ts";
+import { hostnameOf, isHttps, refusePlainUrl } from "../create/submitter-url.ts";
+import type { EtcdDeployment } from "./deployment.ts";
+import { outcomesOf, type Step } from "./step.ts";
+import {
+  type ListenAddress,
+  listenAddressOf,
+  type SubmitterChoices,
+  servedUrlsOf,
+} from "./submitter.ts";
 
 /** Monitoring on the submitter's machine reaches it under these names. */
 const LOCAL_HOSTS = ["localhost", "127.0.0.1", "::1"] as const;

@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { dirname, join } from "node:path";
-import { withoutBrackets } from "@quorate/ports";
-import { schemaState } from "@quorate/store-postgres";
+import { withoutBrackets } from "@quorate/core/ports";
+import { schemaState } from "@quorate/etcd-mode/postgres-store";
 import { InvalidArgumentError } from "commander";
 import { probe } from "../../doctor/check.ts";
 import { poolOf } from "../../doctor/submitter-look.ts";

@@ -1,8 +1,8 @@
 // The rules that a trustee accepts by joining. Some can never change, so `join` shows all of them.
 
 import { type Charter, type Rules, type ValueBits, valueBitsOf } from "@quorate/core";
-import type { NodeSettings } from "@quorate/settings";
-import { formatDuration } from "@quorate/settings/duration";
+import type { NodeSettings } from "@quorate/platform/settings";
+import { formatDuration } from "@quorate/platform/settings/duration";
 import { boundsText, sizeOf } from "../../client/render/charter.ts";
 import type { Finality } from "../../shell/chains.ts";
 import { fields } from "../../shell/table.ts";

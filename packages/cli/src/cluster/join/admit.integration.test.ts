@@ -1,9 +1,9 @@
 import * as fs from "node:fs";
 import { unwrap } from "@quorate/core";
-import { freePort, startAnvil, startEtcd, stopAll } from "@quorate/devkit";
-import { loadClusterFile } from "@quorate/files/internal";
-import { holderOf, readTokensFile } from "@quorate/http/api-tokens";
-import { readSeed } from "@quorate/settings";
+import { freePort, startAnvil, startEtcd, stopAll } from "@quorate/dev/servers";
+import { loadClusterFile } from "@quorate/platform/files";
+import { holderOf, readTokensFile } from "@quorate/platform/http/api-tokens";
+import { readSeed } from "@quorate/platform/settings";
 import { beforeAll, expect, it } from "vitest";
 import { done, failure, quorate, readJson, saidBy, useScratch } from "../../testing/fixtures.ts";
 import { updateConfig } from "../create/cluster-directory.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Card, peerIdOf } from "@quorate/core";
-import type { ClusterFile, ClusterMember } from "@quorate/files/internal";
-import { readFirstCharter } from "@quorate/settings";
+import type { ClusterFile, ClusterMember } from "@quorate/platform/files";
+import { readFirstCharter } from "@quorate/platform/settings";
 import { argument, command, flag, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { settingsIn } from "../../shell/config/process-config.ts";

@@ -13,8 +13,8 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import { openBox, sealBox } from "@quorate/crypto-sodium/internal";
-import type { MemberBox } from "@quorate/files/internal";
+import { openBox, sealBox } from "@quorate/platform/crypto";
+import type { MemberBox } from "@quorate/platform/files";
 
 /**
  * What a trustee needs to use etcd and the submitter. A credential is null if etcd does not ask for

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { openKey } from "@quorate/chain-evm";
-import type { ClusterMember } from "@quorate/files/internal";
-import { toolDependencies } from "@quorate/provision";
-import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/settings";
+import { openKey } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import type { ClusterMember } from "@quorate/platform/files";
+import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/platform/settings";
 import type { ValuesOf } from "../../shell/command.ts";
 import { messageOf } from "../../shell/failure.ts";
 import {

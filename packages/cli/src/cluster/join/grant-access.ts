@@ -5,11 +5,11 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { PeerId, Trustee } from "@quorate/core";
-import { createApiToken, holderOf, TRUSTEE_TOKEN_PREFIX } from "@quorate/http/api-tokens";
-import type { ClusterConfig } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
-import { replaceFile, securityOf } from "@quorate/settings";
-import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
+import type { ClusterConfig } from "@quorate/core/ports";
+import { isWrongPassword, secureEtcd } from "@quorate/etcd-mode/etcd-store";
+import { toolDependencies } from "@quorate/founding";
+import { createApiToken, holderOf, TRUSTEE_TOKEN_PREFIX } from "@quorate/platform/http/api-tokens";
+import { replaceFile, securityOf } from "@quorate/platform/settings";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError } from "../../shell/failure.ts";
 import { shellWord } from "../../shell/shell-word.ts";
@@ -22,11 +22,11 @@ import type { ClusterDirectory } from "../create/cluster-directory.ts";
 import {
   AUTHORITIES,
   CERTIFICATE_FILES,
+  hasAuthorities,
   keepFile,
   newPassword,
   PASSWORD_FILE,
   ROOT_PASSWORD_FILE,
-  hasAuthorities,
   refuseOtherAuthorities,
   writeCertificates,
 } from "../create/etcd-credentials.ts";

@@ -3,10 +3,10 @@ import { hash } from "node:crypto";
 import * as fs from "node:fs";
 import { fileURLToPath } from "node:url";
 import { peerIdOf, unwrap } from "@quorate/core";
-import { freePort, startAnvil, stopAll } from "@quorate/devkit";
-import { clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
+import { freePort, startAnvil, stopAll } from "@quorate/dev/servers";
 import { composeNode } from "@quorate/node";
-import { loadSettings, nodeSchema } from "@quorate/settings";
+import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
+import { loadSettings, nodeSchema } from "@quorate/platform/settings";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   done,

@@ -6,23 +6,27 @@ import {
   type Bytes32,
   type Charter,
   committeeOf,
-  parseBytes32,
   type PeerId,
+  parseBytes32,
   peerIdOf,
 } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
-import type { ClusterFile, ClusterMember } from "@quorate/files/internal";
-import { configFile, type PlannedFile } from "@quorate/provision";
+import { configFile, type PlannedFile } from "@quorate/founding";
+import { createVoteSigner } from "@quorate/platform/crypto";
+import {
+  type ClusterFile,
+  type ClusterMember,
+  FILE_BYTES_MAX,
+  readText,
+} from "@quorate/platform/files";
 import {
   describeProblems,
   type NodeSettings,
   nodeSchema,
   readSeed,
   replaceFile,
-} from "@quorate/settings";
-import { settleTree } from "@quorate/settings/internal";
-import { systemClock } from "@quorate/telemetry";
+  settleTree,
+} from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { InvalidArgumentError } from "commander";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
 import { diagnose } from "../../doctor/diagnose.ts";
@@ -31,16 +35,16 @@ import { argument, command, flag, required, toggle, type ValuesOf } from "../../
 import { COMMAND } from "../../shell/command-name.ts";
 import { configFileOf } from "../../shell/config/process-config.ts";
 import { EXIT, usageError } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { nameFrom } from "../../shell/keys/directories.ts";
 import { SIGNER, signerSettings } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, wholeNumber } from "../../shell/options.ts";
-import { refuseSoleProvider } from "../create/own-endpoints.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { copyHeaders, headersSetting, useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
-import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../create/unsafe-threshold.ts";
 import { readConfig } from "../create/cluster-directory.ts";
+import { refuseSoleProvider } from "../create/own-endpoints.ts";
+import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../create/unsafe-threshold.ts";
 import { acceptedRules, describeRules } from "./accepted-rules.ts";
 import { type Credentials, openCredentials } from "./box.ts";
 import { signerOfMember, verifyEvmKey } from "./evm-key.ts";

@@ -2,21 +2,26 @@ import { existsSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { PeerId } from "@quorate/core";
-import { NewFiles } from "@quorate/files";
+import { NEW_LOG } from "@quorate/founding";
+import { NewFiles } from "@quorate/platform/files";
 import {
+  hasRunBefore,
   hasStarted,
   journalsMarker,
   keysMarker,
   keysMarkerPath,
   markerState,
+  OutcomeReader,
   refuseCopiedJournals,
   removeMarker,
   writeMarker,
-} from "@quorate/files/internal";
-import { hasRunBefore, OutcomeReader } from "@quorate/files/journals";
-import { NEW_LOG } from "@quorate/provision/internal";
-import { type NodeSettings, replaceFile } from "@quorate/settings";
-import { beginJournal, statePathsOf } from "@quorate/settings/internal";
+} from "@quorate/platform/journals";
+import {
+  beginJournal,
+  type NodeSettings,
+  replaceFile,
+  statePathsOf,
+} from "@quorate/platform/settings";
 import { messageOf } from "../../shell/failure.ts";
 import { refusal } from "./verify.ts";
 

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type ClusterFile, clusterFingerprint, loadClusterFile } from "@quorate/files/internal";
+import { type ClusterFile, clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CLUSTER_FILE } from "./publish.ts";
 import { refusal } from "./verify.ts";

@@ -3,19 +3,20 @@ import { existsSync, readdirSync } from "node:fs";
 import { chmod, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes32, type Card, type Charter, isRecord, type NodeId } from "@quorate/core";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import {
   type ClusterChain,
   type ClusterFile,
-  clusterFingerprint,
   type ClusterMember,
   type ClusterServers,
+  clusterFingerprint,
+  FILE_BYTES_MAX,
   formatClusterFile,
   loadClusterFile,
   parseClusterFile,
-} from "@quorate/files/internal";
-import { type NodeSettings, replaceFile, type SubmitterSettings } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+  readText,
+} from "@quorate/platform/files";
+import { type NodeSettings, replaceFile, type SubmitterSettings } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { CliError, must } from "../../shell/failure.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import { readSavedText } from "../../shell/signed-files.ts";

@@ -1,15 +1,15 @@
 // What `trustee join` verifies before it writes anything.
 
-import { createEvmChain, lookAtChain, recorderAddressOf } from "@quorate/chain-evm";
 import { type Bytes32, hostOf, type PeerId, peerIdOf } from "@quorate/core";
+import { ChainError, type Clock, SILENT } from "@quorate/core/ports";
+import { createEvmChain, lookAtChain, recorderAddressOf } from "@quorate/evm";
 import {
   type ClusterFile,
-  clusterFingerprint,
   type ClusterMember,
+  clusterFingerprint,
   loadClusterFile,
-} from "@quorate/files/internal";
-import { ChainError, type Clock, SILENT } from "@quorate/ports";
-import type { NodeSettings } from "@quorate/settings";
+} from "@quorate/platform/files";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { probe } from "../../doctor/check.ts";
 import { RPC_TIMEOUT_MS } from "../../doctor/submitter-look.ts";
 import { COMMAND } from "../../shell/command-name.ts";

@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { recoverSigner } from "@quorate/chain-evm";
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
+import { readHalt, restartAdvice, stateOfNode, writeHalt } from "@quorate/bft-mode/ordering";
 import { checkProposal, progressOf, restartLog } from "@quorate/core";
-import { quorumSizeOf, readHalt, restartAdvice, stateOfNode, writeHalt } from "@quorate/ordering";
-import type { ClusterAccess } from "../access/cluster-access.ts";
+import { recoverSigner } from "@quorate/evm";
 import { COMMAND } from "../../shell/command-name.ts";
 import { requireConsent } from "../../shell/consent.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 import { type ProposeOptions, proposeAction } from "../trustee/charter-actions.ts";
 import { LOSS, logOf, nameOf, ownPlan, statusOf } from "../trustee/log-checks.ts";
 

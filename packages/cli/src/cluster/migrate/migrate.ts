@@ -7,7 +7,8 @@ import {
   prepareTrustee,
   readOldNode,
   readOldSubmitter,
-} from "@quorate/precharter";
+} from "@quorate/legacy";
+import { charterSummary } from "../../client/render/charter.ts";
 import {
   argument,
   command,
@@ -20,13 +21,12 @@ import {
 } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, exitCodeIf, usageError } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { httpUrls, ORDER, parsedBy, TX, wholeNumber } from "../../shell/options.ts";
-import { charterSummary } from "../../client/render/charter.ts";
-import { endpointsFrom } from "../create/own-endpoints.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { useRpcHeaders } from "../../shell/rpc-headers/use-headers.ts";
 import { exitCodeAfter, handlingSignals } from "../../shell/signals.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { endpointsFrom } from "../create/own-endpoints.ts";
 import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../create/unsafe-threshold.ts";
 import { valueBitsFrom } from "../create/value-bits.ts";
 import { checkAddress } from "../trustee/trustee-create.ts";

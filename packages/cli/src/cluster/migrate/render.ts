@@ -1,6 +1,6 @@
 import type { Charter } from "@quorate/core";
-import type { ClusterReport, JoinReport, LookUp } from "@quorate/precharter";
-import { describeOldId, type ListHeader, type OldId } from "@quorate/precharter/old-ids";
+import type { ClusterReport, JoinReport, LookUp } from "@quorate/legacy";
+import { describeOldId, type ListHeader, type OldId } from "@quorate/legacy/old-ids";
 import { sizeOf } from "../../client/render/charter.ts";
 import { fields } from "../../shell/table.ts";
 

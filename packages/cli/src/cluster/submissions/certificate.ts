@@ -1,16 +1,16 @@
 import { writeFile } from "node:fs/promises";
-import { recoverSigner } from "@quorate/chain-evm";
 import { checkCertificate } from "@quorate/core";
-import { loadCertificate } from "@quorate/files";
-import { ChainError } from "@quorate/ports";
+import { ChainError } from "@quorate/core/ports";
+import { recoverSigner } from "@quorate/evm";
+import { loadCertificate } from "@quorate/platform/files";
 import { nodeClientFrom, submitterClientFrom } from "../../shell/clients.ts";
-import { onCluster, PAY_WITH } from "../access/cluster-access.ts";
-import { CONFIG } from "../../shell/config/process-config.ts";
 import { argument, command, flag } from "../../shell/command.ts";
+import { CONFIG } from "../../shell/config/process-config.ts";
 import { CliError, must, usageError } from "../../shell/failure.ts";
 import { namedConfig } from "../../shell/find-tokens.ts";
 import { httpUrl, SUBMITTER, TX } from "../../shell/options.ts";
 import { jsonDocument } from "../../shell/terminal.ts";
+import { onCluster, PAY_WITH } from "../access/cluster-access.ts";
 
 // `certificate` and `deliver`, which bring a result to the chain without the submitter sending it.
 

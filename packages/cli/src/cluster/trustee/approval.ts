@@ -2,20 +2,14 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  createCertificateSigner,
-  loadKeyFile,
-  recoverSigner,
-  type TrusteeKey,
-} from "@quorate/chain-evm";
-import {
   type Charter,
   charterDocument,
   charterToJson,
   checkProposal,
   committeeOf,
   type EvmAddress,
-  parseBytes32,
   type ProposalProgress,
+  parseBytes32,
   progressOf,
   proposalsToDrop,
   type Signature,
@@ -23,18 +17,19 @@ import {
   type SigningDomain,
   signingDigest,
 } from "@quorate/core";
-import { loadCharter } from "@quorate/files";
-import { ChainError, type CharterProposal, StoreError, signDocument } from "@quorate/ports";
-import type { ClusterAccess } from "../access/cluster-access.ts";
+import { ChainError, type CharterProposal, StoreError, signDocument } from "@quorate/core/ports";
+import { createCertificateSigner, loadKeyFile, recoverSigner, type TrusteeKey } from "@quorate/evm";
+import { loadCharter } from "@quorate/platform/files";
+import { charterSummary, warningsOf } from "../../client/render/charter.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { offerToCancel, requireConsent } from "../../shell/consent.ts";
 import { CliError, must, usageError } from "../../shell/failure.ts";
-import { charterSummary, warningsOf } from "../../client/render/charter.ts";
-import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { jsonDocument, type Output } from "../../shell/terminal.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 import { refuseUnsafeThreshold, type ThresholdChoice } from "../create/unsafe-threshold.ts";
-import { checkLogSize, checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
 import { warnOfLeavers } from "./leaving-guardians.ts";
+import { checkLogSize, checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
+import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
 /**

@@ -1,5 +1,4 @@
 import { writeFile } from "node:fs/promises";
-import { openTrusteeKey, recoverSigner } from "@quorate/chain-evm";
 import {
   addTrustee,
   type Charter,
@@ -13,8 +12,9 @@ import {
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import { makeMember } from "@quorate/localcluster";
-import { ChainError, SILENT } from "@quorate/ports";
+import { ChainError, SILENT } from "@quorate/core/ports";
+import { openTrusteeKey, recoverSigner } from "@quorate/evm";
+import { makeMember } from "@quorate/founding";
 import {
   MemoryChain,
   MemoryTallyStore,
@@ -23,9 +23,9 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { ClusterAccess } from "../access/cluster-access.ts";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 import { approveAction, signerOf } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
 import { replaceAction } from "./replace-trustee.ts";

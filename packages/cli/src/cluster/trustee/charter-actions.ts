@@ -1,4 +1,3 @@
-import { recoverSigner } from "@quorate/chain-evm";
 import {
   type ChangeTerms,
   type Charter,
@@ -13,18 +12,19 @@ import {
   renewCharter,
 } from "@quorate/core";
 import { drainTrustee, isIndexFilled } from "@quorate/engine";
-import { systemClock } from "@quorate/telemetry";
-import type { ClusterAccess } from "../access/cluster-access.ts";
+import { recoverSigner } from "@quorate/evm";
+import { systemClock } from "@quorate/platform/telemetry";
+import { boundsText, changesOf, charterSummary, sizeOf } from "../../client/render/charter.ts";
+import { paintTrustee } from "../../client/render/status.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
-import { boundsText, changesOf, charterSummary, sizeOf } from "../../client/render/charter.ts";
-import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
-import { paintTrustee } from "../../client/render/status.ts";
 import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 import { refuseUnsafeThreshold } from "../create/unsafe-threshold.ts";
 import { type ApproveOptions, offerProposal, showProposal, signProposal } from "./approval.ts";
 import { warnOfGuards, warnOfLeavers } from "./leaving-guardians.ts";
+import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
 export interface ProposeOptions extends ApproveOptions {

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterId, parseClusterId } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
-import { withClusterStore } from "@quorate/provision";
+import { withClusterStore } from "@quorate/founding";
+import { verifyEd25519 } from "@quorate/platform/crypto";
 import { usageError } from "../../shell/failure.ts";
 import { peekConfig } from "../../shell/find-tokens.ts";
 import { readCharterFile } from "../../shell/signed-files.ts";

@@ -1,8 +1,7 @@
 import { writeFileSync } from "node:fs";
+import { LogFiles, writeHalt } from "@quorate/bft-mode/ordering";
 import { addTrustee, charterToJson, renewCharter, restartLog, unwrap } from "@quorate/core";
-import { loadCharter } from "@quorate/files";
-import { writeHalt } from "@quorate/ordering";
-import { LogFiles } from "@quorate/ordering/internal";
+import { loadCharter } from "@quorate/platform/files";
 import { scratchFile, testCluster } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { recordingTerminal } from "../../testing/test-terminal.ts";

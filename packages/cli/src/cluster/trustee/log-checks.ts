@@ -1,18 +1,19 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Charter, PeerId } from "@quorate/core";
 import {
-  type Survey,
+  type LogFiles,
   planRestart,
+  type RestartPlan,
   readHalt,
   readSurvey,
-  type RestartPlan,
+  roomInRestartBlock,
+  type Survey,
   whyUnready,
-} from "@quorate/ordering";
-import { type LogFiles, roomInRestartBlock } from "@quorate/ordering/internal";
-import type { ClusterAccess } from "../access/cluster-access.ts";
+} from "@quorate/bft-mode/ordering";
+import type { Charter, PeerId } from "@quorate/core";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 
 /**
  * Maximum age of a node's stored status, beyond which it is treated as missing. A running node

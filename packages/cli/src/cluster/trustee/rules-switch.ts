@@ -1,8 +1,8 @@
+import { quorumSizeOf } from "@quorate/bft-mode/consensus";
 import type { Charter } from "@quorate/core";
-import { quorumSizeOf } from "@quorate/ordering";
-import type { ClusterAccess } from "../access/cluster-access.ts";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
+import type { ClusterAccess } from "../access/cluster-access.ts";
 import {
   isBlocking,
   leaveOut,

@@ -1,11 +1,9 @@
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { createCertificateSigner, openKey } from "@quorate/chain-evm";
-import { readLocalKey } from "@quorate/chain-evm/internal";
-import { makeCard, type PeerId, peerIdOf } from "@quorate/core";
-import { beginCard } from "@quorate/core/internal";
-import { createVoteSigner } from "@quorate/crypto-sodium";
-import { toolDependencies } from "@quorate/provision";
+import { beginCard, makeCard, type PeerId, peerIdOf } from "@quorate/core";
+import { createCertificateSigner, openKey, readLocalKey } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import { createVoteSigner } from "@quorate/platform/crypto";
 import {
   evmKeySourceOf,
   loadSettings,
@@ -13,7 +11,7 @@ import {
   nodeSchema,
   readSeed,
   replaceFile,
-} from "@quorate/settings";
+} from "@quorate/platform/settings";
 import { argument, command, flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";

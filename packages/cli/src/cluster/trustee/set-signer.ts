@@ -1,11 +1,12 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal";
 import { type EvmAddress, hostOf, isRecord } from "@quorate/core";
-import { loadSettings, nodeSchema, payerKeySourceOf } from "@quorate/settings";
-import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
+import { withChecksum } from "@quorate/evm";
+import { loadSettings, nodeSchema, payerKeySourceOf } from "@quorate/platform/settings";
 import { command, flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
+import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
+import { writeConfig } from "../../shell/config/write-config.ts";
 import { usageError } from "../../shell/failure.ts";
 import { nameFrom } from "../../shell/keys/directories.ts";
 import {
@@ -16,7 +17,6 @@ import {
   signerSettings,
 } from "../../shell/keys/remote-signer.ts";
 import { shellWord } from "../../shell/shell-word.ts";
-import { writeConfig } from "../../shell/config/write-config.ts";
 import { readCard } from "../access/card-file.ts";
 import { readConfig } from "../create/cluster-directory.ts";
 

@@ -1,6 +1,6 @@
 import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { composeNode } from "@quorate/node";
-import { loadSettings, nodeSchema } from "@quorate/settings";
+import { loadSettings, nodeSchema } from "@quorate/platform/settings";
 import { describe, expect, it } from "vitest";
 import { checkForeignKeys } from "../../doctor/keys/foreign-keys.ts";
 import { checkSubmitterToken } from "../../doctor/keys/key-file.ts";

@@ -3,23 +3,28 @@ import { copyFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { type NodeId, parseNodeId } from "@quorate/core";
-import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/files";
-import { keysMarker, writeMarker } from "@quorate/files/internal";
-import { listenAddressFor } from "@quorate/ports";
-import { LIST_FILE } from "@quorate/precharter/old-ids";
+import { listenAddressFor } from "@quorate/core/ports";
 import {
   type ClusterPlace,
   type Endpoints,
   type Member,
   makeMember,
+  makeRemoteMember,
+  withConfiguration,
   writeCluster,
-} from "@quorate/provision";
-import { makeRemoteMember, withConfiguration } from "@quorate/provision/internal";
-import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
+} from "@quorate/founding";
+import { LIST_FILE } from "@quorate/legacy/old-ids";
+import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/platform/files";
+import { keysMarker, writeMarker } from "@quorate/platform/journals";
+import {
+  describeProblems,
+  loadSettings,
+  type NodeSettings,
+  nodeSchema,
+} from "@quorate/platform/settings";
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
-import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { observerDirectoryOf } from "../../shell/keys/directories.ts";
 import {
   checkSignsTransactions,
@@ -32,11 +37,12 @@ import {
   signerUrlWord,
 } from "../../shell/keys/remote-signer.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../shell/options.ts";
-import { endpointsFrom } from "../create/own-endpoints.ts";
-import { shellWord } from "../../shell/shell-word.ts";
+import { OWN_ENDPOINT } from "../../shell/own-endpoint.ts";
 import { copyHeaders, headersSetting } from "../../shell/rpc-headers/use-headers.ts";
+import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
+import { endpointsFrom } from "../create/own-endpoints.ts";
 
 const INPUTS = {
   nodeId: argument("<name>", "its name in the cluster", parsedBy(parseNodeId)),

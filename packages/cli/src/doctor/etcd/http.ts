@@ -1,5 +1,5 @@
-import { httpGet } from "@quorate/http/internal";
-import { type NodeSettings, securityOf } from "@quorate/settings";
+import { httpGet } from "@quorate/platform/http";
+import { type NodeSettings, securityOf } from "@quorate/platform/settings";
 
 /** Sends a GET to an etcd member's client port, with the process's certificates. */
 export function getFromMember(url: URL, etcd: NodeSettings["etcd"], signal: AbortSignal) {

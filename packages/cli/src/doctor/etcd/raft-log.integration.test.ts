@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort, isEtcdHealthy, locateEtcd, spawnLogged, waitReady } from "@quorate/devkit";
+import { freePort, isEtcdHealthy, locateEtcd, spawnLogged, waitReady } from "@quorate/dev/servers";
 import { expect, it, onTestFinished } from "vitest";
 import { SNAPSHOT_COUNT } from "../../cluster/deploy/member-config.ts";
 import { checkRaftLogs } from "./raft-log.ts";

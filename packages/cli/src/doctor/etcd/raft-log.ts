@@ -1,6 +1,6 @@
 import { text } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
-import type { NodeSettings } from "@quorate/settings";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { SNAPSHOT_COUNT } from "../../cluster/deploy/member-config.ts";
 import { check, type DoctorCheck, probe } from "../check.ts";
 import { getFromMember } from "./http.ts";

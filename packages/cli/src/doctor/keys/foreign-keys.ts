@@ -1,8 +1,14 @@
 import { existsSync, globSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import type { SignerSource } from "@quorate/chain-evm/internal";
-import { loadSettings, type NodeSettings, payerKeySourceOf } from "@quorate/settings";
-import { guardianKeySourceOf, loadRoutes, relaySchema } from "@quorate/settings/internal";
+import type { SignerSource } from "@quorate/evm";
+import {
+  guardianKeySourceOf,
+  loadRoutes,
+  loadSettings,
+  type NodeSettings,
+  payerKeySourceOf,
+  relaySchema,
+} from "@quorate/platform/settings";
 import { isInside, SEPARATE_KEYS_PAGE } from "../../shell/keys/directories.ts";
 import { secretFilesOf } from "../../shell/keys/secret-files.ts";
 import { check, type DoctorCheck } from "../check.ts";

@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { createApiToken, formatTokenList } from "@quorate/http/api-tokens";
+import { createApiToken, formatTokenList } from "@quorate/platform/http/api-tokens";
 import { expect, it } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { checkTokens } from "./key-file.ts";

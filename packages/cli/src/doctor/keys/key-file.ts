@@ -3,9 +3,9 @@ import { access, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { isExposed, whyUnreadable } from "@quorate/core";
-import { type ApiRole, readTokensFile, roleOfToken } from "@quorate/http/api-tokens";
-import { type NodeSettings, readSecret } from "@quorate/settings";
-import { parseSeed, readSettingFile } from "@quorate/settings/setting-file";
+import { type ApiRole, readTokensFile, roleOfToken } from "@quorate/platform/http/api-tokens";
+import { type NodeSettings, readSecret } from "@quorate/platform/settings";
+import { parseSeed, readSettingFile } from "@quorate/platform/settings/setting-file";
 import { codeOf, messageOf } from "../../shell/failure.ts";
 import { check, type DoctorCheck, type Probe, probe, verdicts } from "../check.ts";
 

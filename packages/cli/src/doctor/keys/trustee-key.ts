@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import { openKey, openTrusteeKey, readKeyFile } from "@quorate/chain-evm";
-import { type Clock, SILENT } from "@quorate/ports";
-import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/settings";
+import { type Clock, SILENT } from "@quorate/core/ports";
+import { openKey, openTrusteeKey, readKeyFile } from "@quorate/evm";
+import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/platform/settings";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
 import { checkSecretFile } from "./key-file.ts";
 

@@ -1,5 +1,5 @@
 import { remedyFor } from "@quorate/api/internal";
-import { CONNECTIONS_SPARED, type ServerFindings } from "@quorate/store-postgres/internal";
+import { CONNECTIONS_SPARED, type ServerFindings } from "@quorate/etcd-mode/postgres-store";
 import { check, type DoctorCheck } from "../check.ts";
 
 /**

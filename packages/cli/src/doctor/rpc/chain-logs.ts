@@ -1,7 +1,7 @@
-import { LogProbe } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
-import type { NodeSettings } from "@quorate/settings";
+import type { Clock } from "@quorate/core/ports";
+import { LogProbe } from "@quorate/evm";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { type DoctorCheck, PART_TIMEOUT_MS, probe, verdicts } from "../check.ts";
 
 /**

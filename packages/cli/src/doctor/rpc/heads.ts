@@ -1,5 +1,5 @@
-import { type HeadOptions, HeadReader, type Section } from "@quorate/chain-evm/internal";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
+import { type HeadOptions, HeadReader, type Section } from "@quorate/evm";
 import { check, type DoctorCheck, probe } from "../check.ts";
 
 /** Maximum timeout of one request, in ms, so that a silent endpoint leaves time for the others. */

@@ -1,5 +1,5 @@
-import { distinctEndpoints, lacksSecondProvider } from "@quorate/ports/internal";
-import type { NodeSettings } from "@quorate/settings";
+import { distinctEndpoints, lacksSecondProvider } from "@quorate/core/ports";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { type DoctorCheck, verdicts } from "../check.ts";
 
 /** Checks that no single provider decides what a node or submitter believes about the chain. */

@@ -1,6 +1,6 @@
-import { useHeadersFile } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
-import { type Clock, SILENT } from "@quorate/ports";
+import { type Clock, SILENT } from "@quorate/core/ports";
+import { useHeadersFile } from "@quorate/evm";
 import { type DoctorCheck, verdicts } from "../check.ts";
 
 const MANUAL = "see docs/operate/hosting.md#api-keys-of-endpoints";

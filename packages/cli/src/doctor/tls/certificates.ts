@@ -2,8 +2,8 @@ import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { hostOf } from "@quorate/core";
-import { type ServerSecurity, tlsProblemOf } from "@quorate/ports";
-import { type NodeSettings, securityOf } from "@quorate/settings";
+import { type ServerSecurity, tlsProblemOf } from "@quorate/core/ports";
+import { type NodeSettings, securityOf } from "@quorate/platform/settings";
 import { check, type DoctorCheck, notChecked, probe } from "../check.ts";
 
 /**

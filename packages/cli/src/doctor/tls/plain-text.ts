@@ -1,7 +1,7 @@
-import { hasRpcHeaders } from "@quorate/chain-evm/internal";
-import { PLAIN_HOSTS, plainHostsOf } from "@quorate/ports";
-import { findExposures, type ProcessSettings, securityOf } from "@quorate/settings";
-import { findUnverifiedServers } from "@quorate/store-postgres/internal";
+import { PLAIN_HOSTS, plainHostsOf } from "@quorate/core/ports";
+import { findUnverifiedServers } from "@quorate/etcd-mode/postgres-store";
+import { hasRpcHeaders } from "@quorate/evm";
+import { findExposures, type ProcessSettings, securityOf } from "@quorate/platform/settings";
 import { check, type DoctorCheck } from "../check.ts";
 
 const NAME = "plain text";

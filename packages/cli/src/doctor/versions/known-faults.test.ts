@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openAuthority } from "@quorate/devkit";
+import { openAuthority } from "@quorate/founding/pki";
 import { expect, onTestFinished, test } from "vitest";
 import {
   checkEtcdVersions,

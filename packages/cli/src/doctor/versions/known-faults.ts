@@ -1,7 +1,7 @@
 import { json } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
-import { NODE_RUNTIME } from "@quorate/devkit";
-import type { NodeSettings } from "@quorate/settings";
+import { NODE_RUNTIME } from "@quorate/dev/servers";
+import type { NodeSettings } from "@quorate/platform/settings";
 import { check, type DoctorCheck, probe } from "../check.ts";
 import { getFromMember } from "../etcd/http.ts";
 

@@ -1,4 +1,4 @@
-import type { NodeSettings, SubmitterSettings } from "@quorate/settings";
+import type { NodeSettings, SubmitterSettings } from "@quorate/platform/settings";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
 import { fetchOwn } from "../own-api.ts";
 

@@ -1,5 +1,4 @@
-import { type PostgresAddress, parsePostgresUrl } from "@quorate/ports";
-import { postgresParameters } from "@quorate/ports/internal";
+import { type PostgresAddress, parsePostgresUrl, postgresParameters } from "@quorate/core/ports";
 import type { Env } from "../../shell/options.ts";
 import { type DoctorCheck, verdicts } from "../check.ts";
 

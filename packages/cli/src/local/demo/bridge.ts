@@ -5,10 +5,10 @@ import {
   logHashOf,
   logKeyOf,
   type ObservedLog,
-} from "@quorate/chain-evm";
+} from "@quorate/bridge/chain";
 import { assert } from "@quorate/core";
-import { startAnvil } from "@quorate/devkit";
-import type { LocalCluster } from "@quorate/localcluster";
+import type { LocalCluster } from "@quorate/dev/cluster";
+import { startAnvil } from "@quorate/dev/servers";
 import { CliError } from "../../shell/failure.ts";
 import { SOURCE_CONFIRMATIONS } from "./observers.ts";
 import type { ScenarioResult, Theatre } from "./play.ts";

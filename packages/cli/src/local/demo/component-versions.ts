@@ -1,16 +1,15 @@
 import { readFileSync } from "node:fs";
-import { VERSION } from "@quorate/settings/version";
+import { VERSION } from "@quorate/platform/settings/version";
 
 /**
  * The manifests that pin the libraries' exact versions. The bundler inlines these files, so an
  * installed release has them too.
  */
 const MANIFESTS: readonly string[] = [
-  readFileSync(new URL("../../../../network-libp2p/package.json", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../../store-etcd/package.json", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../../store-postgres/package.json", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../../chain-evm/package.json", import.meta.url), "utf8"),
-  readFileSync(new URL("../../../../crypto-sodium/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../node/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../etcd-mode/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../evm/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../../platform/package.json", import.meta.url), "utf8"),
 ];
 
 /** Each library's name in npm. */

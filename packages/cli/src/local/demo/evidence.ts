@@ -1,15 +1,15 @@
 import { createNodeClient } from "@quorate/api";
-import { createEvmChain, readRecordedEvents } from "@quorate/chain-evm";
 import { recordKeyOf, type TxId } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
 import {
   type LocalCluster,
   type LocalNode,
   type LocalServers,
   readEtcdPrefix,
-  toolDependencies,
-} from "@quorate/localcluster";
-import { createPool, schemaOf } from "@quorate/store-postgres";
+} from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
+import { createPool, schemaOf } from "@quorate/etcd-mode/postgres-store";
+import { createEvmChain, readRecordedEvents } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import type { Expectation } from "./scenarios.ts";
 
 /**

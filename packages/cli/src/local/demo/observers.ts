@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
-import { freePort, type LoggedProcess, waitReady } from "@quorate/devkit";
-import { appCommand, type LocalNode, readReadiness, startApp } from "@quorate/localcluster";
+import { DEPOSIT_EVENT, type Route } from "@quorate/bridge/chain";
+import { appCommand, type LocalNode, readReadiness, startApp } from "@quorate/dev/cluster";
+import { freePort, type LoggedProcess, waitReady } from "@quorate/dev/servers";
 
 /** The number of blocks after a deposit's block that make the deposit final. */
 export const SOURCE_CONFIRMATIONS = 3;

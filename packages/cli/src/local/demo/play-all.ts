@@ -1,4 +1,4 @@
-import type { LocalCluster } from "@quorate/localcluster";
+import type { LocalCluster } from "@quorate/dev/cluster";
 import { play, type ScenarioResult, type Theatre } from "./play.ts";
 import type { Scenario } from "./scenarios.ts";
 

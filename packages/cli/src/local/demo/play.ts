@@ -1,16 +1,16 @@
 import { ApiError, createNodeClient } from "@quorate/api";
 import { parseNodeId, parseTxId, parseValue, type TxStatus, unwrap } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
-import { headIn, readText, Shard, txIdsOf } from "@quorate/ledger";
-import { ledgerAt } from "@quorate/ledger-io";
 import {
   type LocalCluster,
   type MisbehavingPeer,
   startMisbehavingPeer,
-} from "@quorate/localcluster";
+} from "@quorate/dev/cluster";
+import { waitUntil } from "@quorate/dev/servers";
+import { headIn, readText, Shard, txIdsOf } from "@quorate/ledger";
+import { ledgerAt } from "@quorate/ledger/io";
+import { paintStatus } from "../../client/render/transaction.ts";
 import { follow } from "../../client/voting/vote.ts";
 import { CliError, describeError } from "../../shell/failure.ts";
-import { paintStatus } from "../../client/render/transaction.ts";
 import type { Style } from "../../shell/terminal.ts";
 import { collectEvidence, type Evidence, type Place, readTally } from "./evidence.ts";
 import { deviations } from "./judge.ts";

@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
-import type { LoggedProcess } from "@quorate/devkit";
-import { appCommand, startApp } from "@quorate/localcluster";
+import { DEPOSIT_EVENT, type Route } from "@quorate/bridge/chain";
+import { appCommand, startApp } from "@quorate/dev/cluster";
+import type { LoggedProcess } from "@quorate/dev/servers";
 import { SOURCE_CONFIRMATIONS } from "./observers.ts";
 
 export interface DemoRelay {

@@ -1,13 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, open, readFile } from "node:fs/promises";
-import { appCommand } from "@quorate/localcluster/apps";
+import { appCommand } from "@quorate/dev/apps";
 import { CliError } from "../../shell/failure.ts";
 import type { Terminal } from "../../shell/terminal.ts";
-import type { DevSummary } from "./summary.ts";
-import type { SuperviseOptions } from "./supervise.ts";
 import { flagOf } from "./last-run.ts";
 import { supervisorLogOf } from "./runs.ts";
+import type { DevSummary } from "./summary.ts";
+import type { SuperviseOptions } from "./supervise.ts";
 
 /**
  * Starts the supervisor as a detached process, and waits for its summary. No timeout is needed

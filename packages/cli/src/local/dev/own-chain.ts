@@ -1,9 +1,8 @@
-import { deployRecorder, loadKeyFile } from "@quorate/chain-evm";
-import { DevNode } from "@quorate/chain-evm/internal";
-import { openWallet } from "@quorate/chain-evm/internal/bridge";
+import { openWallet } from "@quorate/bridge/chain";
 import { type EvmAddress, hostOf, type ValueBits } from "@quorate/core";
-import type { StartClusterParameters } from "@quorate/localcluster";
-import { makeEvmKey, toolDependencies } from "@quorate/provision";
+import type { StartClusterParameters } from "@quorate/dev/cluster";
+import { DevNode, deployRecorder, loadKeyFile } from "@quorate/evm";
+import { makeEvmKey, toolDependencies } from "@quorate/founding";
 import { chooseChain, forDevelopment } from "../../cluster/create/chain-choice.ts";
 import { type Finality } from "../../shell/chains.ts";
 import { CliError, messageOf, usageError } from "../../shell/failure.ts";

@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import { ensureServers, stopAll, stopEach } from "@quorate/devkit";
 import {
   type LocalCluster,
   type LocalServers,
   type StartClusterParameters,
   startCluster,
   startLocalServers,
-} from "@quorate/localcluster";
+} from "@quorate/dev/cluster";
+import { ensureServers, stopAll, stopEach } from "@quorate/dev/servers";
 import { describeError } from "../../shell/failure.ts";
 import type { Terminal } from "../../shell/terminal.ts";
 

@@ -1,5 +1,5 @@
-import { listenProblem } from "@quorate/devkit";
-import { BASE_PORT_DEFAULT, portsFrom } from "@quorate/provision";
+import { listenProblem } from "@quorate/dev/servers";
+import { BASE_PORT_DEFAULT, portsFrom } from "@quorate/founding";
 import { CliError } from "../../shell/failure.ts";
 
 /** The value of `--base-port` that asks for free ports. */

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
-import { waitUntil } from "@quorate/devkit";
+import { waitUntil } from "@quorate/dev/servers";
 import { codeOf } from "../../shell/failure.ts";
 
 /** Identifies a process, even if the system later reuses its pid. */

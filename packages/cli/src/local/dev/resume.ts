@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import type { ProcessExit } from "@quorate/devkit";
-import { type AppName, type LocalApp, managedApp, readReadiness } from "@quorate/localcluster";
+import { type AppName, type LocalApp, managedApp, readReadiness } from "@quorate/dev/cluster";
+import type { ProcessExit } from "@quorate/dev/servers";
 import { portOf } from "./last-run.ts";
 import type { StopLater } from "./playground.ts";
 import type { DevSummary } from "./summary.ts";

@@ -1,12 +1,12 @@
 import { existsSync, globSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { formatMark, whyNewer } from "@quorate/core";
-import { readJson } from "@quorate/files";
-import { replaceFile } from "@quorate/settings";
+import { readJson } from "@quorate/platform/files";
+import { replaceFile } from "@quorate/platform/settings";
 import { CliError } from "../../shell/failure.ts";
+import { DEV_DIRECTORY_DEFAULT } from "../../shell/options.ts";
 import { isAlive, type ProcessRef } from "./process-ref.ts";
 import type { DevSummary } from "./summary.ts";
-import { DEV_DIRECTORY_DEFAULT } from "../../shell/options.ts";
 
 /** One process of the local cluster. */
 export interface DevComponent {

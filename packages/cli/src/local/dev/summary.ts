@@ -1,8 +1,8 @@
 import { dirname, join, resolve } from "node:path";
 import { hostOf, valueBitsOf } from "@quorate/core";
-import { locateEtcd } from "@quorate/devkit";
-import type { LocalCluster, LocalServers } from "@quorate/localcluster";
-import { schemaOf } from "@quorate/store-postgres";
+import type { LocalCluster, LocalServers } from "@quorate/dev/cluster";
+import { locateEtcd } from "@quorate/dev/servers";
+import { schemaOf } from "@quorate/etcd-mode/postgres-store";
 import { COMMAND } from "../../shell/command-name.ts";
 import { apiUrlFrom, DEV_DIRECTORY_DEFAULT } from "../../shell/options.ts";
 import { shellWord } from "../../shell/shell-word.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseClusterId, type Rules, unwrap } from "@quorate/core";
-import { type ProcessExit, stopEach } from "@quorate/devkit";
-import type { LocalApp, LocalServers } from "@quorate/localcluster";
+import type { LocalApp, LocalServers } from "@quorate/dev/cluster";
+import { type ProcessExit, stopEach } from "@quorate/dev/servers";
 import { CliError } from "../../shell/failure.ts";
 import { interruptible } from "../../shell/signals.ts";
 import type { Terminal } from "../../shell/terminal.ts";

@@ -1,4 +1,4 @@
-import { nodeSchema, settingsOf, submitterSchema } from "@quorate/settings";
+import { nodeSchema, settingsOf, submitterSchema } from "@quorate/platform/settings";
 import { InvalidArgumentError } from "commander";
 import { argument, command, type Definition } from "../command.ts";
 import { completionScript, SHELLS, type Shell } from "./scripts.ts";

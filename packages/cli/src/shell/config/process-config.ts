@@ -6,7 +6,7 @@ import {
   nodeSchema,
   type SubmitterSettings,
   submitterSchema,
-} from "@quorate/settings";
+} from "@quorate/platform/settings";
 import { flag } from "../command.ts";
 import { CliError, usageError } from "../failure.ts";
 import { peekConfig } from "../find-tokens.ts";

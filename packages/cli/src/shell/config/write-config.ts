@@ -1,7 +1,7 @@
 import { mkdir, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Result } from "@quorate/core";
-import { describeProblems, replaceFile } from "@quorate/settings";
+import { describeProblems, replaceFile } from "@quorate/platform/settings";
 import { usageError } from "../failure.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { INSTALLATION } from "@quorate/localcluster/apps";
+import { INSTALLATION } from "@quorate/dev/apps";
 import { argument, command } from "../command.ts";
 import { CliError, usageError } from "../failure.ts";
 import { table } from "../table.ts";

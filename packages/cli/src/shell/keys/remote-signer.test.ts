@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { loadSettings, nodeSchema } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+import { loadSettings, nodeSchema } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { expect, test } from "vitest";
 import { updateConfig } from "../../cluster/create/cluster-directory.ts";
 import { checkTrusteeKey } from "../../doctor/keys/trustee-key.ts";

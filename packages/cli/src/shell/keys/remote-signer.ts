@@ -1,16 +1,17 @@
 // The flags that name a remote signer, and the checks that a signer must pass before a command uses
 // it.
 
-import { openKey, openTrusteeKey } from "@quorate/chain-evm";
+import { parseEvmAddress, type Signature } from "@quorate/core";
+import { SignerError } from "@quorate/core/ports";
 import {
   KeyError,
+  openKey,
+  openTrusteeKey,
   readRemoteOptions,
   type SignerSource,
   signMessageRemotely,
-} from "@quorate/chain-evm/internal";
-import { parseEvmAddress, type Signature } from "@quorate/core";
-import { SignerError } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+} from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { flag, type ValuesOf } from "../command.ts";
 import { CliError, usageError } from "../failure.ts";
 import { httpUrl, parsedBy } from "../options.ts";

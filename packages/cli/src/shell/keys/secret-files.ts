@@ -1,4 +1,4 @@
-import type { SignerSource } from "@quorate/chain-evm/internal";
+import type { SignerSource } from "@quorate/evm";
 
 /** The secret files of a signing key. Anyone who can read them can sign with the key. */
 export function secretFilesOf(source: SignerSource): readonly string[] {

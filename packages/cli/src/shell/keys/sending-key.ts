@@ -3,11 +3,10 @@
 
 import { existsSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
-import { openKey } from "@quorate/chain-evm";
-import type { SignerSource } from "@quorate/chain-evm/internal";
 import { type EvmAddress, hostOf, isRecord } from "@quorate/core";
-import { toolDependencies } from "@quorate/provision";
-import { FIELDS } from "@quorate/settings/internal";
+import { openKey, type SignerSource } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
+import { FIELDS } from "@quorate/platform/settings";
 import type { ValuesOf } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
 import { usageError } from "../failure.ts";

@@ -1,11 +1,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DEPOSIT_EVENT } from "@quorate/chain-evm";
-import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { freePort, waitUntil } from "@quorate/devkit";
-import { startApp } from "@quorate/localcluster";
-import { appCommand } from "@quorate/localcluster/apps";
+import { DEPOSIT_EVENT, deployGuardedBridge } from "@quorate/bridge/chain";
+import { appCommand } from "@quorate/dev/apps";
+import { startApp } from "@quorate/dev/cluster";
+import { freePort, waitUntil } from "@quorate/dev/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { lineOf, quorateProgram, runProcess, startWorld } from "../../testing/fixtures.ts";
 import { startKeyedProvider } from "../../testing/keyed-provider.ts";

@@ -1,13 +1,13 @@
 // The API keys that commands send to RPC endpoints in headers.
 
 import { join, resolve } from "node:path";
-import { type HeadersFile, useHeadersFile } from "@quorate/chain-evm/internal";
-import { SILENT } from "@quorate/ports";
-import { replaceFile } from "@quorate/settings";
-import { systemClock } from "@quorate/telemetry";
+import { SILENT } from "@quorate/core/ports";
+import { type HeadersFile, useHeadersFile } from "@quorate/evm";
+import { replaceFile } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { usageError } from "../failure.ts";
 import { isInside, nameFrom } from "../keys/directories.ts";
-import { headersFlag, HEADERS_VARIABLE } from "./flag.ts";
+import { HEADERS_VARIABLE, headersFlag } from "./flag.ts";
 
 /** The file name under which the RPC headers file is copied into a process's directory. */
 const HEADERS_COPY = "rpc-headers.txt";

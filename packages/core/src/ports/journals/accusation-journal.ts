@@ -1,4 +1,4 @@
-import type { VoteJson } from "@quorate/core";
+import type { VoteJson } from "../../vote/vote-json.ts";
 import type { StandaloneViolation } from "../tally-store.ts";
 
 /** Misconduct that a node has detected, but has not yet seen recorded in the tally. */

@@ -1,4 +1,4 @@
-import type { SignedCharter } from "@quorate/core";
+import type { SignedCharter } from "../../charter/charter-file.ts";
 import type { AbortOptions } from "../lifecycle.ts";
 
 export interface KeptCharters {

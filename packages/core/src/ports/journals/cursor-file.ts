@@ -1,4 +1,4 @@
-import type { Rewind } from "@quorate/core/internal";
+import type { Rewind } from "../../chain/coverage.ts";
 import type { Hex } from "../chain.ts";
 
 /** A block that was final when the node read it. */

@@ -1,5 +1,6 @@
-import type { AbortReason, TxId, Value } from "@quorate/core";
-import type { Coverage } from "@quorate/core/internal";
+import type { Coverage } from "../../chain/coverage.ts";
+import type { TxId, Value } from "../../ids.ts";
+import type { AbortReason } from "../../tally/tally.ts";
 import type { Hex } from "../chain.ts";
 import type { SpentKey } from "./spent-index.ts";
 

@@ -1,4 +1,5 @@
-import type { Epoch, ResultItem, TxId, Value } from "@quorate/core";
+import type { ResultItem } from "../../chain/certificate.ts";
+import type { Epoch, TxId, Value } from "../../ids.ts";
 import type { AbortOptions } from "../lifecycle.ts";
 
 /** The outcome of an id to which this trustee is committed. */

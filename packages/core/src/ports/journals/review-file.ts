@@ -1,5 +1,5 @@
-import type { Value } from "@quorate/core";
-import type { BlockRange } from "@quorate/core/internal";
+import type { BlockRange } from "../../chain/coverage.ts";
+import type { Value } from "../../ids.ts";
 import type { Hex } from "../chain.ts";
 import type { CursorFile } from "./cursor-file.ts";
 

@@ -1,5 +1,5 @@
-import type { Value } from "@quorate/core";
-import type { Coverage } from "@quorate/core/internal";
+import type { Coverage } from "../../chain/coverage.ts";
+import type { Value } from "../../ids.ts";
 import type { Hex } from "../chain.ts";
 import type { SeenEtcd } from "../servers/continuity.ts";
 

@@ -1,4 +1,4 @@
-import type { Epoch, TxId, Value } from "@quorate/core";
+import type { Epoch, TxId, Value } from "../../ids.ts";
 
 export interface JournalEntry {
   readonly txId: TxId;

@@ -1,4 +1,7 @@
-import type { DecideStep, Decision, TxId, TxSnapshot, VerifiedVote } from "@quorate/core";
+import type { TxId } from "../../ids.ts";
+import type { DecideStep, Decision } from "../../tally/decide.ts";
+import type { TxSnapshot } from "../../tally/tally.ts";
+import type { VerifiedVote } from "../../vote/verify.ts";
 
 /**
  * Tracing hooks for the steps of deciding one id. They must not change any state, and must not

@@ -1,4 +1,6 @@
-import type { Batch, Epoch, EvmAddress, ResultItem, Signature, TxId } from "@quorate/core";
+import type { Batch, ResultItem } from "../../chain/certificate.ts";
+import type { Epoch, EvmAddress, TxId } from "../../ids.ts";
+import type { Signature } from "../../signature.ts";
 
 export interface OpenResult extends ResultItem {
   /** The epoch of the charter under which the result was decided. */

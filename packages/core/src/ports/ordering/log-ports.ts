@@ -1,7 +1,9 @@
-import type { Batch, Bytes32, EvmAddress, PeerId, Signature, TxId, Value } from "@quorate/core";
+import type { Batch } from "../../chain/certificate.ts";
+import type { Bytes32, EvmAddress, PeerId, TxId, Value } from "../../ids.ts";
+import type { Signature } from "../../signature.ts";
+import type { NodeReports, SignatureAnswers, TallyReader } from "../tally-store.ts";
 import type { OpenOutcomes, SignatureRequests } from "./courier.ts";
 import type { NodeFeed, Ordering } from "./ordering.ts";
-import type { NodeReports, SignatureAnswers, TallyReader } from "../tally-store.ts";
 
 /** The tally as a node reads it and reports to it, in both ordering modes. */
 export interface OrderedTally extends TallyReader, NodeFeed, NodeReports {}

@@ -1,18 +1,12 @@
-import type {
-  Charter,
-  Epoch,
-  RefusedByRules,
-  SignedCharter,
-  SignedVote,
-  TxId,
-  TxSnapshot,
-  TxStatus,
-  Value,
-  VerifiedVote,
-} from "@quorate/core";
+import type { Charter } from "../../charter/charter.ts";
+import type { SignedCharter } from "../../charter/charter-file.ts";
+import type { Epoch, TxId, Value } from "../../ids.ts";
+import type { RefusedByRules } from "../../tally/decide.ts";
+import type { TxSnapshot } from "../../tally/tally.ts";
+import type { TxStatus } from "../../tally/vote-fsm.ts";
+import type { VerifiedVote } from "../../vote/verify.ts";
+import type { SignedVote } from "../../vote/vote.ts";
 import type { AbortOptions } from "../lifecycle.ts";
-import type { BlockTracing } from "./block-tracing.ts";
-import type { Counter, Gauge, Histogram } from "../telemetry/metrics.ts";
 import type {
   ChangeSet,
   CharterProposal,
@@ -23,13 +17,15 @@ import type {
   TallyReader,
   TallyRecorder,
 } from "../tally-store.ts";
+import type { Counter, Gauge, Histogram } from "../telemetry/metrics.ts";
 import type { OpenIndex } from "../transaction-lists.ts";
+import type { BlockTracing } from "./block-tracing.ts";
 
 /**
  * Gives all trustees' votes one order, and decides on them: through etcd, or by the trustees' own
  * log. Votes go in through the `VoteRecorder`, and decisions come out through the `NodeTally`.
  *
- * A node calls `load`, `wire` and `run` in this order. `test/ordering` holds the contract.
+ * A node calls `load`, `wire` and `run` in this order. `test/sim/ordering` holds the contract.
  */
 export interface Ordering {
   /** Makes the tally readable. It may be repeated after a failed start. */

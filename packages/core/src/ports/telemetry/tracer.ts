@@ -1,4 +1,4 @@
-import type { NodeId, TxId } from "@quorate/core";
+import type { NodeId, TxId } from "../../ids.ts";
 
 /** All span names, in the order of a vote's path. */
 export const SPAN_NAMES = [

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { Certificate } from "@quorate/pki";
+import type { Certificate } from "@quorate/founding/pki";
 import { stopEach } from "../child-registry.ts";
 import { DevkitError } from "../errors.ts";
 import { freePort, onFreePorts } from "../free-port.ts";

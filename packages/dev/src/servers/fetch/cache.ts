@@ -23,7 +23,7 @@ declare const INSTALLED_IN: string | undefined;
 export const CACHE_DIR: string =
   typeof INSTALLED_IN === "string"
     ? userCacheDir()
-    : join(import.meta.dirname, "../../../../.cache");
+    : join(import.meta.dirname, "../../../../../.cache");
 
 function userCacheDir(): string {
   const chosen = process.env["XDG_CACHE_HOME"] ?? "";

@@ -77,6 +77,6 @@ test("a wrong choice of a server is reported, and no other is fetched", async ()
 });
 
 test("an installation fetches the Node that the checkout pins", async () => {
-  const workspace = await readFile(new URL("../../../../pnpm-workspace.yaml", import.meta.url));
+  const workspace = await readFile(new URL("../../../../../pnpm-workspace.yaml", import.meta.url));
   expect(String(workspace)).toContain(` node: ${NODE_RUNTIME.version}\n`);
 });

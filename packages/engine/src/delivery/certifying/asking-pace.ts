@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /**
  * Maximum idle time, in ms, that is subtracted from the batch window (the wait before a round of

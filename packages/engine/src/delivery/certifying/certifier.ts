@@ -1,7 +1,7 @@
 import {
   type Batch,
-  batchIdOf,
   type Bytes32,
+  batchIdOf,
   type Charter,
   type EvmAddress,
   LIMITS,
@@ -21,10 +21,10 @@ import type {
   SenderLease,
   SignatureExchange,
   SubmissionStore,
-} from "@quorate/ports";
-import { Job, type Running, runTogether, throwIfFenced } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+} from "@quorate/core/ports";
+import { Job, type Running, runTogether, throwIfFenced } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
+import type { SubmitterUses } from "../uses.ts";
 import { AskingPace } from "./asking-pace.ts";
 import type { BatchSize } from "./batch-size.ts";
 import { EarlyBatch } from "./early-batch.ts";

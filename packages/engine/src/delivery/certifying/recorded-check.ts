@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { Chain, Clock } from "@quorate/ports";
+import type { Chain, Clock } from "@quorate/core/ports";
 import { newestRecords } from "../../shared/contract/recent-records.ts";
 import type { Options } from "../../shared/uses.ts";
 

@@ -1,6 +1,6 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
-import { ChainError, type SenderLease } from "@quorate/ports";
-import { FencedError } from "@quorate/runtime";
+import { ChainError, type SenderLease } from "@quorate/core/ports";
+import { FencedError } from "@quorate/core/runtime";
 import { valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { submitterMetrics } from "../../shared/monitoring/metrics.ts";

@@ -2,15 +2,15 @@ import type { EvmAddress } from "@quorate/core";
 import {
   type Chain,
   ChainError,
+  diagnoseFreeze,
   type Sender,
   type SenderLease,
   type SenderState,
   type SenderStore,
-} from "@quorate/ports";
-import { diagnoseFreeze } from "@quorate/ports/internal";
-import { throwIfFenced } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+} from "@quorate/core/ports";
+import { throwIfFenced } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
+import type { SubmitterUses } from "../uses.ts";
 
 /**
  * The dependencies for keeping the database's next nonce above every nonce that the chain has seen.

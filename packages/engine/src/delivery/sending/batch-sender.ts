@@ -18,17 +18,17 @@ import {
   type SenderStore,
   type Slot,
   type UnreadableBatch,
-} from "@quorate/ports";
-import { FencedError, throwIfFenced } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+} from "@quorate/core/ports";
+import { FencedError, throwIfFenced } from "@quorate/core/runtime";
+import { newestRecords, recentBlock } from "../../shared/contract/recent-records.ts";
 import type { Options } from "../../shared/uses.ts";
 import type { BatchSize } from "../certifying/batch-size.ts";
+import type { SubmitterUses } from "../uses.ts";
 import type { Broadcaster } from "./broadcaster.ts";
 import { deliveryOf } from "./deliveries.ts";
+import type { Finality } from "./finality.ts";
 import { checkFunds, readBalance } from "./funds.ts";
 import { ReadAhead } from "./read-ahead.ts";
-import type { Finality } from "./finality.ts";
-import { newestRecords, recentBlock } from "../../shared/contract/recent-records.ts";
 import type { SlotSigning } from "./slot-signing.ts";
 import type { StageClock } from "./stage-clock.ts";
 

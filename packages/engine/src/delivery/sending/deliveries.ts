@@ -1,5 +1,5 @@
 import { type Charter, checkCertificate } from "@quorate/core";
-import type { CertifiedBatch, Chain, Delivery, UnreadableBatch } from "@quorate/ports";
+import type { CertifiedBatch, Chain, Delivery, UnreadableBatch } from "@quorate/core/ports";
 import type { Uses } from "../../shared/uses.ts";
 
 export interface DeliveryDependencies extends Uses<"logger" | "recover"> {

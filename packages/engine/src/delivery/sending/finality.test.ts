@@ -1,6 +1,6 @@
-import { ChainError } from "@quorate/ports";
+import { ChainError } from "@quorate/core/ports";
 import { beforeEach, describe, expect, test } from "vitest";
-import { ADDRESS, faultAt, FINALIZED, HOUR_MS, SEVEN, tx } from "../../testing/fixtures.ts";
+import { ADDRESS, FINALIZED, faultAt, HOUR_MS, SEVEN, tx } from "../../testing/fixtures.ts";
 import { SenderWorld } from "../../testing/sender-world.ts";
 import { Finality } from "./finality.ts";
 

@@ -1,7 +1,7 @@
 import type { EvmAddress } from "@quorate/core";
-import type { BlockRef, Chain, FinalityMode } from "@quorate/ports";
-import type { Options } from "../../shared/uses.ts";
+import type { BlockRef, Chain, FinalityMode } from "@quorate/core/ports";
 import { RecentRecords, recentBlock } from "../../shared/contract/recent-records.ts";
+import type { Options } from "../../shared/uses.ts";
 
 type Reads = Pick<Chain, "finalizedHead" | "blockAt" | "transactionCount" | "recordsOf">;
 

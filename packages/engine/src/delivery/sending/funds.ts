@@ -1,6 +1,6 @@
 import type { EvmAddress } from "@quorate/core";
-import type { Chain } from "@quorate/ports";
-import { FundsError } from "@quorate/runtime";
+import type { Chain } from "@quorate/core/ports";
+import { FundsError } from "@quorate/core/runtime";
 
 export { FundsError };
 

@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /**
  * Maximum age of a prefetched price or gas estimate, in ms. The prefetch runs while trustees sign a

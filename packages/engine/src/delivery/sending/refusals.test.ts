@@ -1,8 +1,8 @@
-import type { Attempt, Chain } from "@quorate/ports";
+import type { Attempt, Chain } from "@quorate/core/ports";
 import { beforeEach, describe, expect, test } from "vitest";
-import { BatchSize } from "../certifying/batch-size.ts";
 import { ADDRESS, faultAt, names } from "../../testing/fixtures.ts";
 import { ETHER, GWEI, SenderWorld } from "../../testing/sender-world.ts";
+import { BatchSize } from "../certifying/batch-size.ts";
 
 /** Before it would be replaced for having waited. */
 const SOON_MS = 5_000;

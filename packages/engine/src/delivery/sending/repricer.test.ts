@@ -1,4 +1,4 @@
-import { SignerError, type Slot } from "@quorate/ports";
+import { SignerError, type Slot } from "@quorate/core/ports";
 import { memoryChainSigner } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { ADDRESS, failing, faultAt, SEVEN, tx } from "../../testing/fixtures.ts";

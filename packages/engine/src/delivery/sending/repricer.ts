@@ -3,10 +3,12 @@ import {
   bumpFees,
   capFees,
   carriesBatch,
+  chooseReplacement,
   LIMITS,
   ordinaryCap,
+  REACTIONS,
+  type Reaction,
 } from "@quorate/core";
-import { chooseReplacement, REACTIONS, type Reaction } from "@quorate/core/internal";
 import {
   type Chain,
   ChainError,
@@ -14,17 +16,17 @@ import {
   type Delivery,
   type Fees,
   type SenderLease,
-  type Slot,
   type SenderStore,
-} from "@quorate/ports";
-import { throwIfFenced } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+  type Slot,
+} from "@quorate/core/ports";
+import { throwIfFenced } from "@quorate/core/runtime";
+import { newestRecords } from "../../shared/contract/recent-records.ts";
 import type { Options } from "../../shared/uses.ts";
+import type { SubmitterUses } from "../uses.ts";
 import { agreedCount } from "./account.ts";
 import type { Broadcaster } from "./broadcaster.ts";
 import { deliveryOf } from "./deliveries.ts";
 import { checkFunds } from "./funds.ts";
-import { newestRecords } from "../../shared/contract/recent-records.ts";
 import type { SignedOffer, SlotSigning } from "./slot-signing.ts";
 
 export interface RepricerOptions {

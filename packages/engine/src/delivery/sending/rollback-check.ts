@@ -1,5 +1,5 @@
-import type { BlockRef, Chain, ReadOptions, SenderLease, SenderStore } from "@quorate/ports";
-import { Job, type Running } from "@quorate/runtime";
+import type { BlockRef, Chain, ReadOptions, SenderLease, SenderStore } from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { Finality } from "./finality.ts";
 

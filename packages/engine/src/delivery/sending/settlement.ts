@@ -1,8 +1,8 @@
 import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
-import type { SenderLease, Submission, SenderStore } from "@quorate/ports";
-import { throwIfFenced } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+import type { SenderLease, SenderStore, Submission } from "@quorate/core/ports";
+import { throwIfFenced } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
+import type { SubmitterUses } from "../uses.ts";
 import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
 

@@ -12,12 +12,12 @@ import type {
   ChainSigner,
   FinalizedItem,
   SenderLease,
-  Slot,
   SenderStore,
-} from "@quorate/ports";
-import { eachAlone, throwIfFenced } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+  Slot,
+} from "@quorate/core/ports";
+import { eachAlone, throwIfFenced } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
+import type { SubmitterUses } from "../uses.ts";
 import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
 

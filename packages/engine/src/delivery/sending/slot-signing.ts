@@ -6,7 +6,7 @@ import type {
   SignedTransaction,
   Slot,
   UnsignedTransaction,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { Options } from "../../shared/uses.ts";
 
 /** A signed transaction with the fees that it offers. */

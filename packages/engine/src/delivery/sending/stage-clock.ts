@@ -1,5 +1,5 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { SubmitterMetrics } from "../../shared/monitoring/metrics.ts";
 
 export type Stage = "broadcast" | "included" | "finalized";

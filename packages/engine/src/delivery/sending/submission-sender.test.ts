@@ -1,5 +1,5 @@
-import { ChainError, type SenderLease } from "@quorate/ports";
-import { FencedError } from "@quorate/runtime";
+import { ChainError, type SenderLease } from "@quorate/core/ports";
+import { FencedError } from "@quorate/core/runtime";
 import { valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import {

@@ -1,10 +1,10 @@
 import type { TxId } from "@quorate/core";
-import type { BlockRef, Delivery, SenderLease, SenderStore, Submission } from "@quorate/ports";
-import { Job, type Running, runTogether } from "@quorate/runtime";
-import type { SubmitterUses } from "../uses.ts";
+import type { BlockRef, Delivery, SenderLease, SenderStore, Submission } from "@quorate/core/ports";
+import { Job, type Running, runTogether } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
-import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
 import type { BatchSize } from "../certifying/batch-size.ts";
+import type { SubmitterUses } from "../uses.ts";
+import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
 import { Broadcaster } from "./broadcaster.ts";
 import type { Finality } from "./finality.ts";
 import { Repricer, type RepricerOptions } from "./repricer.ts";

@@ -1,4 +1,4 @@
-import { type Clock, type ClusterConfig, type Logger, StoreError } from "@quorate/ports";
+import { type Clock, type ClusterConfig, type Logger, StoreError } from "@quorate/core/ports";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
 const WAIT_MS_MIN = 100;

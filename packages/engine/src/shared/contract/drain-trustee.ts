@@ -1,5 +1,5 @@
 import type { Charters, Trustee, TxId, TxRecord, TxSnapshot, TxStatus } from "@quorate/core";
-import type { AbortOptions, Clock, TallyReader } from "@quorate/ports";
+import type { AbortOptions, Clock, TallyReader } from "@quorate/core/ports";
 import { pagesOf } from "../tally/open-index.ts";
 
 interface DrainDependencies {

@@ -1,5 +1,5 @@
 import { LIMITS, type TxId, type Value } from "@quorate/core";
-import type { AbortOptions, Chain } from "@quorate/ports";
+import type { AbortOptions, Chain } from "@quorate/core/ports";
 
 /** The newest block on which the endpoints agree. */
 export async function agreedHead(

@@ -6,7 +6,7 @@ import {
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import {
   type ChainFault,
   MemoryChain,

@@ -31,8 +31,8 @@ import {
   type KeptCharters,
   type Logger,
   StoreError,
-} from "@quorate/ports";
-import { Job, Problems } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import { Job, Problems } from "@quorate/core/runtime";
 import { recentBlock } from "./recent-records.ts";
 
 export interface TrustOptions {

@@ -1,7 +1,7 @@
 import {
   type Charter,
-  err,
   type Evidence,
+  err,
   isArchived,
   makeEvidenceFile,
   type NodeId,
@@ -13,14 +13,14 @@ import {
   verifyVote,
   voteFromJson,
 } from "@quorate/core";
-import { LedgerError } from "@quorate/ledger";
 import type {
   AbortOptions,
   ClusterConfig,
   StandaloneViolation,
   TallyReader,
   VoteSigner,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import { LedgerError } from "@quorate/ledger";
 import { findVotes, type VoteSearchDependencies } from "../ledger/find-votes.ts";
 import { everyCharter } from "./verify-violation.ts";
 

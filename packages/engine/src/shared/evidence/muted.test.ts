@@ -1,7 +1,10 @@
 import { decide, emptySnapshot, type TxWrites } from "@quorate/core";
 import { minorityOffence, nodeAt, type TestCluster, vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import { ClaimsStage, DEADLINE_MS } from "../../testing/claims-world.ts";
+import {
+  ClaimsStage,
+  DEADLINE_MS,
+} from "../../../../etcd-mode/src/submitter/testing/claims-world.ts";
 import { CLUSTER, doubleOffence, nextOf, tx, votesOf } from "../../testing/fixtures.ts";
 
 const EVIL = 4;

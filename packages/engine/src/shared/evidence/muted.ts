@@ -10,11 +10,11 @@ import {
   type TxSnapshot,
   validVotes,
 } from "@quorate/core";
-import type { BanEntry, ChangeSet } from "@quorate/ports";
+import type { BanEntry, ChangeSet } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
+import type { TallyView } from "../tally/tally-view.ts";
 import type { Uses } from "../uses.ts";
 import { everyCharter, isLifted, violationBehind } from "./verify-violation.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 
 interface MutedDependencies extends Uses<"verify" | "config"> {
   readonly view: Pick<TallyView, "recent">;

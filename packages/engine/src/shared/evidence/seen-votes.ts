@@ -11,11 +11,11 @@ import {
   type TxSnapshot,
   votersForClock,
 } from "@quorate/core";
-import type { ClusterConfig } from "@quorate/ports";
-import { forgetOldest } from "../util/lru.ts";
-import type { Uses } from "../uses.ts";
-import type { Muted } from "./muted.ts";
+import type { ClusterConfig } from "@quorate/core/ports";
 import type { TallyView } from "../tally/tally-view.ts";
+import type { Uses } from "../uses.ts";
+import { forgetOldest } from "../util/lru.ts";
+import type { Muted } from "./muted.ts";
 
 interface Seen {
   /**

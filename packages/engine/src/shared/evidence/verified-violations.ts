@@ -6,9 +6,9 @@ import type {
   TallyReader,
   TallyStore,
   VersionedSnapshot,
-} from "@quorate/ports";
-import { countsIn, everyCharter, verifyViolation } from "./verify-violation.ts";
+} from "@quorate/core/ports";
 import { overriding } from "../util/port-overrides.ts";
+import { countsIn, everyCharter, verifyViolation } from "./verify-violation.ts";
 
 /**
  * Wraps the store so that reads omit violations whose evidence does not verify. A forged violation

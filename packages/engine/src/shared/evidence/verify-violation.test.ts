@@ -1,6 +1,6 @@
 import { doubleVotingEvidence, emptySnapshot } from "@quorate/core";
-import type { StandaloneViolation } from "@quorate/ports";
-import { onlySet, minorityOffence, nodeAt, SimClock, testCluster, vote } from "@quorate/testkit";
+import type { StandaloneViolation } from "@quorate/core/ports";
+import { minorityOffence, nodeAt, onlySet, SimClock, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { doubleOffence, misSigned, nextOf, silence, tx } from "../../testing/fixtures.ts";
 import { countsIn, verifyViolation } from "./verify-violation.ts";

@@ -10,7 +10,7 @@ import {
   type Verify,
   verifyEvidence,
 } from "@quorate/core";
-import type { BanEntry, ClusterConfig, StandaloneViolation } from "@quorate/ports";
+import type { BanEntry, ClusterConfig, StandaloneViolation } from "@quorate/core/ports";
 
 export { epochOfBan, hasEnded, provenOffence };
 

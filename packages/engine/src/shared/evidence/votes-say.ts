@@ -12,11 +12,11 @@ import {
   type ViolationType,
   votersForClock,
 } from "@quorate/core";
-import type { AbortOptions, TallyFeed } from "@quorate/ports";
-import type { Uses } from "../uses.ts";
-import { countsIn } from "./verify-violation.ts";
-import type { Muted } from "./muted.ts";
+import type { AbortOptions, TallyFeed } from "@quorate/core/ports";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
+import type { Uses } from "../uses.ts";
+import type { Muted } from "./muted.ts";
+import { countsIn } from "./verify-violation.ts";
 
 export interface VotesSayDependencies extends Uses<"clock" | "verify" | "config"> {
   readonly store: Pick<TallyFeed, "readViolations">;

@@ -1,4 +1,12 @@
-import { valueBitsOf, type Verify } from "@quorate/core";
+import { type Verify, valueBitsOf } from "@quorate/core";
+import {
+  type ChangeSet,
+  type Clock,
+  type LedgerPosition,
+  StoreError,
+  type TallyFeed,
+} from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 import {
   type Claim,
   claimsOf,
@@ -7,14 +15,6 @@ import {
   type Place,
   positionAfter,
 } from "@quorate/ledger";
-import {
-  type ChangeSet,
-  type Clock,
-  type LedgerPosition,
-  StoreError,
-  type TallyFeed,
-} from "@quorate/ports";
-import { News } from "@quorate/runtime";
 import type { Options, Uses } from "../uses.ts";
 
 /** A candidate ledger entry (a claim), with its position in the order of commits. */

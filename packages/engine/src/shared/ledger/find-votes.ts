@@ -1,7 +1,7 @@
 import { fromBase64, type NodeId, type SignedVote, type TxId, votesOfPart } from "@quorate/core";
+import type { AbortOptions, LedgerStore } from "@quorate/core/ports";
 import { type Shard, shardsOf } from "@quorate/ledger";
-import type { AbortOptions, LedgerStore } from "@quorate/ports";
-import { TILE_WIDTH } from "@quorate/tlog";
+import { TILE_WIDTH } from "@quorate/ledger/tlog";
 
 export interface VoteSearch {
   readonly txId: TxId;

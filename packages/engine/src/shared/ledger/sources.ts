@@ -1,5 +1,5 @@
+import type { LedgerFiles } from "@quorate/core/ports";
 import { LedgerError } from "@quorate/ledger";
-import type { LedgerFiles } from "@quorate/ports";
 import type { Options } from "../uses.ts";
 
 /**

@@ -1,6 +1,5 @@
-import type { Check, Clock, TallyFeed } from "@quorate/ports";
-import type { MemberFault, MemberHealth } from "@quorate/ports/internal";
-import { checkOf } from "@quorate/runtime";
+import type { Check, Clock, MemberFault, MemberHealth, TallyFeed } from "@quorate/core/ports";
+import { checkOf } from "@quorate/core/runtime";
 
 export interface MemberProbeDependencies {
   readonly store: Pick<TallyFeed, "revision"> & Partial<MemberHealth>;

@@ -5,7 +5,7 @@ import {
   SUBMISSION_STATES,
   VIOLATION_TYPES,
 } from "@quorate/core";
-import { type Gauge, type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
+import { type Gauge, type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/core/ports";
 
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 

@@ -1,6 +1,6 @@
 import type { EvmAddress, NodeId, PeerId } from "@quorate/core";
-import type { Check } from "@quorate/ports";
-import { checkOf } from "@quorate/runtime";
+import type { Check } from "@quorate/core/ports";
+import { checkOf } from "@quorate/core/runtime";
 import { describeMembership, type Membership } from "./membership.ts";
 
 export { type Check, checkOf };

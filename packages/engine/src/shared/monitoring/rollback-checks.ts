@@ -1,4 +1,4 @@
-import type { Check } from "@quorate/ports";
+import type { Check } from "@quorate/core/ports";
 
 /**
  * How long a rollback of etcd is reported as a problem, in ms. Nothing stays broken after it, so

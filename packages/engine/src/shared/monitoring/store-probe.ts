@@ -1,5 +1,4 @@
-import type { Clock, TallyFeed } from "@quorate/ports";
-import { diagnosisOf } from "@quorate/ports/internal";
+import { type Clock, diagnosisOf, type TallyFeed } from "@quorate/core/ports";
 
 export interface StoreProbeDependencies {
   readonly store: Pick<TallyFeed, "revision">;

@@ -3,12 +3,12 @@ import {
   DATA_VERSIONS,
   fromBase64,
   RULES_VERSION,
-  toBase64,
   type Trustee,
+  toBase64,
   utf8,
   type Verify,
 } from "@quorate/core";
-import type { NodeFormats, Presence, SignedFormats, VoteSigner } from "@quorate/ports";
+import type { NodeFormats, Presence, SignedFormats, VoteSigner } from "@quorate/core/ports";
 
 /** The newest data and rules versions that this release supports. */
 const OWN: NodeFormats = { data: DATA_VERSIONS.newest, rules: RULES_VERSION };

@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { AbortOptions, TallyFeed, VersionedSnapshot } from "@quorate/ports";
+import type { AbortOptions, TallyFeed, VersionedSnapshot } from "@quorate/core/ports";
 import type { TallyView } from "./tally-view.ts";
 
 /**

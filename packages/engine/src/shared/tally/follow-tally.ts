@@ -1,6 +1,5 @@
-import type { ChangeSet, TallyFeed } from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
-import { type JobDependencies, untilDone } from "@quorate/runtime";
+import { type ChangeSet, CompactedError, type TallyFeed } from "@quorate/core/ports";
+import { type JobDependencies, untilDone } from "@quorate/core/runtime";
 import type { Options, Uses } from "../uses.ts";
 
 /** A process that keeps the tally's present state, and so does not need every revision. */

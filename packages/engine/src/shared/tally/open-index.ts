@@ -8,7 +8,7 @@ import type {
   OpenIndex,
   TransactionLists,
   TransactionsPage,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 
 /** Ids per read of the store. Parsing one page blocks the event loop for a few milliseconds. */
 export const PAGE = 500;

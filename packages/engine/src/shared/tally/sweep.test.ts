@@ -1,4 +1,4 @@
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { names, tx } from "../../testing/fixtures.ts";

@@ -6,8 +6,8 @@ import type {
   OpenIndex,
   TransactionLists,
   TransactionsPage,
-} from "@quorate/ports";
-import { Job, type JobDependencies, type Running } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import { Job, type JobDependencies, type Running } from "@quorate/core/runtime";
 import { entriesFor, isFinished, PAGE } from "./open-index.ts";
 
 type Options = { readonly signal: AbortSignal };

@@ -10,7 +10,7 @@ import {
   type TxStatus,
   type TxWrites,
 } from "@quorate/core";
-import type { ChangeSet, PurgeLevel, VersionedSnapshot } from "@quorate/ports";
+import type { ChangeSet, PurgeLevel, VersionedSnapshot } from "@quorate/core/ports";
 import { nodeAt, testCluster, vote } from "@quorate/testkit";
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";

@@ -3,8 +3,8 @@ import {
   applyWrites,
   assert,
   countVotes,
-  emptySnapshot,
   type EvidenceGrade,
+  emptySnapshot,
   type FinalDecision,
   isArchived,
   isSettled,
@@ -22,7 +22,7 @@ import {
   type Vote,
   withClaim,
 } from "@quorate/core";
-import type { BanEntry, Change, ChangeSet, Presence, VersionedSnapshot } from "@quorate/ports";
+import type { BanEntry, Change, ChangeSet, Presence, VersionedSnapshot } from "@quorate/core/ports";
 
 /** An empty map shared by all entries without votes or violations. Never mutated. */
 const NONE: ReadonlyMap<never, never> = new Map<never, never>();

@@ -1,4 +1,4 @@
-import type { AbortOptions, Chain, ChainSigner, Clock, Logger } from "@quorate/ports";
+import type { AbortOptions, Chain, ChainSigner, Clock, Logger } from "@quorate/core/ports";
 
 export interface LeastCostDependencies {
   readonly chain: Pick<Chain, "suggestFees" | "emptyTransferGas" | "resultGas" | "dataFeeWei">;

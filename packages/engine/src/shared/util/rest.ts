@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 const TIMES_THE_WORK = 8;
 const REST_MS_MAX = 1_000;

@@ -1,4 +1,4 @@
-import type { ChangeSet } from "@quorate/ports";
+import type { ChangeSet } from "@quorate/core/ports";
 import { nodeAt, vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { pagesOf } from "../../shared/tally/open-index.ts";

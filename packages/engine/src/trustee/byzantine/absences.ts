@@ -1,7 +1,7 @@
 import { LIMITS, type NodeId, type TxId, type TxSnapshot, validVotes } from "@quorate/core";
-import type { AbortOptions, ChangeSet, OpenTransaction, TallyFeed } from "@quorate/ports";
-import type { NodeUses } from "../uses.ts";
+import type { AbortOptions, ChangeSet, OpenTransaction, TallyFeed } from "@quorate/core/ports";
 import type { TallyView } from "../../shared/tally/tally-view.ts";
+import type { NodeUses } from "../uses.ts";
 import { MissedDeadlines, type MissedRun } from "./missed-deadlines.ts";
 
 interface Dependencies extends NodeUses<"clock" | "verify" | "sets"> {

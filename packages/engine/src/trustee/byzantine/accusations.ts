@@ -17,12 +17,12 @@ import {
   StoreError,
   type TallyFeed,
   type TallyRecorder,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import { provenOffence } from "../../shared/evidence/verify-violation.ts";
 import { growingLru } from "../../shared/util/lru.ts";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
-import type { NodeUses } from "../uses.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
-import { provenOffence } from "../../shared/evidence/verify-violation.ts";
+import type { NodeUses } from "../uses.ts";
 
 export interface AccusationDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics" | "sets"> {

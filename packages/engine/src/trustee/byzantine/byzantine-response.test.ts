@@ -1,30 +1,30 @@
 import { LIMITS, type PeerId } from "@quorate/core";
-import type { BanEntry, ChangeSet, StandaloneViolation } from "@quorate/ports";
+import type { BanEntry, ChangeSet, StandaloneViolation } from "@quorate/core/ports";
 import {
-  onlySet,
   memoryAccusationJournal,
   memoryMetrics,
   minorityOffence,
   nodeAt,
+  onlySet,
   type TestCluster,
 } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { CommittedFeed } from "../tally/committed-feed.ts";
-import { TallyView } from "../../shared/tally/tally-view.ts";
+import { withVerifiedViolations } from "../../shared/evidence/verified-violations.ts";
+import { violationBehind } from "../../shared/evidence/verify-violation.ts";
 import { nodeMetrics } from "../../shared/monitoring/metrics.ts";
+import { TallyView } from "../../shared/tally/tally-view.ts";
 import {
   CLUSTER,
   doubleOffence,
   nextOf,
+  quietly,
   signatureOffence,
   silence,
   tx,
-  quietly,
 } from "../../testing/fixtures.ts";
 import { Tally } from "../../testing/tally.ts";
+import { CommittedFeed } from "../tally/committed-feed.ts";
 import { ByzantineResponse } from "./byzantine-response.ts";
-import { withVerifiedViolations } from "../../shared/evidence/verified-violations.ts";
-import { violationBehind } from "../../shared/evidence/verify-violation.ts";
 
 const { verify } = CLUSTER;
 const peerAt = (index: number) => nodeAt(CLUSTER, index).peerId;

@@ -9,10 +9,9 @@ import type {
   NodeTally,
   StandaloneViolation,
   TallyRepairs,
-} from "@quorate/ports";
-import { Job } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import { Job } from "@quorate/core/runtime";
 import { LRUCache } from "lru-cache";
-import type { NodeUses } from "../uses.ts";
 import {
   bansInForce,
   countsIn,
@@ -21,6 +20,7 @@ import {
   violationBehind,
 } from "../../shared/evidence/verify-violation.ts";
 import type { CommittedFeed } from "../tally/committed-feed.ts";
+import type { NodeUses } from "../uses.ts";
 
 export interface ResponseDependencies
   extends NodeUses<"clock" | "logger" | "problems" | "verify" | "config" | "view" | "metrics"> {

@@ -1,5 +1,5 @@
 import { type Charter, LIMITS, type NodeId, type TxId } from "@quorate/core";
-import type { OpenTransaction } from "@quorate/ports";
+import type { OpenTransaction } from "@quorate/core/ports";
 
 /** A run of consecutive deadlines that a trustee has missed. Times are when the ids opened. */
 export interface MissedRun {

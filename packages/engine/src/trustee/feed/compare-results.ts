@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import type { BlockRef, Chain, SpentKey } from "@quorate/ports";
+import type { BlockRef, Chain, SpentKey } from "@quorate/core/ports";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
 import type { Options } from "../../shared/uses.ts";
 

@@ -1,5 +1,5 @@
 // packages/node/src/http/outcome-route.test.ts covers the whole feed. These tests have many ids.
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, memoryOutcomeJournal, SimClock } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { names, testScope } from "../../testing/fixtures.ts";

@@ -5,8 +5,8 @@ import {
   type OutcomeJournal,
   type TallyFeed,
   type TallyRetirement,
-} from "@quorate/ports";
-import { eachAlone, Job, type JobPlan, type Running, runTogether } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import { eachAlone, Job, type JobPlan, type Running, runTogether } from "@quorate/core/runtime";
 import { PAGE } from "../../shared/tally/open-index.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FeedRecords } from "./feed-records.ts";

@@ -1,5 +1,5 @@
 // packages/node/src/http/outcome-route.test.ts covers the whole feed. These tests have many blocks.
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { testScope } from "../../testing/fixtures.ts";

@@ -1,16 +1,17 @@
-import type { ResultItem, TxId, Value } from "@quorate/core";
 import {
   type BlockRange,
   type Coverage,
   cover,
   describeHoles,
+  type ResultItem,
   type Rewind,
   reachesDeployment,
   rewound,
-} from "@quorate/core/internal";
-import type { RecordedKeys, SpentKey } from "@quorate/ports";
-import type { FinalRecord } from "@quorate/ports/internal";
-import { Job, type Running } from "@quorate/runtime";
+  type TxId,
+  type Value,
+} from "@quorate/core";
+import type { FinalRecord, RecordedKeys, SpentKey } from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { type FollowerStatus, POLL_MS } from "../records/record-follower.ts";
 import type { RecordedSpan, RecordSink } from "../records/record-sink.ts";

@@ -1,8 +1,22 @@
-import { type AbortReason, type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
-import { type Coverage, RecentCache, type Rewind, rewound } from "@quorate/core/internal";
-import type { Hex, SpentKey } from "@quorate/ports";
-import type { FeedFile, FeedOutcome, FeedRewind, FinalRecord } from "@quorate/ports/internal";
-import { News } from "@quorate/runtime";
+import {
+  type AbortReason,
+  type ClusterId,
+  type Coverage,
+  RecentCache,
+  type Rewind,
+  recordKeyOf,
+  rewound,
+  type TxId,
+} from "@quorate/core";
+import type {
+  FeedFile,
+  FeedOutcome,
+  FeedRewind,
+  FinalRecord,
+  Hex,
+  SpentKey,
+} from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 import type { Uses } from "../../shared/uses.ts";
 
 export interface FeedOptions {

@@ -1,8 +1,8 @@
-import type { Check } from "@quorate/ports";
+import type { Check } from "@quorate/core/ports";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
-import type { LostResults } from "../feed/lost-results.ts";
+import type { FollowerStatus } from "../records/record-follower.ts";
 import type { NodeUses } from "../uses.ts";
-import type { FollowerStatus } from "./record-follower.ts";
+import type { LostResults } from "./lost-results.ts";
 
 export interface FinalityDependencies extends NodeUses<"clock" | "metrics"> {
   readonly follower: FollowerStatus;

@@ -1,6 +1,5 @@
-import type { FeedFile } from "@quorate/ports/internal";
-import { Job, type Running } from "@quorate/runtime";
-import { errorOf } from "@quorate/runtime/internal";
+import type { FeedFile } from "@quorate/core/ports";
+import { errorOf, Job, type Running } from "@quorate/core/runtime";
 import { PAGE } from "../../shared/tally/open-index.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FeedRecords } from "./feed-records.ts";

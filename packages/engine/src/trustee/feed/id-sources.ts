@@ -1,16 +1,15 @@
 import { fromBase64, type TxId } from "@quorate/core";
-import { headIn, readText, type ShardHead, shardsOf, txIdsOf } from "@quorate/ledger";
-import { namesResults } from "@quorate/ledger/internal";
 import type {
   LedgerFiles,
   LedgerStore,
   OutcomeJournal,
   TallyRetirement,
   TransactionLists,
-} from "@quorate/ports";
-import { TILE_WIDTH } from "@quorate/tlog";
-import { PAGE, pagesOf } from "../../shared/tally/open-index.ts";
+} from "@quorate/core/ports";
+import { headIn, namesResults, readText, type ShardHead, shardsOf, txIdsOf } from "@quorate/ledger";
+import { TILE_WIDTH } from "@quorate/ledger/tlog";
 import { Sources } from "../../shared/ledger/sources.ts";
+import { PAGE, pagesOf } from "../../shared/tally/open-index.ts";
 import type { Options } from "../../shared/uses.ts";
 
 /** A place that knows ids of results. It need not be trusted, because an id must hash to its key. */

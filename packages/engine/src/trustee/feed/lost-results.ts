@@ -1,9 +1,16 @@
 import type { TxId, Value } from "@quorate/core";
-import type { BlockRef, Chain, Hex, SpentKey } from "@quorate/ports";
+import type {
+  BlockRef,
+  Chain,
+  FeedEntry,
+  FeedFile,
+  FeedRewind,
+  Hex,
+  KnownBlock,
+  SpentKey,
+} from "@quorate/core/ports";
 
-import type { FeedEntry, FeedFile, FeedRewind, KnownBlock } from "@quorate/ports/internal";
-
-import { Job, type Running } from "@quorate/runtime";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FollowerStatus } from "../records/record-follower.ts";
 import { isRefusal } from "../records/trail.ts";

@@ -1,6 +1,5 @@
-import type { SpentKey } from "@quorate/ports";
-import type { FeedFile, FeedTrailStart } from "@quorate/ports/internal";
-import { Job, type Running } from "@quorate/runtime";
+import type { FeedFile, FeedTrailStart, SpentKey } from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FollowerStatus } from "../records/record-follower.ts";
 import { type ContractState, compareResults } from "./compare-results.ts";

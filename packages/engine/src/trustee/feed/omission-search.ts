@@ -1,8 +1,6 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { Chain, RetirementMark } from "@quorate/ports";
-import type { FeedFile } from "@quorate/ports/internal";
-import { Job, type Running } from "@quorate/runtime";
-import { errorOf } from "@quorate/runtime/internal";
+import type { Chain, FeedFile, RetirementMark } from "@quorate/core/ports";
+import { errorOf, Job, type Running } from "@quorate/core/runtime";
 import { RecentRecords } from "../../shared/contract/recent-records.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { FeedRecords } from "./feed-records.ts";

@@ -1,8 +1,15 @@
 import type { TxId, Value } from "@quorate/core";
-import type { ChangeSet, Check, OutcomeJournal, TallyFeed, TransactionLists } from "@quorate/ports";
-import type { FeedEntry, FeedFile, FeedPlace } from "@quorate/ports/internal";
-import { Job, type Running, runTogether } from "@quorate/runtime";
-import { errorOf } from "@quorate/runtime/internal";
+import type {
+  ChangeSet,
+  Check,
+  FeedEntry,
+  FeedFile,
+  FeedPlace,
+  OutcomeJournal,
+  TallyFeed,
+  TransactionLists,
+} from "@quorate/core/ports";
+import { errorOf, Job, type Running, runTogether } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
 import { checksumJob } from "../records/checksum-job.ts";
 import type { ReviewPorts } from "../records/record-review.ts";

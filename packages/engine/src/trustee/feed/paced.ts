@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import type { Options } from "../../shared/uses.ts";
 
 /** The maximum pause, in ms, so that one slow answer does not suspend a scan for minutes. */

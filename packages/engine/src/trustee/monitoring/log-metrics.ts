@@ -1,4 +1,4 @@
-import type { LogStatus, MetricsFactory } from "@quorate/ports";
+import type { LogStatus, MetricsFactory } from "@quorate/core/ports";
 
 export interface LogReadings extends LogStatus {
   /**

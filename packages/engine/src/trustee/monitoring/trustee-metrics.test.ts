@@ -1,8 +1,8 @@
 import type { NodeId } from "@quorate/core";
-import type { Change, ChangeSet } from "@quorate/ports";
+import type { Change, ChangeSet } from "@quorate/core/ports";
 import {
-  memoryMetrics,
   type MemoryMetrics,
+  memoryMetrics,
   minorityOffence,
   nodeAt,
   testCluster,

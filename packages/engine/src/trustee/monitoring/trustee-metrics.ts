@@ -1,5 +1,10 @@
 import { type Charter, isSettled, LIMITS, type NodeId } from "@quorate/core";
-import { type ChangeSet, type GossipStatus, type MetricsFactory, oneLabel } from "@quorate/ports";
+import {
+  type ChangeSet,
+  type GossipStatus,
+  type MetricsFactory,
+  oneLabel,
+} from "@quorate/core/ports";
 import { NODE_CHECKS } from "../../shared/monitoring/readiness.ts";
 import type { TallyView } from "../../shared/tally/tally-view.ts";
 

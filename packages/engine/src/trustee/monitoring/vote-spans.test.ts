@@ -1,5 +1,5 @@
 import { LIMITS, type VerifiedVote } from "@quorate/core";
-import type { SpanName } from "@quorate/ports";
+import type { SpanName } from "@quorate/core/ports";
 import { nodeAt } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { CLUSTER, names, votesOf } from "../../testing/fixtures.ts";

@@ -1,5 +1,5 @@
 import { LIMITS, type PeerId, type TxId, type VerifiedVote } from "@quorate/core";
-import type { Span } from "@quorate/ports";
+import type { Span } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
 import { attributesOf, type TracedVote, type TurnDependencies, VoteTurn } from "./vote-turn.ts";

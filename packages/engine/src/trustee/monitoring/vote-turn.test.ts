@@ -1,10 +1,10 @@
 import { decide, emptySnapshot } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { SimClock, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { overriding } from "../../shared/util/port-overrides.ts";
 import { tx } from "../../testing/fixtures.ts";
 import { TestTracer } from "../../testing/test-tracer.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
 import { VoteTurn } from "./vote-turn.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 1 });

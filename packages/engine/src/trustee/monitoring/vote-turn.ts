@@ -1,5 +1,5 @@
 import type { DecideStep, Decision, NodeId, TxSnapshot, VerifiedVote, Vote } from "@quorate/core";
-import type { Clock, Span, SpanAttributes, SpanName, Tracer } from "@quorate/ports";
+import type { Clock, Span, SpanAttributes, SpanName, Tracer } from "@quorate/core/ports";
 
 /** A traced vote in a turn (one attempt to decide on an id and commit it). */
 export interface TracedVote {

@@ -9,14 +9,14 @@ import {
   votedUnder,
   withClaim,
 } from "@quorate/core";
-import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/ports";
-import { Job, News } from "@quorate/runtime";
-import type { NodeUses } from "../uses.ts";
+import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/core/ports";
+import { Job, News } from "@quorate/core/runtime";
+import { RecentRecords } from "../../shared/contract/recent-records.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
+import type { NodeUses } from "../uses.ts";
 import type { PendingAbort } from "./cosigner.ts";
 import type { FinalEvents } from "./final-events.ts";
-import { RecentRecords } from "../../shared/contract/recent-records.ts";
 import { MissedRecords } from "./missed-records.ts";
 
 export interface ConfirmationOptions {

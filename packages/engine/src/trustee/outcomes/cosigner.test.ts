@@ -1,21 +1,23 @@
 import { type Batch, batchIdOf, checkCertificate, orderSignatures } from "@quorate/core";
-import type { ChangeSet } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import type { ChangeSet } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import {
   type ChainFault,
   MemoryChain,
+  memoryLogger,
   memoryOutcomeJournal,
   nodeAt,
   signedCharter,
   type TestCluster,
   vote,
-  memoryLogger,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
+import { AbortReplay } from "../../../../etcd-mode/src/submitter/abort-replay.ts";
 import { TallyView } from "../../shared/tally/tally-view.ts";
+import { overriding } from "../../shared/util/port-overrides.ts";
 import {
-  chartersOf,
   CLUSTER,
+  chartersOf,
   DAY_MS,
   FINALIZED,
   nextOf,
@@ -25,8 +27,6 @@ import {
   unobserved,
 } from "../../testing/fixtures.ts";
 import { Tally } from "../../testing/tally.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
-import { AbortReplay } from "../../submitter/abort-replay.ts";
 import { Cosigner } from "./cosigner.ts";
 import { MissedAborts } from "./missed-aborts.ts";
 

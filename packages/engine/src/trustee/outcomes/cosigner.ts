@@ -24,6 +24,7 @@ import {
 } from "@quorate/core";
 import {
   type AskedBatch,
+  type BatchListener,
   type Chain,
   type ChainRecord,
   type ChangeSet,
@@ -32,20 +33,20 @@ import {
   type OutcomeEntry,
   type OutcomeJournal,
   type SignatureAnswers,
+  type StaleMark,
   signDocument,
   type TallyFeed,
   type TrusteeSigner,
-} from "@quorate/ports";
-import type { BatchListener, StaleMark } from "@quorate/ports/internal";
-import { Job } from "@quorate/runtime";
-import { growingLru } from "../../shared/util/lru.ts";
-import type { NodeUses } from "../uses.ts";
-import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+} from "@quorate/core/ports";
+import { Job } from "@quorate/core/runtime";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Muted } from "../../shared/evidence/muted.ts";
 import { SeenVotes } from "../../shared/evidence/seen-votes.ts";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import { isVotedOn, votesSay } from "../../shared/evidence/votes-say.ts";
+import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+import { growingLru } from "../../shared/util/lru.ts";
+import type { NodeUses } from "../uses.ts";
 
 export interface CosignerOptions {
   readonly finality: FinalityMode;

@@ -1,5 +1,5 @@
 import type { TxId, Value } from "@quorate/core";
-import type { BlockRef } from "@quorate/ports";
+import type { BlockRef } from "@quorate/core/ports";
 
 /** The contract's final `Recorded` events, on a node that follows them. */
 export interface FinalEvents {

@@ -1,9 +1,9 @@
 import type { TxId } from "@quorate/core";
-import { ABORT_REQUEST_IDS_MAX, type OutcomeJournal } from "@quorate/ports";
-import { Job, type Running } from "@quorate/runtime";
+import { ABORT_REQUEST_IDS_MAX, type OutcomeJournal } from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
-import type { NodeUses } from "../uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
+import type { NodeUses } from "../uses.ts";
 
 /**
  * Requests the trustees' signatures on these aborts. The signatures reach this node's `Cosigner` in

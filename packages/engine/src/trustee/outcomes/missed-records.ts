@@ -14,10 +14,10 @@ import {
   type Hex,
   type ReadOptions,
   type TallyFeed,
-} from "@quorate/ports";
-import type { NodeUses } from "../uses.ts";
+} from "@quorate/core/ports";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
 import { growingLru } from "../../shared/util/lru.ts";
+import type { NodeUses } from "../uses.ts";
 
 export interface MissedRecordsDependencies extends NodeUses<"view"> {
   readonly chain: Pick<Chain, "recordsOf" | "receipt">;

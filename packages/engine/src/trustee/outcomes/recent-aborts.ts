@@ -1,5 +1,5 @@
 import type { AbortReason, TxId, TxRecord } from "@quorate/core";
-import type { ChangeSet, ListedTransaction } from "@quorate/ports";
+import type { ChangeSet, ListedTransaction } from "@quorate/core/ports";
 import type { NodeUses } from "../uses.ts";
 
 export interface RecentAbort {

@@ -1,29 +1,29 @@
 import {
   LIMITS,
   type PeerId,
+  REFUSAL_REASONS,
   type Receipt,
   receiptFromJson,
-  REFUSAL_REASONS,
   refusedMessageHash,
   utf8,
   verifyReceipt,
 } from "@quorate/core";
-import type { TallyStore } from "@quorate/ports";
+import type { TallyStore } from "@quorate/core/ports";
 import {
-  onlySet,
   type MemoryLogger,
-  memoryLogger,
   type MemoryMetrics,
+  memoryLogger,
   memoryMetrics,
   nodeAt,
+  onlySet,
   prng,
   SimClock,
   testCluster,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import type { Refusal } from "./refusal.ts";
 import { logged, names, testScope, tx } from "../../testing/fixtures.ts";
 import { RECEIPT_BOUNDS, ReceiptBook } from "./receipt-book.ts";
+import type { Refusal } from "./refusal.ts";
 
 const cluster = testCluster({ trustees: 9, threshold: 6 });
 const node = nodeAt(cluster, 0);

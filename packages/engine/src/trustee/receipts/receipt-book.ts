@@ -15,9 +15,9 @@ import {
   oneLabel,
   type TallyRecorder,
   type VoteSigner,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import { LRUCache } from "lru-cache";
-import type { Problems } from "@quorate/runtime";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
 import type { Refusal, RefusalSink } from "./refusal.ts";
 

@@ -7,9 +7,9 @@ import {
   type TxId,
   type VerifiedVote,
 } from "@quorate/core";
-import type { GossipRefusal } from "@quorate/ports";
+import type { GossipRefusal } from "@quorate/core/ports";
 
-export type { CastOutcome } from "@quorate/ports";
+export type { CastOutcome } from "@quorate/core/ports";
 
 /** A refused message or vote. Fields that could not be decoded are null. */
 export interface Refusal {

@@ -1,4 +1,4 @@
-import { Job, type JobDependencies } from "@quorate/runtime";
+import { Job, type JobDependencies } from "@quorate/core/runtime";
 
 /** The pause between two steps, in ms. It leaves most of the time to votes. */
 const PAUSE_MS = 40;

@@ -1,7 +1,6 @@
-import { backoffMs } from "@quorate/core";
-import { type BlockRange, describeHoles } from "@quorate/core/internal";
-import type { Chain } from "@quorate/ports";
-import { Job, type Running } from "@quorate/runtime";
+import { type BlockRange, backoffMs, describeHoles } from "@quorate/core";
+import type { Chain } from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { LogReader, type RangeLogs } from "./log-reader.ts";
 import type { RecordSink } from "./record-sink.ts";

@@ -1,6 +1,6 @@
-import { type BlockRange, BlockSpan } from "@quorate/core/internal";
-import type { Chain, RecordedKeys } from "@quorate/ports";
-import { errorOf } from "@quorate/runtime/internal";
+import { type BlockRange, BlockSpan } from "@quorate/core";
+import type { Chain, RecordedKeys } from "@quorate/core/ports";
+import { errorOf } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
 
 export type RangeLogs = BlockRange & RecordedKeys;

@@ -1,7 +1,6 @@
-import { backoffMs } from "@quorate/core";
-import { type BlockRange, describeHoles, type Rewind } from "@quorate/core/internal";
-import type { BlockRef, Chain, FinalityMode, Hex, ReadOptions } from "@quorate/ports";
-import { Job, type Running, runTogether } from "@quorate/runtime";
+import { type BlockRange, backoffMs, describeHoles, type Rewind } from "@quorate/core";
+import type { BlockRef, Chain, FinalityMode, Hex, ReadOptions } from "@quorate/core/ports";
+import { Job, type Running, runTogether } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { FILLER_JOB, HoleFiller, type Obstacle } from "./hole-filler.ts";
 import { LogReader, type RangeLogs } from "./log-reader.ts";

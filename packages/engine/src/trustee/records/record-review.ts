@@ -1,31 +1,31 @@
 import {
-  type ClusterId,
-  parseEpoch,
-  recordKeyOf,
-  type TxId,
-  unwrap,
-  type Value,
-} from "@quorate/core";
-import {
   type BlockRange,
+  type ClusterId,
   type Coverage,
   cover,
   describeHoles,
   holesWithin,
   lacksBlock,
+  parseEpoch,
   type Rewind,
+  recordKeyOf,
   rewound,
-} from "@quorate/core/internal";
+  type TxId,
+  unwrap,
+  type Value,
+} from "@quorate/core";
 import type {
   AbortOptions,
   ChangeSet,
   Check,
   Hex,
   RetirementMark,
+  ReviewFile,
+  ReviewProgress,
+  SuspectRecord,
   TallyStore,
-} from "@quorate/ports";
-import type { ReviewFile, ReviewProgress, SuspectRecord } from "@quorate/ports/internal";
-import { Job, type Running } from "@quorate/runtime";
+} from "@quorate/core/ports";
+import { Job, type Running } from "@quorate/core/runtime";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Options } from "../../shared/uses.ts";
 import { growingLru } from "../../shared/util/lru.ts";

@@ -1,5 +1,5 @@
-import type { BlockRange, Coverage, Rewind } from "@quorate/core/internal";
-import type { RecordedKeys } from "@quorate/ports";
+import type { BlockRange, Coverage, Rewind } from "@quorate/core";
+import type { RecordedKeys } from "@quorate/core/ports";
 
 /** The contract's final records in a range of blocks. The range is empty if the chain has not grown. */
 export interface RecordedSpan extends BlockRange, RecordedKeys {

@@ -1,7 +1,7 @@
 import type { ResultItem, TxId } from "@quorate/core";
-import type { OutcomeJournal, TallyReader, TallyRetirement } from "@quorate/ports";
-import { eachAlone } from "@quorate/runtime";
-import { pagesOf, PAGE } from "../../shared/tally/open-index.ts";
+import type { OutcomeJournal, TallyReader, TallyRetirement } from "@quorate/core/ports";
+import { eachAlone } from "@quorate/core/runtime";
+import { PAGE, pagesOf } from "../../shared/tally/open-index.ts";
 import type { Options } from "../../shared/uses.ts";
 
 export interface ResultSources extends Pick<TallyRetirement, "listDecided"> {

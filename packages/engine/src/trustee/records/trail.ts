@@ -1,6 +1,13 @@
-import type { Rewind } from "@quorate/core/internal";
-import { type BlockRef, type Chain, ChainError, type ReadOptions } from "@quorate/ports";
-import type { ChainCursor, CursorFile, KnownBlock } from "@quorate/ports/internal";
+import type { Rewind } from "@quorate/core";
+import {
+  type BlockRef,
+  type Chain,
+  type ChainCursor,
+  ChainError,
+  type CursorFile,
+  type KnownBlock,
+  type ReadOptions,
+} from "@quorate/core/ports";
 import type { Uses } from "../../shared/uses.ts";
 
 export interface TrailDependencies extends Uses<"clock" | "problems"> {

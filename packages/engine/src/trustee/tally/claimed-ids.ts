@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { ChangeSet, ListedTransaction } from "@quorate/ports";
+import type { ChangeSet, ListedTransaction } from "@quorate/core/ports";
 import type { TallyView } from "../../shared/tally/tally-view.ts";
 
 /**

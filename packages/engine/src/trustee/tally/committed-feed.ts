@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
-import type { ChangeSet } from "@quorate/ports";
-import { News } from "@quorate/runtime";
+import type { ChangeSet } from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 
 /**
  * Called with a revision's changes and the ids that it touched. Also called, with no changes, for

@@ -8,23 +8,23 @@ import {
   type VerifiedVote,
   verifyEvidence,
 } from "@quorate/core";
-import type { StandaloneViolation } from "@quorate/ports";
+import type { StandaloneViolation } from "@quorate/core/ports";
 import {
-  memoryMetrics,
   MemoryNetwork,
+  memoryMetrics,
   minorityOffence,
   nodeAt,
-  signedFrame,
   SimClock,
+  signedFrame,
   tamper,
   testCluster,
   vote,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import type { Refusal } from "../receipts/refusal.ts";
-import { TallyView } from "../../shared/tally/tally-view.ts";
 import { nodeMetrics } from "../../shared/monitoring/metrics.ts";
+import { TallyView } from "../../shared/tally/tally-view.ts";
 import { CLUSTER, doubleOffence, misSigned, names, nextOf, tx } from "../../testing/fixtures.ts";
+import type { Refusal } from "../receipts/refusal.ts";
 import { Admission, type AdmissionReason } from "./admission.ts";
 import { LoneTransactions } from "./lone-transactions.ts";
 

@@ -3,39 +3,39 @@ import {
   type Charter,
   decodeFrame,
   type EnvelopeJson,
-  envelopeSigningBytes,
   type Epoch,
+  envelopeSigningBytes,
   LIMITS,
   type NodeId,
   type OpenedFrame,
   openFrame,
   type PeerId,
   publicKeyOf,
-  readFrame,
   type RefusalReason,
-  toBase64,
+  readFrame,
   type TxId,
+  toBase64,
   unwrap,
   type Value,
   type ValueBits,
-  valueBitsOf,
   type VerifiedVote,
-  verifyOpenedFrame,
   type Vote,
+  valueBitsOf,
+  verifyOpenedFrame,
 } from "@quorate/core";
 import type {
   GossipEnvelope,
   GossipMessage,
   GossipVerdict,
   StandaloneViolation,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
-import type { NodeUses } from "../uses.ts";
-import type { LoneTransactions } from "./lone-transactions.ts";
-import type { RefusalSink } from "../receipts/refusal.ts";
+import { provenOffence } from "../../shared/evidence/verify-violation.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
-import { provenOffence } from "../../shared/evidence/verify-violation.ts";
+import type { RefusalSink } from "../receipts/refusal.ts";
+import type { NodeUses } from "../uses.ts";
+import type { LoneTransactions } from "./lone-transactions.ts";
 
 /**
  * Why a message was not admitted. A closed set, because it is a metric label. A duplicate is not a

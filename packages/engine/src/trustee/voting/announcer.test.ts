@@ -1,4 +1,4 @@
-import type { ChangeSet } from "@quorate/ports";
+import type { ChangeSet } from "@quorate/core/ports";
 import { nodeAt } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { CLUSTER, peek, testScope } from "../../testing/fixtures.ts";

@@ -1,8 +1,8 @@
 import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
-import type { AbortOptions, Presence, TallyStore } from "@quorate/ports";
-import { News } from "@quorate/runtime";
-import type { NodeUses } from "../uses.ts";
+import type { AbortOptions, Presence, TallyStore } from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 import { signFormats } from "../../shared/tally/announced-formats.ts";
+import type { NodeUses } from "../uses.ts";
 
 export interface AnnouncerOptions
   extends Omit<Presence, "addresses" | "answers" | "signature" | "formats"> {

@@ -1,5 +1,5 @@
 import type { Charter, Epoch, PeerId } from "@quorate/core";
-import type { Gossip, Presence } from "@quorate/ports";
+import type { Gossip, Presence } from "@quorate/core/ports";
 
 /**
  * The peers that may connect and publish votes: the current trustees, and those of the previous

@@ -1,5 +1,5 @@
 import { type Charter, hasClock, type TxSnapshot, type Verify } from "@quorate/core";
-import type { ClusterConfig } from "@quorate/ports";
+import type { ClusterConfig } from "@quorate/core/ports";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 
 export interface CharterForDependencies {

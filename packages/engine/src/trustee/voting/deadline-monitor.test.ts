@@ -1,5 +1,5 @@
 import type { Rules, TxId } from "@quorate/core";
-import type { Change } from "@quorate/ports";
+import type { Change } from "@quorate/core/ports";
 import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { TallyView } from "../../shared/tally/tally-view.ts";

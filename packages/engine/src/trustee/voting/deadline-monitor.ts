@@ -6,10 +6,10 @@ import {
   type TxId,
   type TxRecord,
 } from "@quorate/core";
-import type { TallyReader } from "@quorate/ports";
-import { eachAlone, News } from "@quorate/runtime";
-import type { NodeUses } from "../uses.ts";
+import type { TallyReader } from "@quorate/core/ports";
+import { eachAlone, News } from "@quorate/core/runtime";
 import type { Muted } from "../../shared/evidence/muted.ts";
+import type { NodeUses } from "../uses.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 
 export interface DeadlineOptions {

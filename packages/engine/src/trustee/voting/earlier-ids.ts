@@ -4,14 +4,12 @@ import {
   type ListedTransaction,
   type OpenIndex,
   type OpenTransaction,
+  type OrderedTally,
+  type StaleMark,
   untilAborted,
-} from "@quorate/ports";
-import type { OrderedTally, StaleMark } from "@quorate/ports/internal";
-import { eachAlone } from "@quorate/runtime";
-import type { Absences } from "../byzantine/absences.ts";
+} from "@quorate/core/ports";
+import { eachAlone } from "@quorate/core/runtime";
 import type { Muted } from "../../shared/evidence/muted.ts";
-import type { Options } from "../../shared/uses.ts";
-import type { NodeUses } from "../uses.ts";
 import {
   isIndexFilled,
   PAGE_AT_START,
@@ -19,6 +17,9 @@ import {
   pagesOf,
 } from "../../shared/tally/open-index.ts";
 import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
+import type { Options } from "../../shared/uses.ts";
+import type { Absences } from "../byzantine/absences.ts";
+import type { NodeUses } from "../uses.ts";
 import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
 interface Dependencies

@@ -1,5 +1,5 @@
 import { LIMITS, type Rules, type TxId, type TxStatus } from "@quorate/core";
-import type { ChangeSet } from "@quorate/ports";
+import type { ChangeSet } from "@quorate/core/ports";
 import type { NodeUses } from "../uses.ts";
 import type { DeadlineMonitor } from "./deadline-monitor.ts";
 import { UndecidedWindow } from "./undecided-window.ts";

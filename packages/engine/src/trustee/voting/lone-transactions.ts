@@ -7,9 +7,9 @@ import {
   type Vote,
   votersForClock,
 } from "@quorate/core";
-import type { VoteRecorder } from "@quorate/ports";
-import type { NodeUses } from "../uses.ts";
+import type { VoteRecorder } from "@quorate/core/ports";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
+import type { NodeUses } from "../uses.ts";
 
 export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" | "sets"> {
   readonly pipeline: Pick<VoteRecorder, "offer" | "isPending">;

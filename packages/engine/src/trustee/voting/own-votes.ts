@@ -1,5 +1,5 @@
 import { equalBytes, type NodeId, type SignedVote, type Vote, verifyVote } from "@quorate/core";
-import type { AbortOptions, OpenTransaction, TallyFeed, VoteJournal } from "@quorate/ports";
+import type { AbortOptions, OpenTransaction, TallyFeed, VoteJournal } from "@quorate/core/ports";
 import type { NodeUses } from "../uses.ts";
 
 export interface OwnVoteDependencies extends NodeUses<"logger" | "verify" | "signer" | "sets"> {

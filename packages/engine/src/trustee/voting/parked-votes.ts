@@ -1,5 +1,5 @@
 import { LIMITS, type TxId, type Value } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 
 /**
  * Votes that backpressure has postponed, not yet signed, oldest first. A vote expires unless its

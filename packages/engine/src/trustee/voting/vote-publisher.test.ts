@@ -6,21 +6,21 @@ import {
   unwrap,
   type VerifiedVote,
 } from "@quorate/core";
-import type { VoteJournal } from "@quorate/ports";
+import type { VoteJournal } from "@quorate/core/ports";
 import {
-  onlySet,
   MemoryGossip,
   MemoryNetwork,
   memoryVoteJournal,
   nodeAt,
+  onlySet,
   testCluster,
   valueOf,
   vote,
 } from "@quorate/testkit";
 import { describe, expect, test, vi } from "vitest";
 import { recordOf } from "../../shared/evidence/votes-say.ts";
-import type { CastOutcome } from "../receipts/refusal.ts";
 import { TallyView } from "../../shared/tally/tally-view.ts";
+import { overriding } from "../../shared/util/port-overrides.ts";
 import {
   CLUSTER,
   misSigned,
@@ -32,7 +32,7 @@ import {
   voted,
 } from "../../testing/fixtures.ts";
 import { Tally } from "../../testing/tally.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
 import { completeJournal } from "./own-votes.ts";
 import { ownerOf } from "./rendezvous.ts";
 import { VotePublisher } from "./vote-publisher.ts";

@@ -6,7 +6,7 @@ import {
   type Logger,
   type ServerSecurity,
   StoreError,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { ICallable } from "etcd3";
 import { EtcdHosts } from "../client/etcd-hosts.ts";
 import { keyBytes } from "../client/ops.ts";

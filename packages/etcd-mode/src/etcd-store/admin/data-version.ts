@@ -1,4 +1,4 @@
-import { type AbortOptions, StoreError } from "@quorate/ports";
+import { type AbortOptions, StoreError } from "@quorate/core/ports";
 import { EtcdPermissionDeniedError } from "etcd3";
 import * as op from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";

@@ -3,7 +3,7 @@ import {
   type StoreError,
   type TallyMaintenance,
   untilAborted,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { IAlarmRequest } from "etcd3";
 import { below } from "../client/ops.ts";
 import { hasCode } from "../client/store-error.ts";

@@ -1,5 +1,9 @@
-import { type AbortOptions, untilAborted } from "@quorate/ports";
-import type { Diagnosis, MemberFault } from "@quorate/ports/internal";
+import {
+  type AbortOptions,
+  type Diagnosis,
+  type MemberFault,
+  untilAborted,
+} from "@quorate/core/ports";
 import { hexId, type Member } from "../client/choose-cluster.ts";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { isWithoutUsers, reasonOf } from "../client/store-error.ts";

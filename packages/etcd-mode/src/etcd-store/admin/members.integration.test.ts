@@ -1,5 +1,5 @@
 import { connect } from "node:net";
-import { freePort } from "@quorate/devkit";
+import { freePort } from "@quorate/dev/servers";
 import { memoryLogger, tcpStandIn, Watched } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";

@@ -1,4 +1,9 @@
-import { type AbortOptions, parseHttpUrl, type StoreError, untilAborted } from "@quorate/ports";
+import {
+  type AbortOptions,
+  parseHttpUrl,
+  type StoreError,
+  untilAborted,
+} from "@quorate/core/ports";
 import type { IStatusResponse } from "etcd3";
 import type { Identity, Member } from "../client/choose-cluster.ts";
 import type { Endpoint } from "../client/endpoint.ts";

@@ -1,4 +1,4 @@
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 import { EtcdHosts } from "../client/etcd-hosts.ts";
 import { KeyPager } from "../client/key-pager.ts";
 import { textOf } from "../client/ops.ts";

@@ -1,5 +1,6 @@
 import { claimOf } from "@quorate/core";
-import type { TxCommit } from "@quorate/ports";
+import type { TxCommit } from "@quorate/core/ports";
+import * as contract from "@quorate/testkit";
 import { Etcd3, type IRequestOp } from "etcd3";
 import { describe, expect, test } from "vitest";
 import { keyBytes, nested, put } from "../client/ops.ts";
@@ -8,7 +9,6 @@ import { keysOf } from "../layout/keys.ts";
 import { etcdWorld } from "../testing/etcd-world.ts";
 import { storeAt, useEtcd } from "../testing/use-etcd.ts";
 import { type EtcdUser, removeNodeUsers, secureEtcd } from "./secure-etcd.ts";
-import * as contract from "@quorate/testkit";
 
 const CLUSTER = contract.testClusterId("secured");
 const KEYS = keysOf(CLUSTER);

@@ -1,5 +1,5 @@
 import type { ClusterId } from "@quorate/core";
-import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
+import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/core/ports";
 import { EtcdPermissionDeniedError, type IPermission } from "etcd3";
 import type { Attempt } from "../client/endpoint.ts";
 import { EtcdHosts } from "../client/etcd-hosts.ts";

@@ -8,8 +8,7 @@ import {
   unwrap,
   wholeNumber,
 } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
-import type { TallyContinuity } from "@quorate/ports/internal";
+import type { AbortOptions, TallyContinuity } from "@quorate/core/ports";
 import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "./etcd-hosts.ts";
 import { keyBytes, put, textOf } from "./ops.ts";

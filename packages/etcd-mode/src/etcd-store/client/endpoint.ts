@@ -1,7 +1,6 @@
 import { randomUUID, X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
-import type { Clock, ServerSecurity } from "@quorate/ports";
-import { currentSecurity } from "@quorate/ports/internal";
+import { type Clock, currentSecurity, type ServerSecurity } from "@quorate/core/ports";
 import { noop } from "cockatiel";
 import {
   type Etcd3,

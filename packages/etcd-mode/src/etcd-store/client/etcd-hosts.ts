@@ -1,14 +1,14 @@
 import { assert, LogPace } from "@quorate/core";
 import {
   type Clock,
+  currentSecurity,
   type Histogram,
   type Logger,
   type MetricsFactory,
   type ServerSecurity,
   type StoreError,
   untilAborted,
-} from "@quorate/ports";
-import { currentSecurity } from "@quorate/ports/internal";
+} from "@quorate/core/ports";
 import type { Etcd3, IRangeRequest, ITxnRequest } from "etcd3";
 import { type Expectation, hexId, type Identity, isUnchanged } from "./choose-cluster.ts";
 import { type Attempt, Endpoint, type EndpointOptions, withDeadline } from "./endpoint.ts";

@@ -1,5 +1,5 @@
-import { freePort } from "@quorate/devkit";
-import { leaderIndex } from "@quorate/devkit/testing";
+import { freePort } from "@quorate/dev/servers";
+import { leaderIndex } from "@quorate/dev/servers/testing";
 import {
   allStored,
   memoryLogger,

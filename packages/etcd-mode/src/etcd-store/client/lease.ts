@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import { type Clock, untilAborted } from "@quorate/ports";
+import { type Clock, untilAborted } from "@quorate/core/ports";
 import type { ILeaseKeepAliveResponse } from "etcd3";
 import type { Attempt } from "./endpoint.ts";
 import type { CallOptions, EtcdHosts } from "./etcd-hosts.ts";

@@ -1,4 +1,4 @@
-import { describeExposure, exposedHost, type ServerSecurity } from "@quorate/ports";
+import { describeExposure, exposedHost, type ServerSecurity } from "@quorate/core/ports";
 import { type Etcd3, EtcdAuthenticationFailedError } from "etcd3";
 import { refused } from "./store-error.ts";
 

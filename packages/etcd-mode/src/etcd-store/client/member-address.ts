@@ -1,4 +1,4 @@
-import { parseHttpUrl, type ServerSecurity, splitCredentials } from "@quorate/ports";
+import { parseHttpUrl, type ServerSecurity, splitCredentials } from "@quorate/core/ports";
 import { refused } from "./store-error.ts";
 
 interface MemberAddress {

@@ -1,5 +1,4 @@
-import { StoreError, tlsProblemOf } from "@quorate/ports";
-import type { Diagnosis } from "@quorate/ports/internal";
+import { type Diagnosis, StoreError, tlsProblemOf } from "@quorate/core/ports";
 import {
   EtcdAuthenticationFailedError,
   EtcdLeaseInvalidError,

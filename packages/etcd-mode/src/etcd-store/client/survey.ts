@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { Clock, StoreError } from "@quorate/ports";
+import type { Clock, StoreError } from "@quorate/core/ports";
 import { type Answer, type Choice, chooseCluster, type Expectation } from "./choose-cluster.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { needsOtherCredentials, storeErrorOf, strayError, transient } from "./store-error.ts";

@@ -1,5 +1,5 @@
 import { assertNever, type ClusterId } from "@quorate/core";
-import type { Change, Clock, Logger, WatchOptions } from "@quorate/ports";
+import type { Change, Clock, Logger, WatchOptions } from "@quorate/core/ports";
 import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";

@@ -12,13 +12,13 @@ import {
   parsePeerId,
   parseTxId,
   parseWideValue,
+  RecentCache,
   type Result,
   type TxId,
   type Value,
   VIOLATION_TYPES,
   type ViolationType,
 } from "@quorate/core";
-import { RecentCache } from "@quorate/core/internal";
 import { PROOFS_NAME } from "./proofs.ts";
 
 export type Keys = Readonly<ReturnType<typeof keysOf>>;

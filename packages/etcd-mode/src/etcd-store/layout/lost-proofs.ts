@@ -1,5 +1,5 @@
 import type { NodeId, TxId } from "@quorate/core";
-import type { Change } from "@quorate/ports";
+import type { Change } from "@quorate/core/ports";
 import type { WatchEvent } from "../client/watch-response.ts";
 import { type Keys, parseKey } from "./keys.ts";
 

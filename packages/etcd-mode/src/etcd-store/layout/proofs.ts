@@ -12,7 +12,7 @@ import {
   type TxId,
   votesOfPart,
 } from "@quorate/core";
-import type { WatchOptions } from "@quorate/ports";
+import type { WatchOptions } from "@quorate/core/ports";
 
 // A vote's own Merkle path is most of its bytes. So the votes that one Txn writes may share a key
 // `proofs/NAME`, with one JSON line for each group of votes that were signed together. A vote then

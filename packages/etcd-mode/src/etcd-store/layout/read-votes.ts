@@ -1,4 +1,4 @@
-import type { AbortOptions, Change } from "@quorate/ports";
+import type { AbortOptions, Change } from "@quorate/core/ports";
 import type { IKeyValue, IRangeRequest } from "etcd3";
 import { chunksOf, get, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";

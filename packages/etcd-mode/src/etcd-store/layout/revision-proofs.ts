@@ -1,5 +1,5 @@
 import type { NodeId, TxId } from "@quorate/core";
-import type { Change, WatchOptions } from "@quorate/ports";
+import type { Change, WatchOptions } from "@quorate/core/ports";
 import type { WatchEvent } from "../client/watch-response.ts";
 import type { Keys } from "./keys.ts";
 import type { LostProofs } from "./lost-proofs.ts";

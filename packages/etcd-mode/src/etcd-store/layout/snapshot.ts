@@ -8,7 +8,7 @@ import {
   type TxId,
   type ViolationType,
 } from "@quorate/core";
-import type { AbortOptions, CommitOutcome } from "@quorate/ports";
+import type { AbortOptions, CommitOutcome } from "@quorate/core/ports";
 import type { IKeyValue, IRangeResponse, IRequestOp } from "etcd3";
 import { chunksOf, get, getRange, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";

@@ -1,9 +1,9 @@
 import { LogPace } from "@quorate/core";
-import type { Presence } from "@quorate/ports";
-import type { Etcd } from "../layout/changes.ts";
+import type { Presence } from "@quorate/core/ports";
 import { grantLease, keepLease, revokeLease } from "../client/lease.ts";
 import { put } from "../client/ops.ts";
 import { storeErrorOf } from "../client/store-error.ts";
+import type { Etcd } from "../layout/changes.ts";
 import { writePresence } from "../layout/values.ts";
 
 const RETRY_MS_MIN = 250;

@@ -1,10 +1,9 @@
 import { LogPace } from "@quorate/core";
-import { type AbortOptions, abortReasonOf, StoreError } from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
-import type { Etcd } from "../layout/changes.ts";
+import { type AbortOptions, abortReasonOf, CompactedError, StoreError } from "@quorate/core/ports";
 import { grantLease, keepLease, type Lease, revokeLease } from "../client/lease.ts";
 import { absent, below, put, textOf } from "../client/ops.ts";
-import { watchRevisions } from "../client/watch.ts";
+import type { Etcd } from "../layout/changes.ts";
+import { watchRevisions } from "../watch.ts";
 import { type SubmitterFormats, writeSubmitterFormats } from "./submitters.ts";
 
 const RETRY_MS_MIN = 250;

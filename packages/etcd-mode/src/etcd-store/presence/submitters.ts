@@ -1,5 +1,5 @@
 import { fieldsOf, parseJson, readFormatVersion } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { below, textOf } from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
 

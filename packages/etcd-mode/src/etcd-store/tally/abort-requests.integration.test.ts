@@ -1,4 +1,4 @@
-import { ABORT_REQUEST_IDS_MAX } from "@quorate/ports";
+import { ABORT_REQUEST_IDS_MAX } from "@quorate/core/ports";
 import { expect, test } from "vitest";
 import { parseKey } from "../layout/keys.ts";
 import { newCluster, useEtcd } from "../testing/use-etcd.ts";

@@ -1,5 +1,5 @@
 import { LIMITS, parseTxId, type TxId } from "@quorate/core";
-import { ABORT_REQUEST_IDS_MAX, type AbortRequests } from "@quorate/ports";
+import { ABORT_REQUEST_IDS_MAX, type AbortRequests } from "@quorate/core/ports";
 import * as op from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
 

@@ -1,38 +1,38 @@
 import {
   assert,
-  charterToJson,
   type ClusterId,
+  charterToJson,
   DATA_VERSIONS,
   type Epoch,
   err,
   isNextOf,
   LIMITS,
+  newerCharterError,
   newerFormatMessage,
-  parseJson,
   ok,
   parseCharterFile,
   parseEpoch,
+  parseJson,
+  precharterMessage,
   type Result,
   type SignedCharter,
-  toBase64,
   type Trustee,
-  precharterMessage,
+  toBase64,
 } from "@quorate/core";
-import { newerCharterError } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type ClusterConfig,
   type ReadConfigOptions,
   StoreError,
   type TallyStore,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { IKeyValue, IRequestOp } from "etcd3";
+import * as op from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import { lasting, refused } from "../client/store-error.ts";
 import { type Etcd, ignore } from "../layout/changes.ts";
 import { epochOf, type Keys } from "../layout/keys.ts";
 import { readCount } from "../layout/values.ts";
-import * as op from "../client/ops.ts";
 
 // Maximum charters written in one Txn. A charter has at most 30 kB, and etcd accepts 1.5 MiB per
 // request.

@@ -8,10 +8,10 @@ import {
   type PeerId,
   type TxId,
 } from "@quorate/core";
-import type { TxCommit } from "@quorate/ports";
+import type { TxCommit } from "@quorate/core/ports";
 import type { ICompare, ITxnRequest } from "etcd3";
-import type { Keys } from "../layout/keys.ts";
 import * as op from "../client/ops.ts";
+import type { Keys } from "../layout/keys.ts";
 import { writeBan, writeDecision, writeRecord, writeViolation } from "../layout/values.ts";
 import { writeSharingVote, writeVote } from "../layout/vote-value.ts";
 

@@ -7,7 +7,7 @@ import {
   LIMITS,
   type TxId,
 } from "@quorate/core";
-import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
+import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/core/ports";
 import type { ICompare, IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
 import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts";

@@ -1,5 +1,5 @@
 import { decide, emptySnapshot, type TxId, type VerifiedVote } from "@quorate/core";
-import type { TallyStore, TxCommit } from "@quorate/ports";
+import type { TallyStore, TxCommit } from "@quorate/core/ports";
 import { prng, type TallyFixture, txIdOf, valueOf, Watched } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EtcdHosts } from "../client/etcd-hosts.ts";

@@ -1,4 +1,4 @@
-import type { OpenIndex, TallyStore, TransactionLists } from "@quorate/ports";
+import type { OpenIndex, TallyStore, TransactionLists } from "@quorate/core/ports";
 import { get, getRange } from "../client/ops.ts";
 import { readEach, readRange } from "../client/ranges.ts";
 import { type Etcd, readKeys } from "../layout/changes.ts";

@@ -7,7 +7,7 @@ import type {
   PageRequest,
   TransactionLists,
   TransactionsPage,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { IKeyValue, IRequestOp } from "etcd3";
 import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";

@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { testClusterId, txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import type { Etcd } from "../layout/changes.ts";

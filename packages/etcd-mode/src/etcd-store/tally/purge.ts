@@ -1,5 +1,10 @@
 import { assert, decisionOf, type FinalDecision, type TxId } from "@quorate/core";
-import type { AbortOptions, PurgeOutcome, PurgeRequest, TallyMaintenance } from "@quorate/ports";
+import type {
+  AbortOptions,
+  PurgeOutcome,
+  PurgeRequest,
+  TallyMaintenance,
+} from "@quorate/core/ports";
 import type { IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
 import * as op from "../client/ops.ts";

@@ -1,11 +1,11 @@
 import { assert, LIMITS, type Receipt } from "@quorate/core";
-import { type TallyStore, untilAborted } from "@quorate/ports";
+import { type TallyStore, untilAborted } from "@quorate/core/ports";
 import { grantLease, type Lease } from "../client/lease.ts";
+import * as op from "../client/ops.ts";
 import { readEach, readRange } from "../client/ranges.ts";
 import { storeErrorOf } from "../client/store-error.ts";
 import { type Etcd, readKeys } from "../layout/changes.ts";
 import { readReceiptsValue } from "../layout/values.ts";
-import * as op from "../client/ops.ts";
 
 // How long one lease is reused for new refusal receipts. Its TTL is extended by this much, so that
 // the last receipts still get their full lifetime.

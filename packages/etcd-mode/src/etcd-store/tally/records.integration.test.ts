@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { batchIdOf, type Charter, charterToJson, LIMITS, type PeerId } from "@quorate/core";
-import { locateEtcd } from "@quorate/devkit";
+import { locateEtcd } from "@quorate/dev/servers";
 import { allStored, type LogRecord, type TallyFixture, txIdOf } from "@quorate/testkit";
 import type { Etcd3 } from "etcd3";
 import { beforeEach, describe, expect, test } from "vitest";
@@ -251,7 +251,7 @@ test("an election is not held up by a key that ends with no process", async () =
 });
 
 test("the runbook's query lists the projector's candidates, and nothing else", async () => {
-  const runbook = new URL("../../../../deploy/runbooks/ProjectorStuck.md", import.meta.url);
+  const runbook = new URL("../../../../../deploy/runbooks/ProjectorStuck.md", import.meta.url);
   const [query] = /^etcdctl [^`]+/m.exec(readFileSync(runbook, "utf8"));
   await store.moveRetiredThrough(null, 5n);
   for (const [election, lease, name] of [

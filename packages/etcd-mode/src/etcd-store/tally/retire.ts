@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { AbortOptions, TallyRetirement } from "@quorate/ports";
+import type { AbortOptions, TallyRetirement } from "@quorate/core/ports";
 import type { IKeyValue, IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
 import { KeyPager } from "../client/key-pager.ts";

@@ -1,13 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { LIMITS, type TxId } from "@quorate/core";
-import type { AbortOptions, TxCommit } from "@quorate/ports";
+import type { AbortOptions, TxCommit } from "@quorate/core/ports";
 import { mapInFlight } from "../client/in-flight.ts";
 import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import { hasCode } from "../client/store-error.ts";
 import type { Etcd } from "../layout/changes.ts";
-import { IDS_PER_PROOFS, Proofs, PROOFS_NAME, writeProofs } from "../layout/proofs.ts";
+import { IDS_PER_PROOFS, PROOFS_NAME, Proofs, writeProofs } from "../layout/proofs.ts";
 import { proofsNamedBy } from "../layout/vote-value.ts";
 
 // Creates and deletes the keys `proofs/NAME`, which hold the Merkle proofs that several votes

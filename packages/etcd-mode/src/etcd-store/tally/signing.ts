@@ -7,20 +7,20 @@ import {
   parseCharterFile,
   type Signature,
 } from "@quorate/core";
-import type {
-  AbortOptions,
-  CharterProposals,
-  CheckpointExchange,
-  PastVotes,
-  SignatureExchange,
-} from "@quorate/ports";
-import { StoreError } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type CharterProposals,
+  type CheckpointExchange,
+  type PastVotes,
+  type SignatureExchange,
+  StoreError,
+} from "@quorate/core/ports";
 import * as op from "../client/ops.ts";
 import { readEach, readRange, readRanges } from "../client/ranges.ts";
 import { refused } from "../client/store-error.ts";
-import { readVotes } from "../layout/read-votes.ts";
 import { type Etcd, ignore, readKeys } from "../layout/changes.ts";
 import { signerOf } from "../layout/keys.ts";
+import { readVotes } from "../layout/read-votes.ts";
 import { readSignature, writeBatch } from "../layout/values.ts";
 
 // Maximum batches per read. At 30 kB each, a reply has at most 15 MB. A submitter has only a few

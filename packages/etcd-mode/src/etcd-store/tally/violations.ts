@@ -1,5 +1,5 @@
 import { assert, type PeerId } from "@quorate/core";
-import type { StandaloneViolation, TallyStore } from "@quorate/ports";
+import type { StandaloneViolation, TallyStore } from "@quorate/core/ports";
 import type { IKeyValue } from "etcd3";
 import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";

@@ -1,12 +1,11 @@
 import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterId } from "@quorate/core";
-import type { EtcdCluster } from "@quorate/devkit";
-import type { ServerSecurity } from "@quorate/ports";
+import type { Lifecycle, ServerSecurity } from "@quorate/core/ports";
+import type { EtcdCluster } from "@quorate/dev/servers";
 import { type TallyWorld, tcpStandIn } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { expect } from "vitest";
-import type { Lifecycle } from "@quorate/ports";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
 

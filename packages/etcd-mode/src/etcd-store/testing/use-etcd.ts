@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterId } from "@quorate/core";
-import { startEtcd } from "@quorate/devkit";
-import type { TallyStore } from "@quorate/ports";
+import type { TallyStore } from "@quorate/core/ports";
+import { startEtcd } from "@quorate/dev/servers";
 import {
   castVotes,
   memoryLogger,

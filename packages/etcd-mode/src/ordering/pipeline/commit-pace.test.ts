@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { nodeAt } from "@quorate/testkit";
-import { CLUSTER } from "../../testing/fixtures.ts";
+import { CLUSTER } from "../../../../engine/src/testing/fixtures.ts";
 import { BATCHING } from "../wire-etcd.ts";
 import { CommitPace } from "./commit-pace.ts";
 

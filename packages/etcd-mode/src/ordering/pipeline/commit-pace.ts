@@ -1,4 +1,4 @@
-import { MovingAverage } from "../../shared/util/moving-average.ts";
+import { MovingAverage } from "@quorate/engine";
 import { ViewLag } from "./view-lag.ts";
 import type { PipelineOptions } from "./vote-pipeline-options.ts";
 

@@ -4,13 +4,13 @@ import {
   type DecideInput,
   type Decision,
   decide,
+  isExcusedSilence,
   isSettled,
   type TxSnapshot,
   withClaim,
 } from "@quorate/core";
-import { isExcusedSilence } from "@quorate/core/internal";
-import type { ClusterConfig } from "@quorate/ports";
-import { charterFor } from "../../trustee/voting/charter-for.ts";
+import type { ClusterConfig } from "@quorate/core/ports";
+import { charterFor } from "@quorate/engine";
 import type { PipelineDependencies } from "./vote-pipeline-options.ts";
 
 /**

@@ -1,7 +1,6 @@
 import type { Decision, Epoch, NodeId, TxId, VerifiedVote } from "@quorate/core";
-import type { VersionedSnapshot } from "@quorate/ports";
-import type { VoteTurn } from "../../trustee/monitoring/vote-turn.ts";
-import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
+import type { VersionedSnapshot } from "@quorate/core/ports";
+import type { CastOutcome, VoteTurn } from "@quorate/engine";
 
 /**
  * An id's state in the pipeline.

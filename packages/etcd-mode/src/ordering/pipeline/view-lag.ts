@@ -1,4 +1,4 @@
-import type { CommitOutcome } from "@quorate/ports";
+import type { CommitOutcome } from "@quorate/core/ports";
 
 /**
  * Maximum extra time, in ms, that a node waits for an id's primary writer because its own etcd

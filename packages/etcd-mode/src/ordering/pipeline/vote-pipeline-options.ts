@@ -1,9 +1,6 @@
 import type { Ban, NodeId, RefusedByRules, SignedVote, VerifiedVote } from "@quorate/core";
-import type { TallyStore } from "@quorate/ports";
-import type { NodeUses } from "../../trustee/uses.ts";
-import type { CharterForDependencies } from "../../trustee/voting/charter-for.ts";
-import type { Muted } from "../../shared/evidence/muted.ts";
-import type { TallyView } from "../../shared/tally/tally-view.ts";
+import type { TallyStore } from "@quorate/core/ports";
+import type { CharterForDependencies, Muted, NodeUses, TallyView } from "@quorate/engine";
 
 export interface PipelineOptions {
   readonly nodeId: NodeId;

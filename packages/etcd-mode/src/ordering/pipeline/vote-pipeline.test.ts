@@ -12,8 +12,12 @@ import {
   peek,
   tx,
   votesOf,
-} from "../../testing/fixtures.ts";
-import { World, type WorldNode, type WorldOptions } from "../../testing/node-world.ts";
+} from "../../../../engine/src/testing/fixtures.ts";
+import {
+  World,
+  type WorldNode,
+  type WorldOptions,
+} from "../../../../engine/src/testing/node-world.ts";
 
 let world: World;
 

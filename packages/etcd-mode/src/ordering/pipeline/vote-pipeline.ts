@@ -1,5 +1,6 @@
 import {
   backoffMs,
+  conflictOf,
   isSameVote,
   isVerifiedBy,
   LIMITS,
@@ -8,7 +9,6 @@ import {
   type TxWrites,
   type VerifiedVote,
 } from "@quorate/core";
-import { conflictOf } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type ClusterConfig,
@@ -17,15 +17,18 @@ import {
   type TxCommit,
   type VersionedSnapshot,
   type VoteRecorder,
-} from "@quorate/ports";
-import { News, countWrites } from "@quorate/runtime";
-import { DueQueue } from "./due-queue.ts";
-import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
-import { liveTrustees, rendezvousRank } from "../../trustee/voting/rendezvous.ts";
-import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-options.ts";
-import type { VoteTurn } from "../../trustee/monitoring/vote-turn.ts";
+} from "@quorate/core/ports";
+import { countWrites, News } from "@quorate/core/runtime";
+import {
+  type CastOutcome,
+  currentSnapshot,
+  liveTrustees,
+  rendezvousRank,
+  type VoteTurn,
+} from "@quorate/engine";
+import { CommitPace } from "./commit-pace.ts";
 import { decideTurn } from "./decide-turn.ts";
-import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+import { DueQueue } from "./due-queue.ts";
 import {
   hasWork,
   type PendingTx,
@@ -34,7 +37,7 @@ import {
   Voters,
   type Waiter,
 } from "./pending.ts";
-import { CommitPace } from "./commit-pace.ts";
+import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-options.ts";
 
 /**
  * Writes votes to etcd. It waits briefly to gather an id's votes, decides on the snapshot in the

@@ -9,8 +9,8 @@ import {
   SimClock,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { CLUSTER, quietly } from "../../testing/fixtures.ts";
-import { followerOf } from "../../testing/follower.ts";
+import { CLUSTER, quietly } from "../../../../engine/src/testing/fixtures.ts";
+import { followerOf } from "../../../../engine/src/testing/follower.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** A new node. The contract holds 7 for "paid", and etcd knows nothing of it. */

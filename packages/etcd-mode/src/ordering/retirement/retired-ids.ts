@@ -2,11 +2,11 @@ import {
   DATA_VERSIONS,
   emptySnapshot,
   isArchived,
+  reachesDeployment,
   type TxId,
   type Value,
   type Vote,
 } from "@quorate/core";
-import { reachesDeployment } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type ChangeSet,
@@ -17,13 +17,16 @@ import {
   type TxCommit,
   type VersionedSnapshot,
   type VoteJournal,
-} from "@quorate/ports";
-import { Job, runTogether } from "@quorate/runtime";
-import type { Options, Uses } from "../../shared/uses.ts";
-import type { Check } from "../../shared/monitoring/readiness.ts";
-import type { RemovedIds } from "../../trustee/ordering-mode.ts";
-import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
-import { forgetOldest } from "../../shared/util/lru.ts";
+} from "@quorate/core/ports";
+import { Job, runTogether } from "@quorate/core/runtime";
+import {
+  type CastOutcome,
+  type Check,
+  forgetOldest,
+  type Options,
+  type RemovedIds,
+  type Uses,
+} from "@quorate/engine";
 import {
   type Caution,
   SpentKeys,

@@ -1,10 +1,10 @@
 import { recordKeyOf } from "@quorate/core";
-import { ChainError } from "@quorate/ports";
+import { ChainError } from "@quorate/core/ports";
 import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { CLUSTER, DAY_MS, quietly } from "../../testing/fixtures.ts";
-import { followerOf } from "../../testing/follower.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
+import { overriding } from "../../../../engine/src/shared/util/port-overrides.ts";
+import { CLUSTER, DAY_MS, quietly } from "../../../../engine/src/testing/fixtures.ts";
+import { followerOf } from "../../../../engine/src/testing/follower.ts";
 import { SpentKeys } from "./spent-keys.ts";
 
 /** A chain on which "old" is recorded in block 1. Its endpoints serve 100 blocks of logs at once. */

@@ -1,14 +1,31 @@
-import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
-import { describeHoles } from "@quorate/core/internal";
-import type { AbortOptions, Chain, RetirementMark, SpentIndex, SpentKey } from "@quorate/ports";
-import { Job, runTogether } from "@quorate/runtime";
-import { checksumJob } from "../../trustee/records/checksum-job.ts";
-import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
-import type { PollOutcome, RecordFollower } from "../../trustee/records/record-follower.ts";
-import type { RecordSink } from "../../trustee/records/record-sink.ts";
-import type { Options, Uses } from "../../shared/uses.ts";
-import { forgetOldest } from "../../shared/util/lru.ts";
-import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
+import {
+  type ClusterId,
+  describeHoles,
+  LIMITS,
+  recordKeyOf,
+  type TxId,
+  type Value,
+} from "@quorate/core";
+import type {
+  AbortOptions,
+  Chain,
+  RetirementMark,
+  SpentIndex,
+  SpentKey,
+} from "@quorate/core/ports";
+import { Job, runTogether } from "@quorate/core/runtime";
+import {
+  agreedHead,
+  checksumJob,
+  type FinalEvents,
+  forgetOldest,
+  type Options,
+  type PollOutcome,
+  type RecordFollower,
+  type RecordSink,
+  readSpent,
+  type Uses,
+} from "@quorate/engine";
 import { SpentRecords } from "./spent-records.ts";
 
 /** What a node needs in etcd mode to recognize ids whose results were removed from etcd. */

@@ -1,10 +1,19 @@
-import { DEFAULT_RETENTION, type Value } from "@quorate/core";
-import { type Coverage, cover, type Rewind, rewound } from "@quorate/core/internal";
-import type { Hex, SpentIndex } from "@quorate/ports";
-import type { Uses } from "../../shared/uses.ts";
-import { forgetOldest } from "../../shared/util/lru.ts";
-import { CURRENT_MS } from "../../trustee/records/record-follower.ts";
-import type { RecordedSpan, RecordSink } from "../../trustee/records/record-sink.ts";
+import {
+  type Coverage,
+  cover,
+  DEFAULT_RETENTION,
+  type Rewind,
+  rewound,
+  type Value,
+} from "@quorate/core";
+import type { Hex, SpentIndex } from "@quorate/core/ports";
+import {
+  CURRENT_MS,
+  forgetOldest,
+  type RecordedSpan,
+  type RecordSink,
+  type Uses,
+} from "@quorate/engine";
 
 export interface SpentRecordsDependencies extends Uses<"clock"> {
   readonly index: SpentIndex;

@@ -7,8 +7,8 @@ import {
   SimClock,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { CLUSTER, quietly } from "../../testing/fixtures.ts";
-import { followerOf } from "../../testing/follower.ts";
+import { CLUSTER, quietly } from "../../../../engine/src/testing/fixtures.ts";
+import { followerOf } from "../../../../engine/src/testing/follower.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** One trustee's disk, an etcd without a mark, and a chain. */

@@ -9,7 +9,7 @@ import {
   unwrap,
   wholeNumber,
 } from "@quorate/core";
-import type { ContinuityState, Rollback } from "@quorate/ports/internal";
+import type { ContinuityState, Rollback } from "@quorate/core/ports";
 import { numberOf, textOf, textOrNull } from "../row.ts";
 import type { Queries } from "../session.ts";
 

@@ -1,4 +1,4 @@
-import type { TransactionRow, VoteRow } from "@quorate/ports";
+import type { TransactionRow, VoteRow } from "@quorate/core/ports";
 import { columnsOf, jsonParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
 

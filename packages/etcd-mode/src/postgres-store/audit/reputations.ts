@@ -1,18 +1,18 @@
 import {
   LIMITS,
   type PeerId,
-  reputationAfter,
   type ReputationEvent,
   type ReputationState,
-  scoreAt,
+  reputationAfter,
   SPOTLESS,
+  scoreAt,
 } from "@quorate/core";
-import type { ReputationRow } from "@quorate/ports";
+import type { ReputationRow } from "@quorate/core/ports";
 import type { Row } from "../row.ts";
+import * as col from "../row.ts";
 import type { Queries } from "../session.ts";
 import type { NewViolation } from "./rows.ts";
 import type { Decided } from "./transactions.ts";
-import * as col from "../row.ts";
 
 const PENALISED = `SELECT peer_id FROM node_reputation WHERE penalty > 0`;
 

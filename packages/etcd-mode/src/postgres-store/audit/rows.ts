@@ -1,5 +1,5 @@
 import { toBase64, VIOLATION_TYPES } from "@quorate/core";
-import type { BanRow, PartRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
+import type { BanRow, PartRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/core/ports";
 
 import * as col from "../row.ts";
 import type { Queries } from "../session.ts";

@@ -1,5 +1,5 @@
 import type { TxId, Value } from "@quorate/core";
-import type { TransactionRow } from "@quorate/ports";
+import type { TransactionRow } from "@quorate/core/ports";
 import {
   arrayParameter,
   bigintOf,

@@ -1,5 +1,5 @@
 import { gradeOf, VIOLATION_TYPES } from "@quorate/core";
-import type { PastViolation, ViolationHistory } from "@quorate/ports";
+import type { PastViolation, ViolationHistory } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import * as col from "../row.ts";
 import { Database } from "../session.ts";

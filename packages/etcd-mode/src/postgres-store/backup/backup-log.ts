@@ -1,4 +1,4 @@
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import { type TaskParameters, withConnection } from "../connect/one-connection.ts";
 import { numberOf } from "../row.ts";

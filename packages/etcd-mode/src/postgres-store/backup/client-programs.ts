@@ -8,7 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, getCACertificates } from "node:tls";
 
 import { assert } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import { isDirect } from "../connect/check-server.ts";
 import { GuardedClient } from "../connect/guarded-client.ts";
 import type { TaskParameters } from "../connect/one-connection.ts";

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { afterAll, expect, test } from "vitest";
 import { createAuditLog } from "../audit-log.ts";
 import { migrate } from "../migrate.ts";
@@ -206,7 +206,7 @@ test("a program that is missing or too old, and a backup of another version, are
 test("the submitter's role of grants.sql starts, retires votes and makes backups, and its password is in no argument", async () => {
   const { schema, url } = await backedUp();
   await admin.query("CREATE ROLE submitter LOGIN PASSWORD 'se:cr\\et'; CREATE ROLE other");
-  const grants = fileURLToPath(new URL("../../../../sql/grants.sql", import.meta.url));
+  const grants = fileURLToPath(new URL("../../../../../sql/grants.sql", import.meta.url));
   const roles = ["--set=submitter=submitter", "--set=projector=other", "--set=reader=other"];
   const variables = ["--set=ON_ERROR_STOP=1", `--set=schema=${schema}`, ...roles];
   await promisify(execFile)("psql", ["--no-psqlrc", ...variables, "-f", grants, url], { env });

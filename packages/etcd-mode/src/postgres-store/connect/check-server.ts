@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import { Client, type ClientBase } from "pg";
 import { unsuitable } from "../store-error.ts";
 

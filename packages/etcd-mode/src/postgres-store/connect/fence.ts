@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import type { ClientBase } from "pg";
 
 // During a failover, an operator "fences" the old primary by setting

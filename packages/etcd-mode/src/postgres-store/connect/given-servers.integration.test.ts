@@ -2,8 +2,9 @@ import { chown, copyFile, mkdtemp, readFile, rm, stat, writeFile } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
-import { type Certificate, openAuthority, postgresClientEnvironment } from "@quorate/devkit";
-import { type ServerSecurity, SILENT } from "@quorate/ports";
+import { type ServerSecurity, SILENT } from "@quorate/core/ports";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
+import { type Certificate, openAuthority } from "@quorate/founding/pki";
 import { Client } from "pg";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { outputOf, withLibpqEnvironment } from "../backup/client-programs.ts";

@@ -1,4 +1,4 @@
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import type { Pool } from "pg";
 import { expect, onTestFinished, test } from "vitest";
 import { migrate } from "../migrate.ts";

@@ -1,9 +1,9 @@
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
 import type { Pool } from "pg";
-import { isDirect } from "../connect/check-server.ts";
-import { type ConnectionLimit, readConnectionLimit } from "../connect/pool-size.ts";
 import { withSession } from "../session.ts";
-import { readReplicas, replicaCause, schemaLockCause, tableLockCause } from "./causes.ts";
+import { readReplicas, replicaCause, schemaLockCause, tableLockCause } from "../waits/causes.ts";
+import { isDirect } from "./check-server.ts";
+import { type ConnectionLimit, readConnectionLimit } from "./pool-size.ts";
 
 /** What can stall a server that answers. A text is null if there is nothing to report. */
 export interface ServerFindings {

@@ -1,4 +1,4 @@
-import { type AbortOptions, SILENT, type StoreError } from "@quorate/ports";
+import { type AbortOptions, SILENT, type StoreError } from "@quorate/core/ports";
 import { createPool, type PoolOptions } from "../pool.ts";
 import { type Session, withSession } from "../session.ts";
 import { watchSession } from "../waits/watch-session.ts";

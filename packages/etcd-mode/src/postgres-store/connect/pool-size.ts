@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/ports";
+import type { Logger } from "@quorate/core/ports";
 import type { ClientBase, Pool } from "pg";
 
 /** The connections that a submitter leaves free: one for `doctor`, and two for `backup`. */

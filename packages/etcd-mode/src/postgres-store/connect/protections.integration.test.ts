@@ -11,11 +11,11 @@ import {
   createSecureContext,
   getCACertificates,
   setDefaultCACertificates,
-  connect as tlsConnect,
   TLSSocket,
+  connect as tlsConnect,
 } from "node:tls";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import type { ServerSecurity } from "@quorate/ports";
+import type { ServerSecurity } from "@quorate/core/ports";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { tcpStandIn } from "@quorate/testkit";
 import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { outputOf, withLibpqEnvironment } from "../backup/client-programs.ts";

@@ -1,11 +1,12 @@
 import type { ConnectionOptions } from "node:tls";
 import {
   allowsPlainText,
+  currentSecurity,
   type PostgresAddress,
   parsePostgresUrl,
+  postgresParameters,
   type ServerSecurity,
-} from "@quorate/ports";
-import { currentSecurity, postgresParameters } from "@quorate/ports/internal";
+} from "@quorate/core/ports";
 import type { ClientConfig } from "pg";
 import { refused } from "../store-error.ts";
 import { type Protections, protectionsOf, readRevocationLists } from "./protections.ts";

@@ -1,6 +1,6 @@
 import { buffer } from "node:stream/consumers";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { tcpStandIn } from "@quorate/testkit";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { dumpPostgres } from "../backup/dump.ts";

@@ -1,4 +1,4 @@
-import type { AbortOptions, FencedOutcome, Sender, SenderLease } from "@quorate/ports";
+import type { AbortOptions, FencedOutcome, Sender, SenderLease } from "@quorate/core/ports";
 import { bigintOf, booleanOf, bytesOfHex } from "../row.ts";
 import { Database, type Queries } from "../session.ts";
 

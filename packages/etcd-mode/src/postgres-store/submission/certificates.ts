@@ -5,7 +5,7 @@ import {
   type TxId,
   txIdsOf,
 } from "@quorate/core";
-import type { SubmissionStore } from "@quorate/ports";
+import type { SubmissionStore } from "@quorate/core/ports";
 import { bytesOfHex, type Row, txIdOf } from "../row.ts";
 import { lasting } from "../store-error.ts";
 import type { Calls } from "./calls.ts";

@@ -5,7 +5,7 @@ import {
   type SubmissionState,
   type TxId,
 } from "@quorate/core";
-import type { FinalizedItem, SenderLease, SubmissionStore } from "@quorate/ports";
+import type { FinalizedItem, SenderLease, SubmissionStore } from "@quorate/core/ports";
 
 import { bytesOfHex, hexOf, hexOrNull, type Row, txIdOf } from "../row.ts";
 import type { Queries } from "../session.ts";

@@ -1,4 +1,4 @@
-import type { Slot, SubmissionStore } from "@quorate/ports";
+import type { Slot, SubmissionStore } from "@quorate/core/ports";
 import { textOf } from "../row.ts";
 import { accountOf, type Calls } from "./calls.ts";
 import { REOPENED, slotsOf } from "./rows.ts";

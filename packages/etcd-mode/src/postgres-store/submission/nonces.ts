@@ -1,5 +1,4 @@
-import { assert, type AttemptKind, equalBytes, isLiveSlot } from "@quorate/core";
-import { clipText } from "@quorate/core/internal";
+import { type AttemptKind, assert, clipText, equalBytes, isLiveSlot } from "@quorate/core";
 import type {
   AbortOptions,
   NewAttempt,
@@ -8,12 +7,12 @@ import type {
   SubmissionStore,
   TakeRefusal,
   TakeRequest,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import { bigintOf, booleanOf, bytesOf, bytesOfHex, numberOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { lasting, refused } from "../store-error.ts";
 import { accountOf, type Calls, type LockedSender, slotKey } from "./calls.ts";
-import { SLOT_WITH_ATTEMPTS, slotsOf, slotStateOf } from "./rows.ts";
+import { SLOT_WITH_ATTEMPTS, slotStateOf, slotsOf } from "./rows.ts";
 
 /** The gas of a plain transfer, which is sent to fill a gap in the nonces. */
 const GAPFILL_GAS_LIMIT = 21_000n;

@@ -1,4 +1,4 @@
-import type { Sender, SubmissionStore } from "@quorate/ports";
+import type { Sender, SubmissionStore } from "@quorate/core/ports";
 import { bigintOf, booleanOf, type Row, textOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { accountOf, type Calls } from "./calls.ts";

@@ -1,5 +1,5 @@
 import { SUBMISSION_STATES, type SubmissionState, type TxId } from "@quorate/core";
-import type { EnqueueOutcome, NewSubmission, Sender, SubmissionStore } from "@quorate/ports";
+import type { EnqueueOutcome, NewSubmission, Sender, SubmissionStore } from "@quorate/core/ports";
 import { bytesOfHex, columnsOf, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { refused } from "../store-error.ts";

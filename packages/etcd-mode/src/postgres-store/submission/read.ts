@@ -1,5 +1,5 @@
 import { SUBMISSION_MOVES } from "@quorate/core";
-import type { SubmissionStore } from "@quorate/ports";
+import type { SubmissionStore } from "@quorate/core/ports";
 
 import { bigintOf, bigintOrNull } from "../row.ts";
 import { refused } from "../store-error.ts";

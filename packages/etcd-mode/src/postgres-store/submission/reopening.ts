@@ -1,4 +1,4 @@
-import type { SubmissionStore } from "@quorate/ports";
+import type { SubmissionStore } from "@quorate/core/ports";
 import { READ_ADDITIONS_VERSION } from "../migrations.ts";
 import { numberOf, txIdOf } from "../row.ts";
 import { refused } from "../store-error.ts";

@@ -3,8 +3,8 @@ import {
   isRecord,
   parseTxId,
   parseWideValue,
-  readCertificate,
   type ResultItem,
+  readCertificate,
   SLOT_STATES,
   SUBMISSION_STATES,
 } from "@quorate/core";
@@ -15,7 +15,7 @@ import type {
   SlotTransition,
   Submission,
   UnreadableBatch,
-} from "@quorate/ports";
+} from "@quorate/core/ports";
 import type { Row } from "../row.ts";
 import * as col from "../row.ts";
 

@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import type { SubmissionStore } from "@quorate/ports";
+import type { SubmissionStore } from "@quorate/core/ports";
 
 import { bigintOf, booleanOf, textOf, timeMsOf } from "../row.ts";
 import { refused } from "../store-error.ts";

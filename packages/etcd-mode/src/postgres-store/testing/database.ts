@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startPostgres } from "@quorate/devkit";
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
+import { startPostgres } from "@quorate/dev/servers";
 import type { Pool } from "pg";
 import { afterAll } from "vitest";
 import { migrate } from "../migrate.ts";

@@ -1,4 +1,4 @@
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import type { ClientBase } from "pg";
 import { schemaLockHolder } from "../schema-lock.ts";
 

@@ -1,5 +1,4 @@
-import { StoreError } from "@quorate/ports";
-import { DIAGNOSES } from "@quorate/ports/internal";
+import { DIAGNOSES, StoreError } from "@quorate/core/ports";
 import type { ClientBase, Pool } from "pg";
 import { askAside } from "../pool.ts";
 import { readReplicas, replicaCause, tableLockCause } from "./causes.ts";

@@ -1,10 +1,11 @@
 import { text as textOf } from "node:stream/consumers";
-import { postgresClientEnvironment } from "@quorate/devkit";
-import { SILENT, type StoreError } from "@quorate/ports";
+import { SILENT, type StoreError } from "@quorate/core/ports";
+import { postgresClientEnvironment } from "@quorate/dev/servers";
 import { submissionRows, tcpStandIn } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { outputOf, withLibpqEnvironment } from "../backup/client-programs.ts";
+import { inspectServer } from "../connect/inspect-server.ts";
 import { withConnection } from "../connect/one-connection.ts";
 import { migrate, schemaState } from "../migrate.ts";
 import { BASE_VERSION, schemaAt } from "../migrations.ts";
@@ -13,7 +14,6 @@ import { Database } from "../session.ts";
 import { createSubmissionStore } from "../submission-store.ts";
 import { usePostgres } from "../testing/database.ts";
 import { startSessionPooler } from "../testing/pooler.ts";
-import { inspectServer } from "./inspect-server.ts";
 
 const { SENDER } = submissionRows;
 const server = await usePostgres();

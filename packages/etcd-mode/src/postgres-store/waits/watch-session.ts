@@ -1,5 +1,5 @@
 import { Socket } from "node:net";
-import { StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/core/ports";
 import type { ClientBase, Pool, PoolClient } from "pg";
 import { askAside, backendPidOf } from "../pool.ts";
 import { blockersOf, readReplicas, replicaCause } from "./causes.ts";

@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
-import { createMetrics } from "@quorate/telemetry";
-import { memoryLogger, scratchFile, SimClock } from "@quorate/testkit";
+import { createMetrics } from "@quorate/platform/telemetry";
+import { memoryLogger, SimClock, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { HistoryThread } from "./history-thread.ts";
 import { SharedMetrics } from "./shared-metrics.ts";

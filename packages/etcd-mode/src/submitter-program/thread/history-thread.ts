@@ -1,12 +1,18 @@
 import { once } from "node:events";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { assert } from "@quorate/core";
-import { submitterMetrics } from "@quorate/engine";
-import { type History, historyStallGauge, type HistoryStatus } from "@quorate/engine/internal";
-import type { LedgerReader } from "@quorate/ledger-io/internal";
-import type { AbortOptions, ChangeSet, Clock, ClusterConfig, Gauge, Logger } from "@quorate/ports";
-import { checkOf, News, type Options } from "@quorate/runtime";
-import { errorOf, Tasks } from "@quorate/runtime/internal";
+import type {
+  AbortOptions,
+  ChangeSet,
+  Clock,
+  ClusterConfig,
+  Gauge,
+  Logger,
+} from "@quorate/core/ports";
+import { checkOf, errorOf, News, type Options, Tasks } from "@quorate/core/runtime";
+import { historyStallGauge, submitterMetrics } from "@quorate/engine";
+import type { LedgerReader } from "@quorate/ledger/io";
+import type { History, HistoryStatus } from "../../submitter/history/history.ts";
 import { Link } from "./link.ts";
 import { Outbox } from "./outbox.ts";
 import {

@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { MessageChannel } from "node:worker_threads";
 import { Refusal, refuse } from "@quorate/api";
-import { ChainError, StoreError } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import { ChainError, StoreError } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Link } from "./link.ts";
 import { mainMethods } from "./main-methods.ts";
-import { mainChain, mainCharters, mainLogger, MainProblems } from "./main-ports.ts";
+import { MainProblems, mainChain, mainCharters, mainLogger } from "./main-ports.ts";
 
 /** A link to these methods. */
 function linkTo(methods) {

@@ -1,7 +1,7 @@
 import { addAbortListener } from "node:events";
 import type { MessagePort } from "node:worker_threads";
-import type { AbortOptions } from "@quorate/ports";
-import type { Options } from "@quorate/runtime";
+import type { AbortOptions } from "@quorate/core/ports";
+import type { Options } from "@quorate/core/runtime";
 import { packThrown, type Thrown, unpackThrown } from "./thrown.ts";
 
 /** The methods that a thread offers. Each takes one argument, and returns plain data. */

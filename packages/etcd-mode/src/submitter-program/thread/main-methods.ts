@@ -1,8 +1,7 @@
 import { assert } from "@quorate/core";
+import type { AnchorReader, Chain, Logger, SendAnchor } from "@quorate/core/ports";
+import { errorOf, type Problems } from "@quorate/core/runtime";
 import type { TrustedCharters } from "@quorate/engine";
-import type { AnchorReader, Chain, Logger, SendAnchor } from "@quorate/ports";
-import type { Problems } from "@quorate/runtime";
-import { errorOf } from "@quorate/runtime/internal";
 import type { MainMethods } from "./protocol.ts";
 import { unpackThrown } from "./thrown.ts";
 

@@ -1,6 +1,5 @@
 // The main thread's ports, as the history thread uses them.
 
-import type { TrustedCharters } from "@quorate/engine";
 import {
   type AbortOptions,
   type Chain,
@@ -9,9 +8,10 @@ import {
   type Logger,
   type ReadOptions,
   SILENT,
-} from "@quorate/ports";
-import { type Need, Problems } from "@quorate/runtime";
-import { safeFields } from "@quorate/telemetry/internal";
+} from "@quorate/core/ports";
+import { type Need, Problems } from "@quorate/core/runtime";
+import type { TrustedCharters } from "@quorate/engine";
+import { safeFields } from "@quorate/platform/telemetry";
 import type { Link } from "./link.ts";
 import type { ChartersRead, HistoryMethods, LogLine, MainMethods } from "./protocol.ts";
 import { packThrown } from "./thrown.ts";

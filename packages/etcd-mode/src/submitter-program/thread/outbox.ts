@@ -1,5 +1,6 @@
-import { bytesOfSet, packChanges } from "@quorate/engine/internal";
-import type { ChangeSet, ClusterConfig } from "@quorate/ports";
+import type { ChangeSet, ClusterConfig } from "@quorate/core/ports";
+import { bytesOfSet } from "../../submitter/history/change-bytes.ts";
+import { packChanges } from "../../submitter/history/packed-changes.ts";
 import type { HistoryEvent } from "./protocol.ts";
 
 /**

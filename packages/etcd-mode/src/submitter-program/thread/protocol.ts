@@ -1,7 +1,5 @@
 import type { MessagePort } from "node:worker_threads";
 import type { Epoch, TxId } from "@quorate/core";
-import type { HistoryStatus, PackedChanges } from "@quorate/engine/internal";
-import type { LedgerReader } from "@quorate/ledger-io/internal";
 import type {
   Anchor,
   Chain,
@@ -10,9 +8,12 @@ import type {
   FinalityMode,
   LogFields,
   SendAnchor,
-} from "@quorate/ports";
-import type { Need, Options } from "@quorate/runtime";
-import type { SubmitterSettings } from "@quorate/settings";
+} from "@quorate/core/ports";
+import type { Need, Options } from "@quorate/core/runtime";
+import type { LedgerReader } from "@quorate/ledger/io";
+import type { SubmitterSettings } from "@quorate/platform/settings";
+import type { HistoryStatus } from "../../submitter/history/history.ts";
+import type { PackedChanges } from "../../submitter/history/packed-changes.ts";
 import type { TrusteeNames } from "../compose-access.ts";
 import type { PoolShare } from "../compose-stores.ts";
 import type { MetricsUpdate } from "./shared-metrics.ts";

@@ -1,6 +1,6 @@
 import { MessageChannel } from "node:worker_threads";
-import { submitterSchema } from "@quorate/settings";
-import { scratchFile, SimClock } from "@quorate/testkit";
+import { submitterSchema } from "@quorate/platform/settings";
+import { SimClock, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Link } from "./link.ts";
 import { runHistory } from "./run-history.ts";

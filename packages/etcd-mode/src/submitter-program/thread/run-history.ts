@@ -1,15 +1,16 @@
-import { recoverSigner } from "@quorate/chain-evm";
-import { assertNever } from "@quorate/core";
-import { hashesCompiled } from "@quorate/core/internal";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { submitterMetrics } from "@quorate/engine";
-import { HistoryService, recoverOnce, unpackChanges, verifyOnce } from "@quorate/engine/internal";
-import { ledgerReader } from "@quorate/ledger-io/internal";
-import type { Clock } from "@quorate/ports";
-import { logNodeWarnings } from "@quorate/settings/internal";
-import { configureNode } from "@quorate/settings/internal/configure-node";
-import { createAuditLog, createLedgerDatabase } from "@quorate/store-postgres";
-import { systemClock } from "@quorate/telemetry";
+import { assertNever, hashesCompiled } from "@quorate/core";
+import type { Clock } from "@quorate/core/ports";
+import { recoverOnce, submitterMetrics, verifyOnce } from "@quorate/engine";
+import { recoverSigner } from "@quorate/evm";
+import { ledgerReader } from "@quorate/ledger/io";
+import { verifyEd25519 } from "@quorate/platform/crypto";
+import { logNodeWarnings } from "@quorate/platform/settings";
+import { configureNode } from "@quorate/platform/settings/configure-node";
+import { systemClock } from "@quorate/platform/telemetry";
+import { createAuditLog } from "../../postgres-store/audit-log.ts";
+import { createLedgerDatabase } from "../../postgres-store/ledger-store.ts";
+import { unpackChanges } from "../../submitter/history/packed-changes.ts";
+import { HistoryService } from "../../submitter/history-service.ts";
 import { composeAccess, type TrusteeNames } from "../compose-access.ts";
 import {
   composeCollector,
@@ -20,7 +21,7 @@ import {
 import { composeStores } from "../compose-stores.ts";
 import { Link } from "./link.ts";
 import type { AnchorPorts } from "./main-methods.ts";
-import { mainChain, mainCharters, type MainLink, mainLogger, MainProblems } from "./main-ports.ts";
+import { type MainLink, MainProblems, mainChain, mainCharters, mainLogger } from "./main-ports.ts";
 import { type HistoryEvent, POLL_MS, POLLS_MISSED, type ThreadSetup } from "./protocol.ts";
 import { MetricsBuffer } from "./shared-metrics.ts";
 import { packThrown } from "./thrown.ts";

@@ -1,4 +1,4 @@
-import { createMetrics } from "@quorate/telemetry";
+import { createMetrics } from "@quorate/platform/telemetry";
 import { expect, test } from "vitest";
 import { MetricsBuffer, SharedMetrics } from "./shared-metrics.ts";
 

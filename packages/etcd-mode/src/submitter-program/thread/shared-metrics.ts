@@ -1,5 +1,5 @@
 import { assert } from "@quorate/core";
-import type { Labels, MetricOptions, MetricsFactory } from "@quorate/ports";
+import type { Labels, MetricOptions, MetricsFactory } from "@quorate/core/ports";
 
 type Definition =
   | { readonly type: "counter" | "gauge"; readonly options: MetricOptions<string> }

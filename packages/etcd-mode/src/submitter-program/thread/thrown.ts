@@ -1,6 +1,6 @@
 import { Refusal } from "@quorate/api";
-import { ChainError, SignerError, StoreError } from "@quorate/ports";
-import { errorOf } from "@quorate/runtime/internal";
+import { ChainError, SignerError, StoreError } from "@quorate/core/ports";
+import { errorOf } from "@quorate/core/runtime";
 
 /** A thrown value as plain data. A structured clone of an error would lose its class and fields. */
 export type Thrown =

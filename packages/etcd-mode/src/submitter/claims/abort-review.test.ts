@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
-import { ClaimsStage, DEADLINE_MS } from "../../testing/claims-world.ts";
-import { logged, signatureOffence, tx } from "../../testing/fixtures.ts";
+import { ClaimsStage, DEADLINE_MS } from "../testing/claims-world.ts";
+import { logged, signatureOffence, tx } from "../../../../engine/src/testing/fixtures.ts";
 
 const ABORTED = "ABORTED_BYZANTINE";
 

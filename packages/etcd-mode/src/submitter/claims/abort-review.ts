@@ -4,13 +4,16 @@ import type {
   SubmissionStore,
   TallyStore,
   VersionedSnapshot,
-} from "@quorate/ports";
-import { eachAlone, FencedError, Job, type Running } from "@quorate/runtime";
-import type { SubmitterUses } from "../../delivery/uses.ts";
-import type { Options } from "../../shared/uses.ts";
+} from "@quorate/core/ports";
+import { eachAlone, FencedError, Job, type Running } from "@quorate/core/runtime";
+import {
+  isVotedOn,
+  type Options,
+  type SubmitterUses,
+  type TallyView,
+  type VotesSay,
+} from "@quorate/engine";
 import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
-import type { TallyView } from "../../shared/tally/tally-view.ts";
-import { isVotedOn, type VotesSay } from "../../shared/evidence/votes-say.ts";
 
 export interface AbortReviewDependencies
   extends RepairDependencies,

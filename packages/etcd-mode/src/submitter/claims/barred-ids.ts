@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
-import type { SubmissionStore } from "@quorate/ports";
-import type { SubmitterUses } from "../../delivery/uses.ts";
+import type { SubmissionStore } from "@quorate/core/ports";
+import type { SubmitterUses } from "@quorate/engine";
 
 export interface BarredIdsDependencies extends SubmitterUses<"logger" | "problems"> {
   readonly submissions: Pick<SubmissionStore, "abortedAmong">;

@@ -1,6 +1,6 @@
 import { testCluster, valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import { ClaimsStage, SETTLE_MS } from "../../testing/claims-world.ts";
+import { ClaimsStage, SETTLE_MS } from "../testing/claims-world.ts";
 import {
   CLUSTER,
   failing,
@@ -11,7 +11,7 @@ import {
   queuedRow,
   SEVEN,
   tx,
-} from "../../testing/fixtures.ts";
+} from "../../../../engine/src/testing/fixtures.ts";
 
 let stage: ClaimsStage;
 

@@ -1,7 +1,11 @@
 import { decideConfirm, type TxId, type TxWrites } from "@quorate/core";
-import type { Submission, SubmissionStore, TallyStore, VersionedSnapshot } from "@quorate/ports";
-import type { Uses } from "../../shared/uses.ts";
-import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+import type {
+  Submission,
+  SubmissionStore,
+  TallyStore,
+  VersionedSnapshot,
+} from "@quorate/core/ports";
+import { currentSnapshot, type Uses } from "@quorate/engine";
 import type { ClaimStates } from "./claim-states.ts";
 
 export interface ConfirmDependencies extends Uses<"logger" | "config" | "view"> {

@@ -1,7 +1,14 @@
 import { certifiedBatch } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { ClaimsStage, SETTLE_MS } from "../../testing/claims-world.ts";
-import { CLUSTER, HOUR_MS, MINUTE_MS, nextOf, SEVEN, tx } from "../../testing/fixtures.ts";
+import { ClaimsStage, SETTLE_MS } from "../testing/claims-world.ts";
+import {
+  CLUSTER,
+  HOUR_MS,
+  MINUTE_MS,
+  nextOf,
+  SEVEN,
+  tx,
+} from "../../../../engine/src/testing/fixtures.ts";
 
 /** A claim, and so many charters after it: the last two count. The contract is seen to lack it. */
 async function claimed(charters: number) {

@@ -1,10 +1,8 @@
 import { type TxId, votedUnder, withClaim } from "@quorate/core";
-import type { Submission, SubmissionStore, TallyStore } from "@quorate/ports";
-import { eachAlone, Job, type Running } from "@quorate/runtime";
-import type { SubmitterUses } from "../../delivery/uses.ts";
-import type { Options } from "../../shared/uses.ts";
+import type { Submission, SubmissionStore, TallyStore } from "@quorate/core/ports";
+import { eachAlone, Job, type Running } from "@quorate/core/runtime";
+import type { Options, SubmitterUses, TrustedCharters } from "@quorate/engine";
 import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 
 export interface ExpiredClaimsDependencies
   extends RepairDependencies,

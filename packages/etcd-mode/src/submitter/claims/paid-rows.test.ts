@@ -1,4 +1,4 @@
-import { Problems } from "@quorate/runtime";
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, realClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { PaidRows } from "./paid-rows.ts";

@@ -1,6 +1,6 @@
 import { LIMITS, LogPace, type TxId } from "@quorate/core";
-import type { Chain, Submission } from "@quorate/ports";
-import type { SubmitterUses } from "../../delivery/uses.ts";
+import type { Chain, Submission } from "@quorate/core/ports";
+import type { SubmitterUses } from "@quorate/engine";
 
 export interface PaidRowsDependencies extends SubmitterUses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "recordsOf">;

@@ -1,6 +1,6 @@
 import type { ClaimDecision, TxId } from "@quorate/core";
-import type { EnqueueOutcome, NewSubmission } from "@quorate/ports";
-import type { SubmitterUses } from "../../delivery/uses.ts";
+import type { EnqueueOutcome, NewSubmission } from "@quorate/core/ports";
+import type { SubmitterUses } from "@quorate/engine";
 
 export type Refusal =
   | Exclude<ClaimDecision, { readonly kind: "claim" }>

@@ -1,7 +1,15 @@
 import { nodeAt, type TestCluster, testCluster } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import { ClaimsStage, copiedTo, SETTLE_MS, UNBACKED } from "../../testing/claims-world.ts";
-import { CLUSTER, failing, faultAt, logged, nextOf, tx, votesOf } from "../../testing/fixtures.ts";
+import { ClaimsStage, copiedTo, SETTLE_MS, UNBACKED } from "../testing/claims-world.ts";
+import {
+  CLUSTER,
+  failing,
+  faultAt,
+  logged,
+  nextOf,
+  tx,
+  votesOf,
+} from "../../../../engine/src/testing/fixtures.ts";
 
 let stage: ClaimsStage;
 let submitter: Awaited<ReturnType<ClaimsStage["start"]>>;

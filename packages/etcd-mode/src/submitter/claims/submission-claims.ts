@@ -5,8 +5,8 @@ import {
   decideClaim,
   type Epoch,
   isArchived,
-  recordKeyOf,
   type ResultItem,
+  recordKeyOf,
   type TxId,
   type TxRecord,
   type TxSnapshot,
@@ -22,21 +22,24 @@ import type {
   Submission,
   TxCommit,
   VersionedSnapshot,
-} from "@quorate/ports";
-import { Job } from "@quorate/runtime";
-import type { SubmitterUses } from "../../delivery/uses.ts";
-import type { Options, Uses } from "../../shared/uses.ts";
+} from "@quorate/core/ports";
+import { Job } from "@quorate/core/runtime";
+import {
+  currentSnapshot,
+  type Muted,
+  type Options,
+  Rest,
+  type SeenVotes,
+  type SubmitterUses,
+  type TrustedCharters,
+  type Uses,
+} from "@quorate/engine";
 import { BarredIds } from "./barred-ids.ts";
 import { ClaimStates } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
-import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
-import { Rest } from "../../shared/util/rest.ts";
-import type { Muted } from "../../shared/evidence/muted.ts";
 import { PaidRows } from "./paid-rows.ts";
 import { type Refusal, reportRefusedClaim, reportRefusedRow } from "./refused-claims.ts";
-import type { SeenVotes } from "../../shared/evidence/seen-votes.ts";
 import { isTaken, TallyRepair } from "./tally-repair.ts";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 
 export interface ClaimsOptions {
   /** Minimum time between two rounds of locking in (claiming) results, in ms. */

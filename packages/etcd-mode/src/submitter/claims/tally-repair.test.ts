@@ -1,7 +1,7 @@
 import type { TxStatus } from "@quorate/core";
 import { valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import { ClaimsStage, copiedTo, UNBACKED } from "../../testing/claims-world.ts";
+import { ClaimsStage, copiedTo, UNBACKED } from "../testing/claims-world.ts";
 import {
   CLUSTER,
   failing,
@@ -11,7 +11,7 @@ import {
   names,
   nextOf,
   votesOf,
-} from "../../testing/fixtures.ts";
+} from "../../../../engine/src/testing/fixtures.ts";
 
 let stage: ClaimsStage;
 

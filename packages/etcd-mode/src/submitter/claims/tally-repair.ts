@@ -10,16 +10,16 @@ import {
   verifyVote,
   withClaim,
 } from "@quorate/core";
-import type { AbortOptions, TallyStore, VersionedSnapshot } from "@quorate/ports";
-import type { SeenVotes } from "../../shared/evidence/seen-votes.ts";
-import type { TallyView } from "../../shared/tally/tally-view.ts";
+import type { AbortOptions, TallyStore, VersionedSnapshot } from "@quorate/core/ports";
 import {
   openCharters,
   recordOf,
+  type SeenVotes,
+  type TallyView,
   type VotesSay,
   type VotesSayDependencies,
   votesSay,
-} from "../../shared/evidence/votes-say.ts";
+} from "@quorate/engine";
 
 export interface RepairDependencies extends VotesSayDependencies {
   readonly store: Pick<TallyStore, "commit" | "readViolations">;

@@ -1,9 +1,12 @@
 import type { TxId, TxStatus } from "@quorate/core";
-import type { ListedTransaction, OpenIndex, TransactionLists } from "@quorate/ports";
-import type { SubmitterUses } from "../../delivery/uses.ts";
-import type { Options } from "../../shared/uses.ts";
-import { isIndexFilled } from "../../shared/tally/open-index.ts";
-import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
+import type { ListedTransaction, OpenIndex, TransactionLists } from "@quorate/core/ports";
+import {
+  isIndexFilled,
+  type Options,
+  type SubmitterUses,
+  Sweep,
+  type SweepPlan,
+} from "@quorate/engine";
 
 type Dependencies = SubmitterUses<
   "clock" | "logger" | "problems" | "store" | "submissions" | "config"

@@ -1,6 +1,6 @@
-import type { TallyFeed } from "@quorate/ports";
-import { Job, type JobDependencies, type Running } from "@quorate/runtime";
-import type { Options } from "../../shared/uses.ts";
+import type { TallyFeed } from "@quorate/core/ports";
+import { Job, type JobDependencies, type Running } from "@quorate/core/runtime";
+import type { Options } from "@quorate/engine";
 import type { Projector } from "./projector.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { Evidence } from "@quorate/core";
-import type { Change, ChangeSet } from "@quorate/ports";
+import type { Change, ChangeSet } from "@quorate/core/ports";
 
 /**
  * Generous estimates of memory use, in bytes. `plain` is the base cost of any change, enough for an

@@ -7,12 +7,12 @@ import type {
   TallyFeed,
   TallyMaintenance,
   TallyStorage,
-} from "@quorate/ports";
-import type { Uses } from "../../shared/uses.ts";
+} from "@quorate/core/ports";
+import type { Uses } from "@quorate/engine";
+import { completeSinceMs } from "./complete-since.ts";
 import { judgeContinuity } from "./continuity.ts";
-import { completeSinceMs } from "../ledger/complete-since.ts";
-import type { Retirer } from "./retirer.ts";
 import type { DropDependencies } from "./drop-lone.ts";
+import type { Retirer } from "./retirer.ts";
 
 export interface CollectionOptions {
   readonly retention: RetentionOptions;

@@ -1,6 +1,6 @@
 import { fromBase64 } from "@quorate/core";
+import type { AbortOptions, LedgerStore } from "@quorate/core/ports";
 import { Shard } from "@quorate/ledger";
-import type { AbortOptions, LedgerStore } from "@quorate/ports";
 
 /**
  * The time since which the ledger has missed no commit, in ms since the Unix epoch. That is the

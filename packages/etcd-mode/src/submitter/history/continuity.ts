@@ -1,7 +1,13 @@
 import { isoTime } from "@quorate/core";
-import type { AbortOptions, AuditLog, Check, HistoryLineage, TallyFeed } from "@quorate/ports";
-import type { Rollback } from "@quorate/ports/internal";
-import { rollbackChecks } from "../../shared/monitoring/rollback-checks.ts";
+import type {
+  AbortOptions,
+  AuditLog,
+  Check,
+  HistoryLineage,
+  Rollback,
+  TallyFeed,
+} from "@quorate/core/ports";
+import { rollbackChecks } from "@quorate/engine";
 
 export interface ContinuityPorts {
   readonly audit: Pick<AuditLog, "position" | "lineage" | "continuity">;

@@ -1,8 +1,8 @@
 import { DEFAULT_RETENTION, emptySnapshot, LIMITS } from "@quorate/core";
 import { memoryLogger, memoryMetrics, MemoryRetentionStore } from "@quorate/testkit";
 import { beforeEach, expect, test, vi } from "vitest";
-import { CLUSTER, names, testScope, tx } from "../../testing/fixtures.ts";
-import { World } from "../../testing/node-world.ts";
+import { CLUSTER, names, testScope, tx } from "../../../../engine/src/testing/fixtures.ts";
+import { World } from "../../../../engine/src/testing/node-world.ts";
 import { dropLone } from "./drop-lone.ts";
 import { GarbageCollector } from "./garbage-collector.ts";
 

@@ -3,12 +3,11 @@ import type {
   AbortOptions,
   AuditLog,
   RetentionStore,
-  TallyMaintenance,
   TallyFeed,
-} from "@quorate/ports";
-import { eachAlone } from "@quorate/runtime";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
-import { openCharters } from "../../shared/evidence/votes-say.ts";
+  TallyMaintenance,
+} from "@quorate/core/ports";
+import { eachAlone } from "@quorate/core/runtime";
+import { openCharters, type TrustedCharters } from "@quorate/engine";
 
 export interface DropDependencies {
   readonly store: Pick<TallyMaintenance, "drop"> & Pick<TallyFeed, "read">;

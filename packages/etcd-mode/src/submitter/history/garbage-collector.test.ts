@@ -1,16 +1,17 @@
 import { DEFAULT_RETENTION, isArchived, unwrap } from "@quorate/core";
+import type { TallyStorage } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { LedgerCopy, sampleLedger } from "@quorate/ledger";
-import type { TallyStorage } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
 import {
+  MemoryRetentionStore,
   memoryLogger,
   memoryMetrics,
-  MemoryRetentionStore,
   simVerify,
   simVoteSigner,
   testCluster,
 } from "@quorate/testkit";
 import { beforeEach, expect, test, vi } from "vitest";
+import { overriding } from "../../../../engine/src/shared/util/port-overrides.ts";
 import {
   CLUSTER,
   DAY_MS,
@@ -21,9 +22,8 @@ import {
   peek,
   testScope,
   tx,
-} from "../../testing/fixtures.ts";
-import { Tally } from "../../testing/tally.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
+} from "../../../../engine/src/testing/fixtures.ts";
+import { Tally } from "../../../../engine/src/testing/tally.ts";
 import { GarbageCollector, type GcReport } from "./garbage-collector.ts";
 
 const FULL = { dbSizeBytes: 1_000, dbSizeInUseBytes: 400, quotaBytes: 1_000, alarms: ["NOSPACE"] };

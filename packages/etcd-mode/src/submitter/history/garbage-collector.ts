@@ -5,10 +5,9 @@ import type {
   MetricsFactory,
   Random,
   TallyStorage,
-} from "@quorate/ports";
-import type { Options } from "../../shared/uses.ts";
-import { Problems } from "@quorate/runtime";
-import { overriding } from "../../shared/util/port-overrides.ts";
+} from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
+import { type Options, overriding } from "@quorate/engine";
 import {
   Collection,
   type CollectionDependencies,

@@ -1,4 +1,4 @@
-import { type MetricsFactory, oneLabel } from "@quorate/ports";
+import { type MetricsFactory, oneLabel } from "@quorate/core/ports";
 
 /** The kinds of data that a collector removes, as values of a metric label. */
 const GARBAGE_KINDS = [

@@ -1,7 +1,7 @@
 import { readPart, unwrap, voteFromJson, votesOfPart } from "@quorate/core";
 import { votes } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { CLUSTER, names } from "../../testing/fixtures.ts";
+import { CLUSTER, names } from "../../../../engine/src/testing/fixtures.ts";
 import { rowsOf } from "./history-rows.ts";
 
 const frame = votes(

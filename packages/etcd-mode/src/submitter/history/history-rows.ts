@@ -1,18 +1,18 @@
 import {
-  formatPart,
-  PART_VOTES_MIN,
   type FramePart,
+  formatPart,
   framePartsOf,
+  PART_VOTES_MIN,
   recordToJson,
   type SignedVote,
-  type Verify,
-  type Vote,
   type TxId,
   type TxStatus,
+  type Verify,
+  type Vote,
   voteToJson,
 } from "@quorate/core";
-import type { AuditRow, Change, ChangeSet } from "@quorate/ports";
-import { epochOfBan } from "../../shared/evidence/verify-violation.ts";
+import type { AuditRow, Change, ChangeSet } from "@quorate/core/ports";
+import { epochOfBan } from "@quorate/engine";
 
 /**
  * Converts one etcd revision into rows for PostgreSQL's history tables.

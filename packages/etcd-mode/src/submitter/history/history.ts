@@ -1,4 +1,4 @@
-import type { ChangeSet, Check, ClusterConfig } from "@quorate/ports";
+import type { ChangeSet, Check, ClusterConfig } from "@quorate/core/ports";
 
 /**
  * The submitter's history, as the rest of the process sees it: the projector, the ledger's writer

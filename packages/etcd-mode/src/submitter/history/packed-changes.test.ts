@@ -2,7 +2,7 @@ import { isGenuinePart } from "@quorate/core";
 import { claimsOf } from "@quorate/ledger";
 import { votes } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
-import { CLUSTER, names } from "../../testing/fixtures.ts";
+import { CLUSTER, names } from "../../../../engine/src/testing/fixtures.ts";
 import { withVerifiedVotes } from "../verified-changes.ts";
 import { rowsOf } from "./history-rows.ts";
 import { packChanges, unpackChanges } from "./packed-changes.ts";

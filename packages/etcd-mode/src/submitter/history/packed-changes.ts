@@ -1,15 +1,15 @@
 import {
+  adoptVerifiedPart,
   assert,
   type FramePart,
-  partsOfVerified,
   type PeerId,
+  partsOfVerified,
   type SignedVote,
   type TxId,
   type Verify,
   type Vote,
 } from "@quorate/core";
-import { adoptVerifiedPart } from "@quorate/core/internal";
-import type { Change, ChangeSet } from "@quorate/ports";
+import type { Change, ChangeSet } from "@quorate/core/ports";
 
 /** A change set in a form that is cheap to copy to another thread. */
 export interface PackedChanges {

@@ -1,5 +1,5 @@
-import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
-import { pagesOf } from "../../shared/tally/open-index.ts";
+import type { AbortOptions, Change, TallyFeed } from "@quorate/core/ports";
+import { pagesOf } from "@quorate/engine";
 
 /** Ids per yielded page. All their votes are held in memory at once. */
 const PAGE_MAX = 100;

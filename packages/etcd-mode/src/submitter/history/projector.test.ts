@@ -1,13 +1,13 @@
 import { LIMITS, REPUTATION } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import { StoreError } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import {
   auditRows,
   createMemoryAuditLog,
   type MemoryAuditLog,
+  MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
-  MemoryTallyStore,
   minorityOffence,
   nodeAt,
   prng,
@@ -15,8 +15,8 @@ import {
   vote,
 } from "@quorate/testkit";
 import { beforeEach, expect, test, vi } from "vitest";
-import { submitterMetrics } from "../../shared/monitoring/metrics.ts";
-import { overriding } from "../../shared/util/port-overrides.ts";
+import { submitterMetrics } from "../../../../engine/src/shared/monitoring/metrics.ts";
+import { overriding } from "../../../../engine/src/shared/util/port-overrides.ts";
 import {
   CLUSTER,
   DAY_MS,
@@ -27,8 +27,8 @@ import {
   testScope,
   tx,
   voted,
-} from "../../testing/fixtures.ts";
-import { World } from "../../testing/node-world.ts";
+} from "../../../../engine/src/testing/fixtures.ts";
+import { World } from "../../../../engine/src/testing/node-world.ts";
 import { whyNotPurge } from "./collection.ts";
 import { recordedRollbackChecks } from "./continuity.ts";
 import { Projector, type ProjectorDependencies } from "./projector.ts";

@@ -11,20 +11,21 @@ import {
   type AuditBatch,
   type Change,
   type ChangeSet,
+  CompactedError,
   type LedgerAppend,
+  type Rollback,
   StoreError,
   type TallyFeed,
-} from "@quorate/ports";
-import { CompactedError, type Rollback } from "@quorate/ports/internal";
-import { News } from "@quorate/runtime";
-import { LRUCache } from "lru-cache";
-import type { SubmitterUses } from "../../delivery/uses.ts";
+} from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 import {
   everyCharter,
+  Rest,
+  type SubmitterUses,
   verifyViolation,
   violationBehind,
-} from "../../shared/evidence/verify-violation.ts";
-import { Rest } from "../../shared/util/rest.ts";
+} from "@quorate/engine";
+import { LRUCache } from "lru-cache";
 import { bytesOfSet } from "./change-bytes.ts";
 import { describeLoss, judgeContinuity } from "./continuity.ts";
 import { rowsOf } from "./history-rows.ts";

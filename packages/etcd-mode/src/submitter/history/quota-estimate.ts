@@ -1,4 +1,4 @@
-import type { TallyStorage } from "@quorate/ports";
+import type { TallyStorage } from "@quorate/core/ports";
 
 /** etcd's default for `--quota-backend-bytes`. */
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3;

@@ -1,4 +1,4 @@
-import { CompactedError } from "@quorate/ports/internal";
+import { CompactedError } from "@quorate/core/ports";
 import { SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { readRetained } from "./retained-revisions.ts";

@@ -1,5 +1,10 @@
-import type { AbortOptions, ChangeSet, Clock, TallyFeed } from "@quorate/ports";
-import { CompactedError } from "@quorate/ports/internal";
+import {
+  type AbortOptions,
+  type ChangeSet,
+  type Clock,
+  CompactedError,
+  type TallyFeed,
+} from "@quorate/core/ports";
 
 /** Changes per page, which is stored in one PostgreSQL transaction. */
 const CHANGES_MAX = 6_000;

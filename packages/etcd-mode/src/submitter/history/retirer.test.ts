@@ -7,7 +7,7 @@ import {
   SimClock,
 } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { CLUSTER } from "../../testing/fixtures.ts";
+import { CLUSTER } from "../../../../engine/src/testing/fixtures.ts";
 import { Retirer } from "./retirer.ts";
 
 async function setUp() {

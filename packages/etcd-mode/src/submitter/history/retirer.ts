@@ -8,11 +8,14 @@ import type {
   TallyFeed,
   TallyMaintenance,
   TallyRetirement,
-} from "@quorate/ports";
-import { recentBlock } from "../../shared/contract/recent-records.ts";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
-import type { Uses } from "../../shared/uses.ts";
-import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
+} from "@quorate/core/ports";
+import {
+  agreedHead,
+  readSpent,
+  recentBlock,
+  type TrustedCharters,
+  type Uses,
+} from "@quorate/engine";
 
 export interface RetirerDependencies extends Uses<"logger"> {
   readonly store: TallyRetirement &

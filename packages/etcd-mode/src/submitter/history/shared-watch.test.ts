@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { testScope } from "../../testing/fixtures.ts";
-import { Tally } from "../../testing/tally.ts";
+import { testScope } from "../../../../engine/src/testing/fixtures.ts";
+import { Tally } from "../../../../engine/src/testing/tally.ts";
 import { SharedWatch } from "./shared-watch.ts";
 
 /** Makes a change set count as 6 MB. */

@@ -1,5 +1,5 @@
-import type { ChangeSet, TallyFeed } from "@quorate/ports";
-import { News } from "@quorate/runtime";
+import type { ChangeSet, TallyFeed } from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
 import { bytesOfSet } from "./change-bytes.ts";
 
 /**

@@ -1,5 +1,5 @@
-import type { Check, TallyStorage } from "@quorate/ports";
-import { checkOf } from "@quorate/runtime";
+import type { Check, TallyStorage } from "@quorate/core/ports";
+import { checkOf } from "@quorate/core/runtime";
 import { isFull } from "./collection.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
+import type { Change } from "@quorate/core/ports";
 import { type Claim, createMemoryLedgerStore, LedgerCopy } from "@quorate/ledger";
-import type { Change } from "@quorate/ports";
 import {
   addressOf,
   memoryLogger,
@@ -13,8 +13,8 @@ import {
   vote,
 } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { ClaimFeed } from "../../../../engine/src/shared/ledger/claim-feed.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
-import { ClaimFeed } from "../../shared/ledger/claim-feed.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const { set, verify } = cluster;

@@ -1,15 +1,4 @@
 import { LIMITS, type TxId, toBase64 } from "@quorate/core";
-import {
-  banClaims,
-  charterClaims,
-  type Claim,
-  claimsOf,
-  isBefore,
-  type LedgerCopy,
-  shardClaim,
-  voteClaims,
-} from "@quorate/ledger";
-import { uncomparedReason } from "@quorate/ledger/internal";
 import type {
   Chain,
   Change,
@@ -18,12 +7,28 @@ import type {
   PastVotes,
   TallyFeed,
   VoteSigner,
-} from "@quorate/ports";
-import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
-import type { Options, Uses } from "../../shared/uses.ts";
+} from "@quorate/core/ports";
+import {
+  type ClaimFeed,
+  isLost,
+  type Options,
+  type OwnClaim,
+  type TrustedCharters,
+  type Uses,
+} from "@quorate/engine";
+import {
+  banClaims,
+  type Claim,
+  charterClaims,
+  claimsOf,
+  isBefore,
+  type LedgerCopy,
+  shardClaim,
+  uncomparedReason,
+  voteClaims,
+} from "@quorate/ledger";
 import { presentState } from "../history/present-state.ts";
 import type { Retirer } from "../history/retirer.ts";
-import { type ClaimFeed, isLost, type OwnClaim } from "../../shared/ledger/claim-feed.ts";
 
 export interface AppenderDependencies extends Uses<"clock" | "logger" | "config" | "verify"> {
   readonly store: TallyFeed;

@@ -1,16 +1,16 @@
 import { type Charter, fromBase64, type NodeId, quorumOf } from "@quorate/core";
+import type { CheckpointExchange, LedgerStore } from "@quorate/core/ports";
+import type { Options } from "@quorate/engine";
 import {
   headIn,
   isLonger,
   type Reply,
   type Request,
-  rollCallBytes,
   type RoundDependencies,
+  rollCallBytes,
   type ShardHead,
 } from "@quorate/ledger";
-import type { CheckpointExchange, LedgerStore } from "@quorate/ports";
-import { type Note, parseNote, signersOf } from "@quorate/tlog";
-import type { Options } from "../../shared/uses.ts";
+import { type Note, parseNote, signersOf } from "@quorate/ledger/tlog";
 
 export interface CertificationDependencies extends RoundDependencies {
   readonly files: LedgerStore;

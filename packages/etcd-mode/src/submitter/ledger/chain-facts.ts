@@ -1,8 +1,13 @@
 import { type Bytes32, LIMITS, recordKeyOf } from "@quorate/core";
+import type {
+  AnchorReader,
+  Chain,
+  FinalityMode,
+  LedgerDatabase,
+  SendAnchor,
+} from "@quorate/core/ports";
+import { type Options, RecentRecords, type Uses } from "@quorate/engine";
 import type { Claim, SignedAnchor } from "@quorate/ledger";
-import type { AnchorReader, Chain, FinalityMode, LedgerDatabase, SendAnchor } from "@quorate/ports";
-import { RecentRecords } from "../../shared/contract/recent-records.ts";
-import type { Options, Uses } from "../../shared/uses.ts";
 
 export interface ChainFactsDependencies extends Uses<"clock" | "config"> {
   readonly files: Pick<LedgerDatabase, "due">;

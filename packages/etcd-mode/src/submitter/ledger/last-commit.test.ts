@@ -1,9 +1,9 @@
 import { toBase64, unwrap } from "@quorate/core";
+import type { Change } from "@quorate/core/ports";
 import { type Claim, claimsOf, createMemoryLedgerStore, LedgerCopy } from "@quorate/ledger";
-import type { Change } from "@quorate/ports";
 import { addressOf, SimClock, testCluster, txIdOf, valueOf, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { testScope } from "../../testing/fixtures.ts";
+import { testScope } from "../../../../engine/src/testing/fixtures.ts";
 import { hasLostLastCommit } from "./last-commit.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });

@@ -1,8 +1,7 @@
 import { toBase64 } from "@quorate/core";
+import type { LedgerFiles, PastVotes } from "@quorate/core/ports";
+import { ClaimFeed, type FeedDependencies, type Options } from "@quorate/engine";
 import { type Claim, type LedgerCopy, type ReadEntry, Shard } from "@quorate/ledger";
-import type { LedgerFiles, PastVotes } from "@quorate/ports";
-import { ClaimFeed, type FeedDependencies } from "../../shared/ledger/claim-feed.ts";
-import type { Options } from "../../shared/uses.ts";
 
 interface LastCommitDependencies extends FeedDependencies {
   readonly files: LedgerFiles;

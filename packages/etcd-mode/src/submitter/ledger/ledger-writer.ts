@@ -1,34 +1,30 @@
 import { quorumOf } from "@quorate/core";
+import type { ChangeSet, FinalityMode, LedgerDatabase, LedgerFiles } from "@quorate/core/ports";
+import { Job, type JobDependencies, runTogether } from "@quorate/core/runtime";
+import { type Check, ClaimFeed, MovingAverage, type Options, Sources } from "@quorate/engine";
 import {
-  headIn,
+  CheckpointPace,
   type HealthDependencies,
+  headIn,
   isLonger,
   LedgerCopy,
   LedgerError,
   LedgerHealth,
   originOf,
   parseReply,
-  readText,
   Round,
+  readText,
   Shard,
   StaleLedgerError,
   tileIn,
 } from "@quorate/ledger";
-import { CheckpointPace } from "@quorate/ledger/internal";
-import type { ChangeSet, FinalityMode, LedgerDatabase, LedgerFiles } from "@quorate/ports";
-import { Job, type JobDependencies, runTogether } from "@quorate/runtime";
-import { cutTile } from "@quorate/tlog";
+import { cutTile } from "@quorate/ledger/tlog";
 import { LRUCache } from "lru-cache";
-import type { Options } from "../../shared/uses.ts";
-import type { Check } from "../../shared/monitoring/readiness.ts";
 import type { LedgerFollower, StagedEntries } from "../history/projector.ts";
-import { MovingAverage } from "../../shared/util/moving-average.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
 import { type CertificationDependencies, RollCall } from "./certification.ts";
 import { ChainFacts, type ChainFactsDependencies } from "./chain-facts.ts";
 import { hasLostLastCommit } from "./last-commit.ts";
-import { ClaimFeed } from "../../shared/ledger/claim-feed.ts";
-import { Sources } from "../../shared/ledger/sources.ts";
 
 export interface WriterOptions {
   readonly finality: FinalityMode;

@@ -1,5 +1,5 @@
 import { emptySnapshot, LIMITS, type TxStatus, type VerifiedVote } from "@quorate/core";
-import type { ChangeSet, SenderLease } from "@quorate/ports";
+import type { ChangeSet, SenderLease } from "@quorate/core/ports";
 import {
   MemoryChain,
   memoryLogger,
@@ -7,20 +7,27 @@ import {
   type TestCluster,
   valueOf,
 } from "@quorate/testkit";
-import { Muted } from "../shared/evidence/muted.ts";
-import { SeenVotes } from "../shared/evidence/seen-votes.ts";
-import { recordOf } from "../shared/evidence/votes-say.ts";
-import { AbortReview } from "../submitter/claims/abort-review.ts";
-import { ExpiredClaims } from "../submitter/claims/expired-claims.ts";
-import { SubmissionClaims } from "../submitter/claims/submission-claims.ts";
-import { TallyView } from "../shared/tally/tally-view.ts";
-import { submitterMetrics } from "../shared/monitoring/metrics.ts";
-import { SubmissionSpans } from "../delivery/submission-spans.ts";
-import { ADDRESS, type DatabaseFault, submissionsOf, testScope, tx, votesOf } from "./fixtures.ts";
-import { World } from "./node-world.ts";
-import { ReadableProblems } from "./readable-problems.ts";
-import type { TallyFaults } from "./tally.ts";
-import { TestTracer } from "./test-tracer.ts";
+import { SubmissionSpans } from "../../../../engine/src/delivery/submission-spans.ts";
+import { Muted } from "../../../../engine/src/shared/evidence/muted.ts";
+import { SeenVotes } from "../../../../engine/src/shared/evidence/seen-votes.ts";
+import { recordOf } from "../../../../engine/src/shared/evidence/votes-say.ts";
+import { submitterMetrics } from "../../../../engine/src/shared/monitoring/metrics.ts";
+import { TallyView } from "../../../../engine/src/shared/tally/tally-view.ts";
+import {
+  ADDRESS,
+  type DatabaseFault,
+  submissionsOf,
+  testScope,
+  tx,
+  votesOf,
+} from "../../../../engine/src/testing/fixtures.ts";
+import { World } from "../../../../engine/src/testing/node-world.ts";
+import { ReadableProblems } from "../../../../engine/src/testing/readable-problems.ts";
+import type { TallyFaults } from "../../../../engine/src/testing/tally.ts";
+import { TestTracer } from "../../../../engine/src/testing/test-tracer.ts";
+import { AbortReview } from "../claims/abort-review.ts";
+import { ExpiredClaims } from "../claims/expired-claims.ts";
+import { SubmissionClaims } from "../claims/submission-claims.ts";
 
 export const SETTLE_MS = 500;
 export const DEADLINE_MS = 30_000;

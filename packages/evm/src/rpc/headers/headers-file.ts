@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { err, ok, type Result } from "@quorate/core";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
+import { FILE_BYTES_MAX, readText } from "@quorate/platform/files";
 import { type HeaderRule, headersIn, parseHeaderRules } from "./header-rules.ts";
 import { type HeaderSource, headerSource, setHeaderSource } from "./process-headers.ts";
 

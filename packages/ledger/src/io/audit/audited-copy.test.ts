@@ -2,17 +2,14 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { toBase64, unwrap, utf8 } from "@quorate/core";
-import {
-  audit,
-  cosignerKey,
-  createMemoryLedgerStore,
-  LedgerCopy,
-  MANIFEST,
-  voteClaims,
-} from "@quorate/ledger";
 import { addressOf, nodeAt, nodeVoteSigner, testCluster, vote } from "@quorate/testkit";
-import { cosignNote, formatNote, signNote } from "@quorate/tlog";
 import { beforeEach, expect, test } from "vitest";
+import { audit } from "../../audit.ts";
+import { voteClaims } from "../../claims.ts";
+import { LedgerCopy } from "../../copy.ts";
+import { cosignerKey, MANIFEST } from "../../documents.ts";
+import { createMemoryLedgerStore } from "../../memory-store.ts";
+import { cosignNote, formatNote, signNote } from "../../tlog/note.ts";
 import { createLedgerDirectory } from "../directory.ts";
 import { auditIntoCopy } from "./audited-copy.ts";
 import { openAuditIndex } from "./index-file.ts";

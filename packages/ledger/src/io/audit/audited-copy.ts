@@ -1,15 +1,11 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import {
-  type AuditOptions,
-  type AuditReport,
-  auditWithIndex,
-  type Crypto,
-  tileIn,
-} from "@quorate/ledger";
-import type { AbortOptions, LedgerFiles } from "@quorate/ports";
-import { cutTile } from "@quorate/tlog";
+import type { AbortOptions, LedgerFiles } from "@quorate/core/ports";
+import { type AuditOptions, type AuditReport, auditWithIndex } from "../../audit.ts";
+import type { Crypto } from "../../fold.ts";
+import { tileIn } from "../../memory-store.ts";
+import { cutTile } from "../../tlog/tiles.ts";
 import { createLedgerDirectory } from "../directory.ts";
 import { openAuditIndex } from "./index-file.ts";
 

@@ -1,13 +1,14 @@
-import { type FramePart, type TxId, unwrap, type Value } from "@quorate/core";
 import {
-  type AuditIndex,
-  type AuditProgress,
-  type CountedVote,
+  type FramePart,
   fieldsOfPart,
-  type Outcome,
   readPart,
-} from "@quorate/ledger";
-import { openSqlite, type SqliteFormat } from "@quorate/sqlite";
+  type TxId,
+  unwrap,
+  type Value,
+} from "@quorate/core";
+import { openSqlite, type SqliteFormat } from "@quorate/platform/sqlite";
+import type { AuditIndex, AuditProgress, CountedVote } from "../../audit-index.ts";
+import type { Outcome } from "../../outcomes.ts";
 import { type Codec, SqliteTable } from "./sqlite-table.ts";
 
 /** An index for one audit. Disposing of it without `commit` leaves the file as it was. */

@@ -1,5 +1,5 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import type { Table } from "@quorate/ledger";
+import type { Table } from "../../table.ts";
 
 export interface Codec<Value> {
   encode(value: Value): string;

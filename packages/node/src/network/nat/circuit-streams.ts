@@ -1,6 +1,6 @@
 import { RELAY_V2_HOP_CODEC, RELAY_V2_STOP_CODEC } from "@libp2p/circuit-relay-v2";
 import type { Connection, Stream, StreamMiddleware } from "@libp2p/interface";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { COST_MS, GOSSIP_LIMITS, SHARES } from "../options.ts";
 import { meter, widenWindow } from "../streams.ts";
 import { WorkBudget } from "../work-budget.ts";

@@ -1,6 +1,6 @@
 import type { Connection } from "@libp2p/interface";
 import type { PeerId } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 import { toLibp2pPeerId, toPeerId } from "../identity.ts";
 import type { Node } from "../libp2p-node.ts";
 import { directOnes } from "../nat/circuits.ts";

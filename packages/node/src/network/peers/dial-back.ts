@@ -1,11 +1,11 @@
 import type { Connection, Stream } from "@libp2p/interface";
 import type { PeerId } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 import { toPeerId } from "../identity.ts";
 import type { Node } from "../libp2p-node.ts";
+import { directOnes, samplePeers } from "../nat/circuits.ts";
 import { GOSSIP_LIMITS } from "../options.ts";
-import { dialPeer } from "../peers/dial.ts";
-import { directOnes, samplePeers } from "./circuits.ts";
+import { dialPeer } from "./dial.ts";
 
 /** A dial-back request is an empty stream, and the reply is one of these bytes. */
 const ANSWER = { dialled: 0, failed: 1, notTried: 2 } as const;

@@ -5,7 +5,7 @@ import type {
 } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import type { PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { toPeerId } from "../identity.ts";
 import { COST_MS, GOSSIP_LIMITS, SHARES } from "../options.ts";
 import { meter } from "../streams.ts";

@@ -1,5 +1,5 @@
 import { backoffMs, type PeerId } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 
 interface RedialerDeps {
   readonly firstMs: number;

@@ -1,6 +1,6 @@
 import type { GossipsubMessage, Message } from "@chainsafe/libp2p-gossipsub";
 import { assert, hash, u64 } from "@quorate/core";
-import type { GossipEnvelope, GossipMessage } from "@quorate/ports";
+import type { GossipEnvelope, GossipMessage } from "@quorate/core/ports";
 import { peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
 
 /**

@@ -1,9 +1,8 @@
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { LIMITS, type PeerId } from "@quorate/core";
-import type { GossipRefusal } from "@quorate/ports";
+import type { GossipRefusal } from "@quorate/core/ports";
 import { SimClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { BoundedTimeCache } from "./bounded-time-cache.ts";
 import {
   peerIdFromCanonicalMultihash,
   peerIdFromSeed,
@@ -11,9 +10,10 @@ import {
   toPeerId,
 } from "../identity.ts";
 import { COST_MS } from "../options.ts";
+import { seedOf } from "../testing/test-kit.ts";
+import { BoundedTimeCache } from "./bounded-time-cache.ts";
 import { hardenRouter } from "./router-guard.ts";
 import { fastMessageId } from "./router-options.ts";
-import { seedOf } from "../testing/test-kit.ts";
 
 const TOPIC = "quorate/test/votes/1";
 const self = peerIdFromSeed(seedOf(1));

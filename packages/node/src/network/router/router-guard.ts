@@ -2,10 +2,10 @@ import type { GossipSub, TopicValidatorResult } from "@chainsafe/libp2p-gossipsu
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import type { Connection, PeerId as Libp2pPeerId, Stream } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
-import type { Clock, GossipRefusal, GossipRefusalReason } from "@quorate/ports";
-import { BoundedTimeCache } from "./bounded-time-cache.ts";
+import type { Clock, GossipRefusal, GossipRefusalReason } from "@quorate/core/ports";
 import { latin1, peerIdFromCanonicalMultihash, toLibp2pPeerId, toPeerId } from "../identity.ts";
 import { COST_MS } from "../options.ts";
+import { BoundedTimeCache } from "./bounded-time-cache.ts";
 import { fastMessageId, IWANT_IDS_MAX } from "./router-options.ts";
 
 /** The members of the GossipSub class that its published interface omits. */

@@ -1,11 +1,11 @@
 import { setImmediate } from "node:timers/promises";
 import type { Stream } from "@libp2p/interface";
 import type { PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { COST_MS, SHARES } from "../options.ts";
-import { RPC_BYTES_MAX } from "./router-options.ts";
 import { chunksOf, frameSplitter } from "../streams.ts";
 import { WorkBudget } from "../work-budget.ts";
+import { RPC_BYTES_MAX } from "./router-options.ts";
 
 /** Maximum time for which one stream is read without yielding to the event loop, in ms. */
 const BUSY_MS_MAX = 5;

@@ -1,6 +1,6 @@
 import { gossipsub } from "@chainsafe/libp2p-gossipsub";
 import { assert, type PeerId } from "@quorate/core";
-import type { GossipMessage } from "@quorate/ports";
+import type { GossipMessage } from "@quorate/core/ports";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId } from "../identity.ts";
 import { quietLogger } from "../libp2p-node.ts";
 import { messageOf } from "../router/envelope.ts";

@@ -1,5 +1,5 @@
 import type { PeerId } from "@quorate/core";
-import type { Clock, MetricsFactory } from "@quorate/ports";
+import type { Clock, MetricsFactory } from "@quorate/core/ports";
 import { GossipListener, memoryLogger, realClock, testClusterId } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
 import { peerIdFromSeed } from "../identity.ts";

@@ -1,6 +1,8 @@
 import { Readable } from "node:stream";
 import { expect, it } from "vitest";
-import { streamInput, hashFile, readVotes } from "../votes.ts";
+import { hashFile } from "./hash-file.ts";
+import { readVotes } from "./read-votes.ts";
+import { streamInput } from "./stream.ts";
 
 /** Byte by byte, as a slow pipe may deliver it. */
 const trickle = (content) =>

@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import { chmodSync, writeFileSync } from "node:fs";
-import { createMetrics } from "@quorate/telemetry";
 import { memoryLogger, scratchFile } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { HTTP_LIMITS } from "../limits.ts";
-import { head, testServer } from "../testing/test-server.ts";
-import { TOKEN_SUBPROTOCOL } from "./api-access.ts";
+import { createMetrics } from "../../telemetry/metrics.ts";
 import { EVENTS_SUBPROTOCOL } from "../api-plugins.ts";
 import { type ApiRole, createApiToken, parseTokenList, readTokensFile } from "../api-tokens.ts";
 import { addEventRoute, createEventFeed } from "../event-feed.ts";
+import { HTTP_LIMITS } from "../limits.ts";
+import { head, testServer } from "../testing/test-server.ts";
+import { TOKEN_SUBPROTOCOL } from "./api-access.ts";
 
 const silent = (): void => undefined;
 const logger = memoryLogger();

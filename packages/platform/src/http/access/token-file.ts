@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/core/ports";
 import { type ApiToken, readTokensFile } from "../api-tokens.ts";
 import { HTTP_LIMITS } from "../limits.ts";
 

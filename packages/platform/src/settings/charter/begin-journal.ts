@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import type { JournalOwner } from "@quorate/files/internal";
+import type { JournalOwner } from "../../journals/vote-journal.ts";
 import { replaceFile } from "../replace-file.ts";
 
 /**

@@ -9,8 +9,10 @@ import {
   readCharter,
   whyNewer,
 } from "@quorate/core";
-import { FILE_BYTES_MAX, readText, whyCharterIsNewer } from "@quorate/files";
-import type { CharterFile, KeptCharters } from "@quorate/ports";
+import type { CharterFile, KeptCharters } from "@quorate/core/ports";
+import { whyCharterIsNewer } from "../../files/layouts.ts";
+import { FILE_BYTES_MAX } from "../../files/limits.ts";
+import { readText } from "../../files/read-file.ts";
 import { replaceFile } from "../replace-file.ts";
 import { SettingFileError } from "../setting-file.ts";
 

@@ -2,7 +2,8 @@
 // member that has split off from a cluster that has always been small.
 
 import { isRecord, newerFormatMessage, ok, parseJson } from "@quorate/core";
-import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { FILE_BYTES_MAX } from "../../files/limits.ts";
+import { readText } from "../../files/read-file.ts";
 import { replaceFile } from "../replace-file.ts";
 import { SettingFileError } from "../setting-file.ts";
 

@@ -1,5 +1,5 @@
 import type { Charter } from "@quorate/core";
-import { loadCharter } from "@quorate/files";
+import { loadCharter } from "../../files/signed-files.ts";
 import type { NodeSettings } from "../schemas.ts";
 import { SettingFileError } from "../setting-file.ts";
 

@@ -1,6 +1,5 @@
 import { isRecord, parseEvmAddress } from "@quorate/core";
-import { withoutBrackets } from "@quorate/ports";
-import { distinctEndpoints } from "@quorate/ports/internal";
+import { distinctEndpoints, withoutBrackets } from "@quorate/core/ports";
 import { z } from "zod";
 import { FIELDS, type SubmitterSettings } from "../schemas.ts";
 

@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { askRpc, freePort, spawnLogged, waitReady } from "@quorate/devkit";
+import { askRpc, freePort, spawnLogged, waitReady } from "@quorate/dev/servers";
 import { zeroAddress, zeroHash } from "viem";
-import { installLocked } from "../../../../lib/foreign.ts";
+import { installLocked } from "../../../../kit/foreign.ts";
 import { quantity } from "../../json-rpc.ts";
 import { NotRunError, type ScenarioContext } from "../../scenario.ts";
 

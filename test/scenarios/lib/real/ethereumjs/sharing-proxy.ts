@@ -1,4 +1,4 @@
-import { serve } from "../../../../lib/serve.ts";
+import { serve } from "../../../../kit/serve.ts";
 import type { BlockBuilder } from "./block-builder.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };

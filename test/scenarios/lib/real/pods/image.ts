@@ -8,9 +8,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { VERSION } from "@quorate/settings";
-import { must } from "../../../../compose/program.ts";
-import { layOutApp } from "../../../../helm/kubelet.ts";
+import { VERSION } from "@quorate/platform/settings";
+import { must } from "../../../../deploy/compose/program.ts";
+import { layOutApp } from "../../../../deploy/helm/kubelet.ts";
 import { COMMAND_MS } from "../programs.ts";
 
 export const REPOSITORY = "localhost/quorate";

@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type LoggedProcess, spawnLogged, waitReady } from "@quorate/devkit";
-import { must, run } from "../../../../compose/program.ts";
-import { type Kubernetes, locate, startKubernetes } from "../../../../helm/kubernetes.ts";
+import { type LoggedProcess, spawnLogged, waitReady } from "@quorate/dev/servers";
+import { must, run } from "../../../../deploy/compose/program.ts";
+import { type Kubernetes, locate, startKubernetes } from "../../../../deploy/helm/kubernetes.ts";
 import { NotRunError, type ScenarioContext } from "../../scenario.ts";
 import { COMMAND_MS, type DebianProgram, type Unpacked, unpackFromDebian } from "../programs.ts";
 import { buildImage, IMAGE } from "./image.ts";

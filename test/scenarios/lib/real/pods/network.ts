@@ -4,7 +4,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
-import type { Kubernetes } from "../../../../helm/kubernetes.ts";
+import type { Kubernetes } from "../../../../deploy/helm/kubernetes.ts";
 import type { ScenarioContext } from "../../scenario.ts";
 import { ip } from "../isolated.ts";
 

@@ -1,6 +1,6 @@
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { must } from "../../../../compose/program.ts";
+import { must } from "../../../../deploy/compose/program.ts";
 import { isIsolated } from "../isolated.ts";
 import { CGROUP_ROOT, readHierarchies } from "./control-groups.ts";
 

@@ -1,8 +1,8 @@
 import { dirname, join } from "node:path";
-import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
-import type { LocalNode } from "@quorate/localcluster";
-import { ROOT, run } from "../../../../compose/program.ts";
-import { CHART } from "../../../../helm/kubernetes.ts";
+import { DEPOSIT_EVENT, type Route } from "@quorate/bridge/chain";
+import type { LocalNode } from "@quorate/dev/cluster";
+import { ROOT, run } from "../../../../deploy/compose/program.ts";
+import { CHART } from "../../../../deploy/helm/kubernetes.ts";
 import type { ScenarioContext } from "../../scenario.ts";
 import { COMMAND_MS } from "../programs.ts";
 import { NEXT_TAG, REPOSITORY } from "./image.ts";

@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { freePort, locateEtcd, spawnLogged } from "@quorate/devkit";
+import { freePort, locateEtcd, spawnLogged } from "@quorate/dev/servers";
 import { ignoresRoles } from "../../../../../packages/cli/src/doctor/versions/known-faults.ts";
-import { commandLine, type Release } from "../../../../release/lib/releases.ts";
+import { commandLine, type Release } from "../../../../upgrade/lib/releases.ts";
 import { NotRunError, type ScenarioContext } from "../../scenario.ts";
 import type { Order } from "../old-cluster.ts";
 import { Party } from "./party.ts";

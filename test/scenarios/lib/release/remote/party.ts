@@ -1,8 +1,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type LoggedProcess, spawnLogged, waitReady } from "@quorate/devkit";
-import { cleanEnvironment } from "@quorate/localcluster";
-import { commandLine, type Release } from "../../../../release/lib/releases.ts";
+import { cleanEnvironment } from "@quorate/dev/cluster";
+import { type LoggedProcess, spawnLogged, waitReady } from "@quorate/dev/servers";
+import { commandLine, type Release } from "../../../../upgrade/lib/releases.ts";
 import type { ScenarioContext } from "../../scenario.ts";
 
 const READY = { timeoutMs: 120_000, pollMs: 1_000 };

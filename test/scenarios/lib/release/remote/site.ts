@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { askRpc, startAnvil, startPostgres } from "@quorate/devkit";
+import { askRpc, startAnvil, startPostgres } from "@quorate/dev/servers";
 import { IP, ip, namespacesUnfit, openRelay, remove } from "../../cluster/namespaces.ts";
 import { NotRunError, type ScenarioContext } from "../../scenario.ts";
 

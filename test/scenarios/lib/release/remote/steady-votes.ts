@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Release } from "../../../../release/lib/releases.ts";
+import type { Release } from "../../../../upgrade/lib/releases.ts";
 import type { ScenarioContext } from "../../scenario.ts";
 import type { Party } from "./party.ts";
 

@@ -1,6 +1,10 @@
 import { prng } from "@quorate/testkit";
-import { pick } from "../../../lib/pick.ts";
-import { FAULT_POINTS, NODE_POINTS, PROJECTOR_POINTS } from "../../../hooks/faults/faulty-ports.ts";
+import { pick } from "../../../../kit/pick.ts";
+import {
+  FAULT_POINTS,
+  NODE_POINTS,
+  PROJECTOR_POINTS,
+} from "../../../../kit/hooks/faults/faulty-ports.ts";
 import { startClient } from "../client.ts";
 import { changeEpoch } from "./epoch-change.ts";
 import type { Fault } from "./faults.ts";

@@ -1,6 +1,6 @@
 import { encodeFrame, signFrame } from "@quorate/core";
 import { MemoryGossip, MemoryTallyStore, nodeAt, txIdOf, valueOf } from "@quorate/testkit";
-import { pick } from "../../../lib/pick.ts";
+import { pick } from "../../../../kit/pick.ts";
 import { BYZANTINE_KINDS, type Byzantine, type ByzantineKind, type Plan } from "../plan.ts";
 import type { World } from "../world.ts";
 

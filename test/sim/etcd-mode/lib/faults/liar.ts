@@ -16,13 +16,13 @@ import {
   unwrap,
   type Value,
 } from "@quorate/core";
+import type { Change, ChangeSet, ClusterConfig, VersionedSnapshot } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import type { Change, ChangeSet, ClusterConfig, VersionedSnapshot } from "@quorate/ports";
 import type { SeededRandom, TallyClient } from "@quorate/testkit";
 import { memoryChainSigner, txIdOf, valueOf } from "@quorate/testkit";
-import { pick } from "../../../lib/pick.ts";
-import { successorOf } from "./epoch-change.ts";
+import { pick } from "../../../../kit/pick.ts";
 import type { World } from "../world.ts";
+import { successorOf } from "./epoch-change.ts";
 
 /** Whoever holds the store has an account as anybody has. */
 const ACCOUNT: EvmAddress = unwrap(parseEvmAddress(`0x${"bb".repeat(20)}`));

@@ -1,4 +1,4 @@
-import type { BlockRef, ChainReceipt } from "@quorate/ports";
+import type { BlockRef, ChainReceipt } from "@quorate/core/ports";
 import type { Lie, SeededRandom } from "@quorate/testkit";
 import type { World } from "../world.ts";
 import type { Fault } from "./faults.ts";

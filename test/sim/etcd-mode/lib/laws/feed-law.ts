@@ -1,9 +1,9 @@
-import type { FeedPorts } from "@quorate/engine/internal";
+import type { FeedPorts } from "@quorate/engine";
 import type { MemoryOutcomeJournal, SimProcess, TallyClient } from "@quorate/testkit";
-import { createFeedFile } from "../../../../packages/files/src/journals/feed-file.ts";
-import { createReviewFile } from "../../../../packages/files/src/journals/review-file.ts";
-import { FeedReader } from "../../../lib/feed-reader.ts";
-import { LossyDisk } from "../../../lib/lossy-disk.ts";
+import { createFeedFile } from "../../../../../packages/platform/src/journals/feed-file.ts";
+import { createReviewFile } from "../../../../../packages/platform/src/journals/review-file.ts";
+import { FeedReader } from "../../../../kit/feed-reader.ts";
+import { LossyDisk } from "../../../../kit/lossy-disk.ts";
 import type { NodeSeat } from "../node-seat.ts";
 import type { World } from "../world.ts";
 

@@ -1,4 +1,4 @@
-import type { AuditBatch } from "@quorate/ports";
+import type { AuditBatch } from "@quorate/core/ports";
 import type { MemoryAuditLog } from "@quorate/testkit";
 import type { Accuse } from "./law.ts";
 import type { TallyLaw } from "./tally-law.ts";

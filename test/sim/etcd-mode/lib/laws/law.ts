@@ -1,9 +1,9 @@
 import { simVerify } from "@quorate/testkit";
-import { CHAIN_LAWS } from "../../../lib/chain-troubles.ts";
-import { FEED_LAW } from "../../../lib/feed-reader.ts";
-import { OVERLOAD_LAWS } from "../../../lib/overload.ts";
-import type { RawVote } from "../../../lib/signed-bytes.ts";
-import { Verifier } from "../../../lib/verifier.ts";
+import { CHAIN_LAWS } from "../../../../kit/chain-troubles.ts";
+import { FEED_LAW } from "../../../../kit/feed-reader.ts";
+import { OVERLOAD_LAWS } from "../../../../kit/overload.ts";
+import type { RawVote } from "../../../../kit/signed-bytes.ts";
+import { Verifier } from "../../../../kit/verifier.ts";
 
 /** I12: what one party alone can't do. These hold under an etcd that lies, too. */
 export const TRUST_LAWS = {

@@ -1,5 +1,5 @@
 import { simVerify } from "@quorate/testkit";
-import { auditProblem, exportProblem, isCosigned, violationsIn } from "../../../lib/proofs.ts";
+import { auditProblem, exportProblem, isCosigned, violationsIn } from "../../../../kit/proofs.ts";
 import type { NodeSeat } from "../node-seat.ts";
 import type { World } from "../world.ts";
 

@@ -1,6 +1,6 @@
 import type { Receipt } from "@quorate/core";
-import type { GossipVerdict } from "@quorate/ports";
-import { type RawVote, readFrame, readVote } from "../../../lib/signed-bytes.ts";
+import type { GossipVerdict } from "@quorate/core/ports";
+import { type RawVote, readFrame, readVote } from "../../../../kit/signed-bytes.ts";
 import type { TallyLaw } from "./tally-law.ts";
 
 interface Run {

@@ -1,4 +1,4 @@
-import type { Slot } from "@quorate/ports";
+import type { Slot } from "@quorate/core/ports";
 import type { Accuse } from "./law.ts";
 import type { TallyLaw } from "./tally-law.ts";
 

@@ -1,5 +1,5 @@
-import type { BanEntry, Change, ChangeSet } from "@quorate/ports";
-import { fromBase64, rawProofOf, readVote } from "../../../lib/signed-bytes.ts";
+import type { BanEntry, Change, ChangeSet } from "@quorate/core/ports";
+import { fromBase64, rawProofOf, readVote } from "../../../../kit/signed-bytes.ts";
 import type { Accuse, Roll } from "./law.ts";
 
 type Of<Kind> = Extract<Change, { kind: Kind }>;

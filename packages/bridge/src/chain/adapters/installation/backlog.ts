@@ -1,10 +1,8 @@
 // Observers skip the blocks before `source.startBlock`. A Hyperlane message from there that is still
 // undelivered can't be delivered once the application requires the adapter.
 
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
-import { newestBlockNumber } from "../../../calls/agreed-chain.ts";
-import { searchLogs } from "../../../client/agreed-logs.ts";
-import type { ChainLog } from "../../../logs/log-shapes.ts";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
+import { type ChainLog, newestBlockNumber, searchLogs } from "@quorate/evm";
 import { DISPATCH_TOPIC, dispatchIdOf } from "../open-adapter.ts";
 import { addressIn, encodeWords, type MessagePath, readMessagePath } from "../views.ts";
 import { type Finding, findingsOn } from "./findings.ts";

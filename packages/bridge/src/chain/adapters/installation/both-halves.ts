@@ -1,6 +1,6 @@
 // The checks of a LayerZero path that need both chains. Each may reject with a ChainError.
 
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
 import { type LayerZeroChannel, openChannel } from "../layerzero-channel.ts";
 import { addressIn } from "../views.ts";
 import { type Finding, findingsOn, NO_ENDPOINT } from "./findings.ts";

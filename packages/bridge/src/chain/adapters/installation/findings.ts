@@ -1,8 +1,8 @@
 // Checks which verifiers an application requires for each origin chain. These checks are the same
 // for all bridges.
 
-import { clipText } from "@quorate/core/internal";
-import type { Hex } from "@quorate/ports";
+import { clipText } from "@quorate/core";
+import type { Hex } from "@quorate/core/ports";
 import {
   accountsIn,
   describeRule,

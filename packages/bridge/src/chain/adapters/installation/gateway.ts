@@ -1,6 +1,6 @@
 // Reads the links of OpenZeppelin's `CrosschainLinked`, which trusts one gateway for each chain.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import {
   BaseError,
   concatHex,

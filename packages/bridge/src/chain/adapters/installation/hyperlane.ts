@@ -1,6 +1,6 @@
 // Follows a recipient's security module through Hyperlane's routing and aggregation modules.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { encodePacked, numberToHex, pad } from "viem";
 import { encodeWords, readMessagePath } from "../views.ts";
 import { inLowerCase, type ViewReader } from "./reader.ts";

@@ -1,6 +1,6 @@
 // The views are scripted here. The scenario `installation` runs the same judgement on the bridges' own contracts.
 
-import { SILENT } from "@quorate/ports";
+import { SILENT } from "@quorate/core/ports";
 import { realClock } from "@quorate/testkit";
 import {
   decodeAbiParameters,
@@ -16,8 +16,8 @@ import {
   zeroAddress,
 } from "viem";
 import { describe, expect, test } from "vitest";
-import { AgreedChain } from "../../../calls/agreed-chain.ts";
-import { refusal, serve } from "../../../testing/scripted-rpc.ts";
+import { AgreedChain } from "../../../../../evm/src/calls/agreed-chain.ts";
+import { refusal, serve } from "../../../../../evm/src/testing/scripted-rpc.ts";
 import { DISPATCH_TOPIC, JOB_TOPIC } from "../open-adapter.ts";
 import { encodeWords } from "../views.ts";
 import { judgeBacklog } from "./backlog.ts";

@@ -1,17 +1,17 @@
 // Checks that an application requires Quorate's bridge adapter. The adapter protects nothing
 // otherwise, and the application's owner can change that at any time.
 
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
 import { toEventSelector } from "viem";
-import type { AgreedChain } from "../../../calls/agreed-chain.ts";
 import { findLayerZeroEndpoint } from "../layerzero-channel.ts";
 import { DISPATCH_TOPIC, JOB_TOPIC } from "../open-adapter.ts";
 import { addressIn, readMessagePath } from "../views.ts";
 import {
   defaultLibraryWarning,
   type Finding,
-  findingsOn,
   FROZEN_DEFAULT,
+  findingsOn,
   judgeOrigins,
   judgeRequirement,
   judgeReverse,

@@ -1,6 +1,6 @@
 // Reads which DVNs a LayerZero application has configured at its libraries.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import { toEventSelector } from "viem";
 import { addressIn, callView, readMessagePath } from "../views.ts";
 import type { LinkEvent } from "./link-history.ts";

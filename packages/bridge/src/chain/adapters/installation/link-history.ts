@@ -1,7 +1,5 @@
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
-import type { AgreedChain } from "../../../calls/agreed-chain.ts";
-import { searchLogs } from "../../../client/agreed-logs.ts";
-import type { ChainLog } from "../../../logs/log-shapes.ts";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
+import { type AgreedChain, type ChainLog, searchLogs } from "@quorate/evm";
 import type { Origins } from "./verifiers.ts";
 
 /** An event by which an application says that it has linked a chain. */

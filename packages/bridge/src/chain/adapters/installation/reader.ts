@@ -1,4 +1,5 @@
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/core/ports";
+import { type AgreedChain, codeAt, passing, type ReadContract, readAgreed } from "@quorate/evm";
 import {
   type AbiFunction,
   BaseError,
@@ -6,12 +7,7 @@ import {
   encodeFunctionData,
   parseAbiItem,
 } from "viem";
-import type { AgreedChain } from "../../../calls/agreed-chain.ts";
-import { readAgreed } from "../../../client/agreement.ts";
-import { passing } from "../../../client/chain-errors.ts";
-import { codeAt } from "../../../client/chain-reads.ts";
-import { callAt, type ContractAt } from "../../consumer/consumer-views.ts";
-import { type ReadContract } from "../../../rpc/read-contract.ts";
+import { type ContractAt, callAt } from "../../consumer/consumer-views.ts";
 import { addressIn, callView, type Word } from "../views.ts";
 
 /** A route's source and its consumer, each with its chain. */

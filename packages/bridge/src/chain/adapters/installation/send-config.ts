@@ -1,7 +1,7 @@
 // Checks the sending side of a LayerZero path. The DVN can attest a packet only if its source-chain
 // contract (`QuorateDvnSource`, the "source half") was assigned a job for it.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 import type { MessagePath } from "../views.ts";
 import { defaultLibraryWarning, type Finding, findingsOn } from "./findings.ts";
 import { readDvnConfig } from "./layerzero.ts";

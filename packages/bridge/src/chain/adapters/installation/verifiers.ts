@@ -1,7 +1,7 @@
 // Every bridge accepts a message once enough verifiers have attested it. This module states that rule
 // as a tree of thresholds, so that one judgement serves all bridges.
 
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
 
 export type Verifier =
   /**

@@ -1,5 +1,8 @@
-import { type AgreedSource, composeSource, Doubt, Health } from "@quorate/deposits/internal";
-import { type FinalityMode, type Hex, SILENT } from "@quorate/ports";
+import { type FinalityMode, type Hex, SILENT } from "@quorate/core/ports";
+import { Doubt } from "../../../deposits/errors.ts";
+import { Health } from "../../../deposits/health.ts";
+import type { AgreedSource } from "../../../deposits/source/agreed-source.ts";
+import { composeSource } from "../../../deposits/source/compose-source.ts";
 import type { WatchConnections, WatchedSettings } from "../compose-watch.ts";
 import { GuardWitness } from "../guard-witness.ts";
 import type { Closure, OpenStanding } from "./hold-book.ts";

@@ -1,7 +1,7 @@
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { guardCalls } from "../../../chain/guard/guard-calls.ts";
+import { rawLog, word } from "../../../deposits/testing/entry.ts";
 import { claimOn, GUARDIAN, WatchStage } from "../../testing/watch-stage.ts";
 import { HoldBook } from "./hold-book.ts";
 

@@ -1,12 +1,12 @@
 import type { DatabaseSync } from "node:sqlite";
-import { Doubt } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/core/ports";
+import { Doubt } from "../../../deposits/errors.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import type { WatchConnections, WatchedSettings } from "../compose-watch.ts";
 import type { ApprovingGuardian } from "../guardian.ts";
 import type { ApprovalState, Lapse } from "../watch-state.ts";
-import { BatchScheduler } from "./batch-scheduler.ts";
 import { type ApprovalRule, ApprovalWitness, type DatedBlock } from "./approval-witness.ts";
+import { BatchScheduler } from "./batch-scheduler.ts";
 import { HoldBook, type KeptHold } from "./hold-book.ts";
 import { APPROVAL_LIMITS } from "./limits.ts";
 import { ReceiptVerifier, type VerifierDependencies } from "./receipt-verifier.ts";

@@ -1,5 +1,5 @@
 import { backoffMs } from "@quorate/core";
-import type { WatchSettings } from "@quorate/settings/internal";
+import type { WatchSettings } from "@quorate/platform/settings";
 import { WATCH_LIMITS } from "../../limits.ts";
 import type { WatchConnections } from "../compose-watch.ts";
 import type { HoldBook } from "./hold-book.ts";

@@ -1,6 +1,6 @@
-import { word } from "@quorate/deposits/internal/testing";
 import { SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { word } from "../../../deposits/testing/entry.ts";
 import { openWatchFile } from "../watch-file.ts";
 import { HoldBook } from "./hold-book.ts";
 import { APPROVAL_LIMITS } from "./limits.ts";

@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
-import type { PaymentEvent } from "@quorate/chain-evm/internal/bridge";
 import { backoffMs } from "@quorate/core";
-import type { Clock, Hex } from "@quorate/ports";
+import type { Clock, Hex } from "@quorate/core/ports";
+import type { PaymentEvent } from "../../../chain/guard/guard-events.ts";
 import { APPROVAL_LIMITS } from "./limits.ts";
 import type { Hold } from "./receipt-verifier.ts";
 

@@ -1,19 +1,21 @@
-import { logHashOf, numberLogs, type ObservedLog, type Route } from "@quorate/chain-evm";
-import { isKept } from "@quorate/chain-evm/internal/bridge";
+import type { Hex } from "@quorate/core/ports";
+import type { ObserverSettings } from "@quorate/platform/settings";
 import {
-  type AgreedSource,
-  type AgreedSourceDependencies,
-  type Claim,
-  composeSource,
-  Doubt,
-  evidenceOn,
-  filterOf,
-  type FinalTransaction,
-  findTransaction,
-  SourceSettingError,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import type { ObserverSettings } from "@quorate/settings";
+  logHashOf,
+  numberLogs,
+  type ObservedLog,
+  type Route,
+} from "../../../chain/consumer/ids.ts";
+import { isKept } from "../../../chain/source/argument-filter.ts";
+import { Doubt, SourceSettingError } from "../../../deposits/errors.ts";
+import { evidenceOn } from "../../../deposits/rules/judge.ts";
+import type { Claim, FinalTransaction } from "../../../deposits/rules/verdict.ts";
+import type {
+  AgreedSource,
+  AgreedSourceDependencies,
+} from "../../../deposits/source/agreed-source.ts";
+import { composeSource, filterOf } from "../../../deposits/source/compose-source.ts";
+import { findTransaction } from "../../../deposits/source/find-transaction.ts";
 
 export interface VerifierDependencies extends AgreedSourceDependencies {
   readonly route: Route;

@@ -1,7 +1,9 @@
 // omissions.test.ts covers these checks in a whole watch.
-import { Doubt, Health } from "@quorate/deposits/internal";
+
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { Doubt } from "../../../deposits/errors.ts";
+import { Health } from "../../../deposits/health.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import { fitnessOf } from "../watch-state.ts";
 import { CountCheck } from "./count-check.ts";

@@ -1,5 +1,5 @@
 import { backoffMs } from "@quorate/core";
-import { isDoubt } from "@quorate/deposits/internal";
+import { isDoubt } from "../../../deposits/errors.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import type { ChainFollower } from "../chain-follower.ts";
 import type { WatchConnections, WatchedSettings } from "../compose-watch.ts";

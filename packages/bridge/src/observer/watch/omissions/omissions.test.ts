@@ -1,7 +1,7 @@
-import { guardFilter } from "@quorate/chain-evm/internal/bridge";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { guardFilter } from "../../../chain/guard/guard-events.ts";
+import { rawLog, word } from "../../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import { ROUTE } from "../../testing/stage.ts";
 import { claimOn, STEP_MS, WatchStage } from "../../testing/watch-stage.ts";

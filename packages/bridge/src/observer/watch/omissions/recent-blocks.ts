@@ -1,4 +1,4 @@
-import type { Clock } from "@quorate/ports";
+import type { Clock } from "@quorate/core/ports";
 import { WATCH_LIMITS } from "../../limits.ts";
 import type { ChainFollower } from "../chain-follower.ts";
 import type { Duty } from "../watch-state.ts";

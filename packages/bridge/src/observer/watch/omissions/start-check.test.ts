@@ -1,7 +1,7 @@
-import { guardFilter } from "@quorate/chain-evm/internal/bridge";
-import { Doubt } from "@quorate/deposits/internal";
-import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { expect, test, vi } from "vitest";
+import { guardFilter } from "../../../chain/guard/guard-events.ts";
+import { Doubt } from "../../../deposits/errors.ts";
+import { rawLog, word } from "../../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import { ROUTE } from "../../testing/stage.ts";
 import { judgeStartBlock, StartCheck } from "./start-check.ts";

@@ -1,9 +1,9 @@
-import { entriesOf, readData, requestLogs } from "@quorate/chain-evm/internal";
-import { guardFilter } from "@quorate/chain-evm/internal/bridge";
-import type { LogEndpoint } from "@quorate/chain-evm/source";
 import { backoffMs } from "@quorate/core";
-import { isDoubt } from "@quorate/deposits/internal";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
+import { entriesOf, readData, requestLogs } from "@quorate/evm";
+import { guardFilter } from "../../../chain/guard/guard-events.ts";
+import type { LogEndpoint } from "../../../chain/source/log-endpoint.ts";
+import { isDoubt } from "../../../deposits/errors.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import type { WatchConnections } from "../compose-watch.ts";
 import type { Duty } from "../watch-state.ts";

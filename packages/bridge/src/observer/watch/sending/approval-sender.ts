@@ -1,8 +1,8 @@
-import type { Call, CallSender, Ending, Reserve } from "@quorate/chain-evm/internal";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
 import type { EvmAddress } from "@quorate/core";
-import { inCoins } from "@quorate/deposits/internal";
-import type { AbortOptions, ChainReceipt, Clock, Hex } from "@quorate/ports";
+import type { AbortOptions, ChainReceipt, Clock, Hex } from "@quorate/core/ports";
+import type { Call, CallSender, Ending, Reserve } from "@quorate/evm";
+import { guardCalls } from "../../../chain/guard/guard-calls.ts";
+import { inCoins } from "../../../deposits/rules/amount.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import { priceCall } from "./price-call.ts";
 

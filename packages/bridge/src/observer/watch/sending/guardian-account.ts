@@ -1,5 +1,5 @@
 import { highestOffer } from "@quorate/core";
-import type { Clock, Fees } from "@quorate/ports";
+import type { Clock, Fees } from "@quorate/core/ports";
 import { WATCH_LIMITS } from "../../limits.ts";
 
 type OfferAt = (nonce: bigint) => Fees | null;

@@ -1,6 +1,6 @@
-import type { Call, CallSender } from "@quorate/chain-evm/internal";
 import { assert } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/core/ports";
+import type { Call, CallSender } from "@quorate/evm";
 
 export interface CallPrice {
   readonly gasLimit: bigint;

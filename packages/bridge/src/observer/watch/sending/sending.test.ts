@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { memoryLogger, scratchFile, SimClock } from "@quorate/testkit";
+import { memoryLogger, SimClock, scratchFile } from "@quorate/testkit";
 import { keccak256, parseTransaction, toHex } from "viem";
 import { describe, expect, test } from "vitest";
+import { guardCalls } from "../../../chain/guard/guard-calls.ts";
 import { openGuardian } from "../guardian.ts";
 
 const GWEI = 10n ** 9n;

@@ -1,5 +1,5 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import { readBlockTime } from "@quorate/chain-evm/internal/bridge";
+import { readBlockTime } from "@quorate/bridge/chain";
+import type { AgreedChain } from "@quorate/evm";
 import { InvalidArgumentError } from "commander";
 
 export const DAY_SECONDS = 86_400;

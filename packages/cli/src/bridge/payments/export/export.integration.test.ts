@@ -1,5 +1,5 @@
-import { deployGuardedBridge } from "@quorate/chain-evm/internal/bridge";
-import { askRpc } from "@quorate/devkit";
+import { deployGuardedBridge } from "@quorate/bridge/chain";
+import { askRpc } from "@quorate/dev/servers";
 import { expect, test } from "vitest";
 import { startBridgeChains } from "../../../testing/bridge-stage.ts";
 import { failure } from "../../../testing/fixtures.ts";

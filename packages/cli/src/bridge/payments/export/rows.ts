@@ -1,12 +1,7 @@
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import {
-  type AssetUnit,
-  readBlockTime,
-  readSender,
-  UNKNOWN_UNIT,
-} from "@quorate/chain-evm/internal/bridge";
-import { type BookEntry, decimalOf, type FinalLog } from "@quorate/deposits/internal";
-import { ChainError } from "@quorate/ports";
+import { type AssetUnit, readBlockTime, readSender, UNKNOWN_UNIT } from "@quorate/bridge/chain";
+import { type BookEntry, decimalOf, type FinalLog } from "@quorate/bridge/deposits";
+import { ChainError } from "@quorate/core/ports";
+import type { AgreedChain } from "@quorate/evm";
 import { type GuardAccess, type RoutePlace, transferIn } from "../route-access.ts";
 import { assetOf, timeOf } from "../words.ts";
 import type { Counted } from "./totals.ts";

@@ -1,5 +1,5 @@
-import type { AssetUnit } from "@quorate/chain-evm/internal/bridge";
-import { decimalOf, formatAmount } from "@quorate/deposits/internal";
+import type { AssetUnit } from "@quorate/bridge/chain";
+import { decimalOf, formatAmount } from "@quorate/bridge/deposits";
 
 export interface Counted extends AssetUnit {
   /** The row's state, or `settled` for a deposit that the owner pays outside the guard. */

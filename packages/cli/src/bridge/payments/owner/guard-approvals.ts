@@ -1,8 +1,8 @@
 // The owner's commands that change who approves holds, and how many approvals a hold needs.
 
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { findReleasedHolds, searchGuardEvents } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import { guardCalls } from "@quorate/bridge/chain";
+import { findReleasedHolds, searchGuardEvents } from "@quorate/bridge/deposits";
+import type { Hex } from "@quorate/core/ports";
 import { argument, toggle } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
 import { wholeNumber } from "../../../shell/options.ts";
@@ -18,10 +18,10 @@ import {
 } from "../approval-count.ts";
 import { requireApprovalGuard } from "../approvals.ts";
 import { FROM_BLOCK, reporterOf } from "../guard-events.ts";
-import { announced, atOnce } from "./owner-calls.ts";
-import { printing } from "./print-calls.ts";
 import type { GuardAccess } from "../route-access.ts";
 import { addresses } from "../words.ts";
+import { announced, atOnce } from "./owner-calls.ts";
+import { printing } from "./print-calls.ts";
 
 const PAUSE_ADVICE =
   "if guardian keys may be stolen, keep the guard paused from before you lower k until you have replaced them. Otherwise they can release a forgery between the two calls";

@@ -1,20 +1,20 @@
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { assertNever } from "@quorate/core";
+import { guardCalls } from "@quorate/bridge/chain";
 import {
   filterOf,
   findTransaction,
   judgeSettlement,
   type SettlementRefusal,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+} from "@quorate/bridge/deposits";
+import { assertNever } from "@quorate/core";
+import type { Hex } from "@quorate/core/ports";
 import { argument, flag } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
 import { wholeNumber } from "../../../shell/options.ts";
 import { requireApprovalGuard } from "../approvals.ts";
-import { announced } from "./owner-calls.ts";
-import { printing } from "./print-calls.ts";
 import { openSourceOf, type RoutePlace, SOURCE, transferIn } from "../route-access.ts";
 import { hashOf } from "../words.ts";
+import { announced } from "./owner-calls.ts";
+import { printing } from "./print-calls.ts";
 
 export const settle = printing(
   "marks a deposit as paid outside the bridge",

@@ -1,11 +1,11 @@
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
-import { formatAmount } from "@quorate/deposits/internal";
+import { guardCalls } from "@quorate/bridge/chain";
+import { formatAmount } from "@quorate/bridge/deposits";
 import { required } from "../../../shell/command.ts";
 import { CliError, usageError } from "../../../shell/failure.ts";
 import { requireApprovalGuard } from "../approvals.ts";
+import { ASSET, address, amountFrom, amountText, assetOf } from "../words.ts";
 import { announced } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
-import { address, amountFrom, amountText, ASSET, assetOf } from "../words.ts";
 
 export const withdraw = printing(
   "moves funds out of the guard",

@@ -1,7 +1,7 @@
 // The guard's owner is a multisig of cold keys, so its calls are only printed, never sent.
 
-import { callHashOf, describeGuardCall, guardCalls } from "@quorate/chain-evm/internal/bridge";
-import type { Hex } from "@quorate/ports";
+import { callHashOf, describeGuardCall, guardCalls } from "@quorate/bridge/chain";
+import type { Hex } from "@quorate/core/ports";
 import type { GuardAccess } from "../route-access.ts";
 import { durationOf, timeOf } from "../words.ts";
 

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { safeBatchFileOf } from "@quorate/chain-evm/internal/bridge";
+import { safeBatchFileOf } from "@quorate/bridge/chain";
 import { CliError, codeOf } from "../../../shell/failure.ts";
 import { jsonDocument } from "../../../shell/terminal.ts";
 import type { OwnerCall } from "./owner-calls.ts";

@@ -1,7 +1,7 @@
 // What a guard's delay and owner must be, both at its deployment and after the owner's changes.
 
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import { hasCode, isDelegatedKey } from "@quorate/chain-evm/internal/bridge";
+import { hasCode, isDelegatedKey } from "@quorate/bridge/chain";
+import type { AgreedChain } from "@quorate/evm";
 
 /**
  * The minimum delay of a guard's held payments. To detect a forged payment, a watch needs the

@@ -1,12 +1,7 @@
 // Compares an adapter with its bridge's contracts, and with its counterpart on the other chain.
 
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import {
-  callView,
-  contractAt,
-  findLayerZeroEndpoint,
-  readWord,
-} from "@quorate/chain-evm/internal/bridge";
+import { callView, contractAt, findLayerZeroEndpoint, readWord } from "@quorate/bridge/chain";
+import type { AgreedChain } from "@quorate/evm";
 import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
 import { describeWord, readPath } from "../adapter-path.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";

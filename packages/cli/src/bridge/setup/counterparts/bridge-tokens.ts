@@ -1,7 +1,7 @@
 // Checks that the token which a gateway names is the token that its bridge contract actually moves.
 
-import type { AgreedChain } from "@quorate/chain-evm/internal";
-import { contractAt, readAssetUnit, readWord } from "@quorate/chain-evm/internal/bridge";
+import { contractAt, readAssetUnit, readWord } from "@quorate/bridge/chain";
+import type { AgreedChain } from "@quorate/evm";
 import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";
 

@@ -7,7 +7,7 @@ import {
   readCode,
   readWord,
   runConstructor,
-} from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
 import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
 import { describeWord } from "../adapter-path.ts";
 import type { BridgeAccess } from "../compare.ts";

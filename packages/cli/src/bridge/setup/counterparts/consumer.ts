@@ -1,10 +1,10 @@
 // Reads a consumer's settings: from the contract once it is deployed, and from the file before that.
 
-import { type ContractAt, integerOf, readWord } from "@quorate/chain-evm/internal/bridge";
+import { type ContractAt, integerOf, readWord } from "@quorate/bridge/chain";
 import { isRecord } from "@quorate/core";
-import type { Hex } from "@quorate/ports";
-import { addressOfWord, argumentNamed } from "../adapter-path.ts";
+import type { Hex } from "@quorate/core/ports";
 import type { BridgeFile } from "../../bridge-file.ts";
+import { addressOfWord, argumentNamed } from "../adapter-path.ts";
 import { type BridgeAccess, isAddress } from "../compare.ts";
 
 /** A deployed or planned consumer, to be compared with the contracts that it works with. */

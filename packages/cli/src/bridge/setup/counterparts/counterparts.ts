@@ -1,14 +1,14 @@
 // A consumer can match its bridge file and still not fit the contracts that it works with. This
 // module compares it with those contracts. Each check is named after a key of the file.
 
-import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/chain-evm/internal/bridge";
-import { ChainError, type Hex } from "@quorate/ports";
+import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/bridge/chain";
+import { ChainError, type Hex } from "@quorate/core/ports";
 import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
 import type { Output } from "../../../shell/terminal.ts";
 import type { BridgeFile } from "../../bridge-file.ts";
+import { applyOverrides } from "../../mismatches.ts";
 import { plannedPath, readPath } from "../adapter-path.ts";
 import { type BridgeAccess, insistOn } from "../compare.ts";
-import { applyOverrides } from "../../mismatches.ts";
 import { compareGateways, compareHyperlane, compareLayerZero } from "./adapters.ts";
 import type { Consumer } from "./consumer.ts";
 import { compareSourceEvent } from "./source-event.ts";

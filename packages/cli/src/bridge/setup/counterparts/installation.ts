@@ -7,11 +7,11 @@ import {
   judgeBacklog,
   judgeChannel,
   judgeMatch,
-} from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
 import type { DoctorCheck } from "../../../doctor/check.ts";
 import { checkOfFinding } from "../../doctor/installation-look.ts";
-import type { BridgeAccess } from "../compare.ts";
 import { applyOverrides } from "../../mismatches.ts";
+import type { BridgeAccess } from "../compare.ts";
 import { type CounterpartOptions, orNotChecked } from "./counterparts.ts";
 
 /**

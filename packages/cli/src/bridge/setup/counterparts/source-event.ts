@@ -1,4 +1,4 @@
-import { findEventInCode, readAssetUnit } from "@quorate/chain-evm/internal/bridge";
+import { findEventInCode, readAssetUnit } from "@quorate/bridge/chain";
 import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
 import type { Consumer } from "./consumer.ts";
 

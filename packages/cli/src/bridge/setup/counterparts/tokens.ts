@@ -8,12 +8,12 @@ import {
   NATIVE_ASSET,
   readAssetUnit,
   readDepositedAsset,
-} from "@quorate/chain-evm/internal/bridge";
-import { formatAmount } from "@quorate/deposits/internal";
+} from "@quorate/bridge/chain";
+import { formatAmount } from "@quorate/bridge/deposits";
 import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
+import { type BridgeFile, withGroups } from "../../bridge-file.ts";
 import { argumentNamed } from "../adapter-path.ts";
 import type { BridgeChains } from "../bridge-chains.ts";
-import { type BridgeFile, withGroups } from "../../bridge-file.ts";
 import { isAddress } from "../compare.ts";
 import { compareBridgeTokens } from "./bridge-tokens.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";

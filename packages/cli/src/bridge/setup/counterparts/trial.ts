@@ -4,17 +4,17 @@ import {
   argumentFilterOf,
   isKept,
   type Overpayment,
-  readAssetUnit,
   type PaymentTrialResult,
+  readAssetUnit,
   simulateDelivery,
   simulateDeposit,
   simulatePayment,
   type TrialAsset,
   type TrialHold,
   type TrialPayment,
-} from "@quorate/chain-evm/internal/bridge";
-import { formatAmount } from "@quorate/deposits/internal";
-import { ChainError } from "@quorate/ports";
+} from "@quorate/bridge/chain";
+import { formatAmount } from "@quorate/bridge/deposits";
+import { ChainError } from "@quorate/core/ports";
 import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
 import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";
 

@@ -2,15 +2,13 @@
 // Its path and confirmations come from the receiving half's arguments, so the two halves can't
 // differ.
 
-import { loadKeyFile } from "@quorate/chain-evm";
-import { newestBlockNumber, withChecksum } from "@quorate/chain-evm/internal";
 import {
   addressOfCreation,
   bareName,
-  callView,
-  contractAt,
   ContractCreator,
   type Creation,
+  callView,
+  contractAt,
   creationDataOf,
   findLayerZeroEndpoint,
   hasCode,
@@ -18,24 +16,17 @@ import {
   JOB_EVENT,
   JOB_TOPIC,
   loadDvnSourceArtifact,
-} from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
+import { inCoins } from "@quorate/bridge/deposits";
 import { type EvmAddress, isRecord } from "@quorate/core";
-import { inCoins } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import type { Hex } from "@quorate/core/ports";
+import { loadKeyFile, newestBlockNumber, withChecksum } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { COMMAND } from "../../../shell/command-name.ts";
 import { offerToCancel } from "../../../shell/consent.ts";
 import { CliError, must, usageError } from "../../../shell/failure.ts";
 import { fields } from "../../../shell/table.ts";
 import type { Output } from "../../../shell/terminal.ts";
-import {
-  addressOfWord,
-  argumentNamed,
-  describeWord,
-  plannedPath,
-  readPath,
-} from "../adapter-path.ts";
-import { type BridgeChains, openChains } from "../bridge-chains.ts";
 import {
   type BridgeFile,
   readBridgeFile,
@@ -44,6 +35,14 @@ import {
   type Tree,
   withGroups,
 } from "../../bridge-file.ts";
+import {
+  addressOfWord,
+  argumentNamed,
+  describeWord,
+  plannedPath,
+  readPath,
+} from "../adapter-path.ts";
+import { type BridgeChains, openChains } from "../bridge-chains.ts";
 import { insistOn } from "../compare.ts";
 import { tellNext } from "../funds.ts";
 import { NONCES_SEARCHED, sendCreation } from "../send-creation.ts";

@@ -1,10 +1,10 @@
-import { finalizedDepth, integerOf } from "@quorate/chain-evm/internal/bridge";
+import { finalizedDepth, integerOf } from "@quorate/bridge/chain";
+import { finalityProblem } from "@quorate/bridge/observer";
 import { type DoctorCheck, probe, verdicts } from "../../../doctor/check.ts";
-import { argumentNamed } from "../adapter-path.ts";
-import type { BridgeChains } from "../bridge-chains.ts";
 import type { BridgeFile } from "../../bridge-file.ts";
 import { applyOverrides } from "../../mismatches.ts";
-import { finalityProblem } from "@quorate/observer/internal";
+import { argumentNamed } from "../adapter-path.ts";
+import type { BridgeChains } from "../bridge-chains.ts";
 
 /**
  * Checks that finalized blocks are deep enough. A DVN tells LayerZero that each packet has

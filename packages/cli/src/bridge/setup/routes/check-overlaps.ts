@@ -1,7 +1,6 @@
 // Looks for other consumers that pay the same deposits as a deployed one.
 
 import { dirname } from "node:path";
-import { withChecksum } from "@quorate/chain-evm/internal";
 import {
   accumulate,
   type Coverage,
@@ -9,10 +8,10 @@ import {
   describeOverlap,
   routeKeyOf,
   undeclaredOverlaps,
-} from "@quorate/deposits/internal";
-import { findServedRoutes, RouteHistory } from "@quorate/observer/internal";
-import { describeProblems } from "@quorate/settings";
-import { loadRoutes } from "@quorate/settings/internal";
+} from "@quorate/bridge/deposits";
+import { findServedRoutes, RouteHistory } from "@quorate/bridge/observer";
+import { withChecksum } from "@quorate/evm";
+import { describeProblems, loadRoutes } from "@quorate/platform/settings";
 import { check, type DoctorCheck } from "../../../doctor/check.ts";
 import { usageError } from "../../../shell/failure.ts";
 import type { BridgeAccess } from "../compare.ts";

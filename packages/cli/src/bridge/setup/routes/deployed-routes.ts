@@ -9,14 +9,14 @@ import {
   type Creation,
   hasCode,
   readConsumerFacts,
-} from "@quorate/chain-evm/internal/bridge";
-import type { EvmAddress } from "@quorate/core";
+} from "@quorate/bridge/chain";
 import {
   type Coverage,
   coverageOf,
   describeOverlap,
   undeclaredOverlaps,
-} from "@quorate/deposits/internal";
+} from "@quorate/bridge/deposits";
+import type { EvmAddress } from "@quorate/core";
 import { check, type DoctorCheck } from "../../../doctor/check.ts";
 import { CliError } from "../../../shell/failure.ts";
 import { type BridgeFile, readBridgeFile } from "../../bridge-file.ts";

@@ -3,7 +3,7 @@
 import { globSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { hostOf, isRecord } from "@quorate/core";
-import { readJson } from "@quorate/files";
+import { readJson } from "@quorate/platform/files";
 import type { Output } from "../../../shell/terminal.ts";
 import type { Tree } from "../../bridge-file.ts";
 

@@ -1,5 +1,5 @@
 import { isRecord } from "@quorate/core";
-import type { BridgeProblem } from "@quorate/settings/internal";
+import type { BridgeProblem } from "@quorate/platform/settings";
 import type { Output } from "../../../shell/terminal.ts";
 import {
   type BridgeFile,

@@ -6,14 +6,14 @@ import {
   describeOverlap,
   routeKeyOf,
   undeclaredOverlaps,
-} from "@quorate/deposits/internal";
-import { findServedRoutes, RouteHistory } from "@quorate/observer/internal";
-import { loadRoutes, type RouteSettings } from "@quorate/settings/internal";
+} from "@quorate/bridge/deposits";
+import { findServedRoutes, RouteHistory } from "@quorate/bridge/observer";
+import { loadRoutes, type RouteSettings } from "@quorate/platform/settings";
 import { check, type DoctorCheck } from "../../../doctor/check.ts";
+import { writeConfig } from "../../../shell/config/write-config.ts";
 import type { Output } from "../../../shell/terminal.ts";
 import type { BridgeFile, Tree } from "../../bridge-file.ts";
 import { insistOn } from "../compare.ts";
-import { writeConfig } from "../../../shell/config/write-config.ts";
 
 /**
  * Writes an observer's configuration, unless the bridge's guard would newly pay logs that a current

@@ -1,24 +1,25 @@
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createNodeClient, type Problem } from "@quorate/api";
-import { logHashOf, type ObservedLog } from "@quorate/chain-evm";
 import {
   deployGuardedBridge,
   type ForgedPayment,
-  guardCalls,
   type GuardedBridge,
-} from "@quorate/chain-evm/internal/bridge";
+  guardCalls,
+  logHashOf,
+  type ObservedLog,
+} from "@quorate/bridge/chain";
 import { assert, isRecord } from "@quorate/core";
+import type { Hex } from "@quorate/core/ports";
+import type { LocalCluster, LocalNode } from "@quorate/dev/cluster";
 import {
   type AnvilServer,
   askRpc,
   type LoggedProcess,
   startTogether,
   waitUntil,
-} from "@quorate/devkit";
-import type { LocalCluster, LocalNode } from "@quorate/localcluster";
-import type { Hex } from "@quorate/ports";
-import { makeEvmKey } from "@quorate/provision";
+} from "@quorate/dev/servers";
+import { makeEvmKey } from "@quorate/founding";
 import { CliError } from "../../../shell/failure.ts";
 import { type DemoObserver, SOURCE_CONFIRMATIONS, startObserver } from "../observers.ts";
 import { startRelay } from "../relay.ts";

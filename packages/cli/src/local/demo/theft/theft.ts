@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
-import { startAnvil } from "@quorate/devkit";
-import type { LocalCluster } from "@quorate/localcluster";
+import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/bridge/chain";
+import type { LocalCluster } from "@quorate/dev/cluster";
+import { startAnvil } from "@quorate/dev/servers";
 import { CliError } from "../../../shell/failure.ts";
 import type { Theatre } from "../play.ts";
 import type { ClusterNeeds } from "../scenarios.ts";

@@ -1,18 +1,14 @@
 import { dirname, join } from "node:path";
 import {
   attemptIdOf,
-  createCertificateSigner,
+  guardCalls,
   logHashOf,
   logKeyOf,
   type ObservedLog,
-  readKeyFile,
-  sendCall,
-} from "@quorate/chain-evm";
-import { encodeDelivery } from "@quorate/chain-evm/internal";
-import { guardCalls } from "@quorate/chain-evm/internal/bridge";
+} from "@quorate/bridge/chain";
 import {
-  batchIdOf,
   type Bytes32,
+  batchIdOf,
   type Charter,
   parseTxId,
   parseWideValue,
@@ -20,9 +16,10 @@ import {
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import type { LocalCluster } from "@quorate/localcluster";
-import type { CertificateSigner, Hex } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
+import type { CertificateSigner, Hex } from "@quorate/core/ports";
+import type { LocalCluster } from "@quorate/dev/cluster";
+import { createCertificateSigner, encodeDelivery, readKeyFile, sendCall } from "@quorate/evm";
+import { toolDependencies } from "@quorate/founding";
 import { accountOf, type GuardedStage } from "./guarded-stage.ts";
 
 /** Encodes a number or an address as a 32-byte word of an event log. */

@@ -1,0 +1,1 @@
+export { openSenderStore } from "./sqlite-sender-store.ts";
