@@ -1,5 +1,5 @@
 // No token crosses a network in plain text, unless QUORATE_PLAIN_HOSTS lists the host. This package is
-// installed alone, so it repeats the rule of @quorate/ports. A test keeps the two equal.
+// installed alone, so it repeats the rule of @quorate/core. A test keeps the two equal.
 
 /** The parts of Node's `process` that the rule reads. A browser has none. */
 interface Runtime {

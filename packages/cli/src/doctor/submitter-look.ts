@@ -27,7 +27,7 @@ import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./keys/key-file.ts";
 import { askProcess, lookAtPorts } from "./network.ts";
 import { checkPostgresServer } from "./postgres/server-checks.ts";
-import { checkProjector } from "./projector.ts";
+import { checkProjector } from "./postgres/projector.ts";
 import { lookAtSender } from "./sender-look.ts";
 import { checkPostgresUrl } from "./versions/postgres-url.ts";
 

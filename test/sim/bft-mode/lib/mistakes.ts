@@ -1,7 +1,7 @@
 import { LIMITS } from "@quorate/core";
 import { OVERLOAD_MISTAKES } from "../../../kit/overload.ts";
 import { LAWS } from "./laws.ts";
-import { kindOf } from "./network.ts";
+import { kindOf } from "@quorate/testkit";
 
 /** Mistakes to plant in each process, with the law that must notice. The product has no switch for them. */
 export const MISTAKES = {

@@ -3,6 +3,7 @@
 import { isIP } from "node:net";
 import { type Charter, err, ok, type Result } from "@quorate/core";
 import { isLoopback } from "@quorate/core/ports";
+import { SNAPSHOT_COUNT } from "../../doctor/etcd/raft-log.ts";
 import { memberHostOf } from "../create/etcd-credentials.ts";
 
 /** An etcd member, as it follows from its client URL. */
@@ -25,12 +26,6 @@ export interface MemberSettings {
   /** `existing` makes a member with an empty disk join the others, and never found a cluster. */
   readonly state: "new" | "existing";
 }
-
-/**
- * After this many Raft entries, a member drops all but the last 5,000 from memory. An entry of
- * batched votes takes up to 65 kB, so etcd 3.5's default of 100,000 would need over 6 GB.
- */
-export const SNAPSHOT_COUNT = 1_000;
 
 /** Offsets from a member's client port, which give etcd's usual 2379, 2380 and 2381. */
 const PORT_OFFSET = { client: 0, peer: 1, metrics: 2 } as const;

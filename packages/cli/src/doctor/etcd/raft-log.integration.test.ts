@@ -3,8 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort, isEtcdHealthy, locateEtcd, spawnLogged, waitReady } from "@quorate/dev/servers";
 import { expect, it, onTestFinished } from "vitest";
-import { SNAPSHOT_COUNT } from "../../cluster/deploy/member-config.ts";
-import { checkRaftLogs } from "./raft-log.ts";
+import { checkRaftLogs, SNAPSHOT_COUNT } from "./raft-log.ts";
 
 /** Starts a member, and makes 5,100 Raft entries, one at a time. @returns its URL */
 async function usedMember(snapshotCount: number): Promise<string> {

@@ -1,9 +1,14 @@
 import { text } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
 import type { NodeSettings } from "@quorate/platform/settings";
-import { SNAPSHOT_COUNT } from "../../cluster/deploy/member-config.ts";
 import { check, type DoctorCheck, probe } from "../check.ts";
 import { getFromMember } from "./http.ts";
+
+/**
+ * After this many Raft entries, a member drops all but the last 5,000 from memory. An entry of
+ * batched votes takes up to 65 kB, so etcd 3.5's default of 100,000 would need over 6 GB.
+ */
+export const SNAPSHOT_COUNT = 1_000;
 
 /** The same limit as in the alert EtcdMemoryAtRisk. */
 const WRITES_PER_SNAPSHOT_MAX = 5_000;

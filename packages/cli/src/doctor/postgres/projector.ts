@@ -4,7 +4,7 @@ import {
   judgeContinuity,
   recordedRollbackChecks,
 } from "@quorate/etcd-mode/submitter";
-import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
+import { type DoctorCheck, type Probe, probe, verdicts } from "../check.ts";
 
 /**
  * How long, in ms, to watch etcd for changes after the projector's position. A healthy etcd
