@@ -7,7 +7,7 @@
 #   docker compose -f docker-compose.trustees.yml --env-file cluster/compose.env --profile anvil up -d
 #
 # It is a rehearsal: one operator has all keys. Each node keeps its journals and blocks beside its keys, so delete
-# the cluster's directory too after `down -v`. `npm run test:compose -- --order trustees` runs this file.
+# the cluster's directory too after `down -v`. `npm run check -- compose --order trustees` runs this file.
 
 x-quorate: &quorate
   image: ${QUORATE_IMAGE:-quorate:0.7.0-dev}

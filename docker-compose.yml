@@ -10,7 +10,7 @@
 # One machine is one place that can fail, and one operator has all keys: for a rehearsal, and as a pattern for
 # trustees on machines of their own. docs/operate/cluster.md#deploy says what to change. Every image can be replaced
 # by an environment variable; the names of the files and users come from compose.env. The syntax is what
-# docker-compose 1.29 and the compose plugin have in common. `npm run test:compose` runs all of it.
+# docker-compose 1.29 and the compose plugin have in common. `npm run check -- compose` runs all of it.
 
 x-quorate: &quorate
   image: ${QUORATE_IMAGE:-quorate:0.7.0-dev}

@@ -5,13 +5,13 @@
 #
 # --large takes the instances of large/, which take TLC hours. The mutants, from tla/: ./check.sh broken/*.cfg.
 # Exit code 0: every instance holds, and every mutant has a counterexample. 1: not so. 2: nothing was checked.
-# Which property a mutant breaks is held against what it should be by npm run check:tla, not here.
+# Which property a mutant breaks is held against what it should be by npm run check -- tla, not here.
 set -eu
 cd "$(dirname "$0")"
 
 if [ -z "${TLA2TOOLS_JAR:-}" ]; then
   echo "Set TLA2TOOLS_JAR to a tla2tools.jar (the release page of github.com/tlaplus/tlaplus has it); Java 11 or newer is needed." >&2
-  echo "Without Java: npm run check:tla checks the same small instances with another checker." >&2
+  echo "Without Java: npm run check -- tla checks the same small instances with another checker." >&2
   exit 2
 fi
 if ! command -v java >/dev/null; then

@@ -2,121 +2,182 @@ import { delimiter, join } from "node:path";
 
 import { mustRun, runAttached } from "./exec.mjs";
 import { dueGates, GATES } from "./gates.mjs";
+import { helpOf, overview } from "./help.mjs";
 import { elapsed, SetupError, say } from "./log.mjs";
 import { CACHE, ETCD_CACHE_BIN, MAINS, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
 import { SERVERS, setup, tryToFetch } from "./setup.mjs";
 import { runChecks, runGates, runTests, summaryLine } from "./tests.mjs";
 
-const HELP = `Usage: node scripts/bootstrap.mjs <command> [args…]
-   or: npm run <command> -- [args…]
-
-Commands:
-  setup     fetch what is needed into this checkout (packages, servers) and stop
-  demo      run the whole system on this machine and show it working
-  build     bundle node, submitter and command line into dist/, for an installation
-  prepare   the same; npm runs it for npm pack and for an installation from git
-  pack:client
-            pack the TypeScript client into one file, for npm install FILE
-  check     check format, types and lint only
-  test      check format, types and lint, run the unit tests, the contract suites on real
-            servers, and one cluster end to end; with arguments, only vitest with them:
-            npm test -- packages/platform/src/settings
-  test:all  the same, then the long suites: sweeps, faults, simulator, scenarios, browser
-  test:gated
-            run the tests of ${Object.keys(GATES).join(", ")} whose inputs have changed, or the
-            named ones, and record that they passed. Until then test:all runs them too
-  test:release
-            run every long suite in both ordering modes, and print one table. That takes
-            over two hours, and with --full about eight
-  set-version
-            set the version in all files: npm run set-version -- VERSION
-  freeze    make this commit a release: npm run freeze -- VERSION
-  scenarios run the scenarios of test/scenarios on real clusters: groups, names, or all
-  attacks, chaos, chaos:submitter, load, profiles, bench:chain
-            one group of them each: attacks on a cluster, ways to break it, submitters that are
-            killed and deceived everywhere, sustained and peak loads, every kind of chain and
-            provider, gas and speed of delivery to the chain
-  bench     measure speed and cost: commit path, saturation, fixed rates, idle, growth
-  fuzz      send mutated frames to a node's gossip handler and check what it does
-  sim       run thousands of faulty worlds through the production code, each from one seed
-  sim:consensus  the same for the BFT consensus protocol, with twins and lost disks
-  sim:log   the same for whole nodes in BFT mode, with Byzantine nodes and new charters
-  check:planted
-            plant each known fault in the product, and expect its test to fail
-  mutate    list the small changes to a file that no quick test notices: npm run mutate -- FILE
-  check:tla
-            check the TLA+ model, and that each mutant of it is caught
-  check:trace
-            check a run's recorded trace against the model, step by step
-  test:compose
-            build the images, run the compose stack on a real engine and check it
-  test:browser
-            test the web page of a real cluster with this system's Chromium
-  check:observability
-            check metrics, dashboards and alerts against a real cluster and a real Prometheus
-  quorate   the command line: npm run quorate -- --help
-
-Needs Node 20 or newer. Messages of this script go to standard error.
-`;
-
 const USAGE_ERROR = 2;
 const PROGRAMS = ["cli", "node", "submitter"];
 const BUNDLING_TOLD_MS = 1_500;
-export const COMMANDS = {
-  setup: runSetup,
-  demo: (args) => runCommandLine(["demo", ...args]),
-  quorate: (args) => runCommandLine(args),
-  build: () => runSource("scripts/bundle.mjs", []),
-  prepare: runPrepare,
-  "pack:client": (args) => runSource("scripts/pack-client.mjs", args),
-  fuzz: (args) => runSource("test/sim/fuzz/main.ts", args),
-  scenarios: playScenarios,
-  attacks: (args) => playScenarios(["--group", "attacks", ...args]),
-  chaos: (args) => playScenarios(["--group", "chaos", ...args]),
-  "chaos:submitter": (args) => playScenarios(["--group", "submitter", ...args]),
-  load: (args) => playScenarios(["--group", "load", ...args]),
-  profiles: (args) => playScenarios(["--group", "profiles", ...args]),
-  bench: (args) => runSource("test/scenarios/bench.ts", args, SERVERS),
-  "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
-  sim: (args) => runSource("test/sim/etcd-mode/main.ts", args),
-  "sim:consensus": (args) => runSource("test/sim/consensus/main.ts", args),
-  "sim:log": (args) => runSource("test/sim/bft-mode/main.ts", args),
-  "check:planted": (args) => runSource("test/mutants/planted/main.ts", args),
-  mutate: (args) => runSource("test/mutants/mutate/main.ts", args),
-  "check:tla": (args) => runSource("test/models/tla/main.ts", args),
-  "check:trace": (args) =>
-    runSource("test/models/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),
-  "test:compose": (args) => runSource("test/deploy/compose/main.ts", args),
-  "test:browser": (args) => runSource("test/e2e/browser/main.ts", args, SERVERS),
-  "check:observability": (args) =>
-    runSource("test/deploy/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
-  check: runStaticChecks,
-  test: (args) => withServers((tools) => runTests({ ...tools, args, all: false })),
-  "test:all": (args) => withServers((tools) => runTests({ ...tools, args, all: true })),
-  "test:gated": runGated,
-  "test:release": (args) => runSource("test/repo/suites/main.ts", args),
-  "set-version": (args) => runSource("test/upgrade/set-version.ts", args),
-  freeze: (args) => runSource("test/upgrade/freeze.ts", args, SERVERS),
+/** Given `-u`, these tests write the files that they otherwise compare. */
+const GENERATING_TESTS = {
+  contracts: ["recorder-build", "guard-build", "bridge-build", "stand-ins-build"],
+  docs: ["openapi", "all-settings", "observability", "documented-queries", "upgrade/formats"],
 };
 
+/** A command that is a program of its own, with its own `--help`. */
+const program = (about, file, needs) => ({
+  about,
+  hasOwnHelp: true,
+  run: (args) => runSource(file, args, needs),
+});
+
+/**
+ * The scripts of package.json. A script with `parts` takes a part's name as its first argument.
+ * Without one it does its own `run`, if it has that.
+ */
+export const COMMANDS = {
+  setup: { about: "fetch packages and servers into this checkout", run: runSetup },
+  demo: {
+    about: "run the whole system on this machine, and show it working",
+    hasOwnHelp: true,
+    run: (args) => runCommandLine(["demo", ...args]),
+  },
+  quorate: { about: "the command line", hasOwnHelp: true, run: runCommandLine },
+  build: {
+    about: "bundle node, submitter and command line into dist/",
+    run: () => runSource("scripts/bundle.mjs", []),
+    parts: {
+      client: {
+        about: "pack the TypeScript client into one file, here or in the given folder",
+        run: (args) => runSource("scripts/pack-client.mjs", args),
+      },
+    },
+  },
+  prepare: { about: "what npm runs for npm pack and an installation from git", run: runPrepare },
+  format: { about: "format all source files", run: runFormatter },
+  generate: {
+    about: "rewrite generated files",
+    parts: {
+      contracts: {
+        about: "the bytecode and ABIs, from the Solidity sources",
+        run: () => rewriteBy(GENERATING_TESTS.contracts),
+      },
+      dashboard: {
+        about: "the web page and its runbooks",
+        run: () => runSource("packages/dashboard/src/build-page.ts", []),
+      },
+      docs: {
+        about: "the OpenAPI files, and the tables of settings, metrics, queries and formats",
+        run: () => rewriteBy(GENERATING_TESTS.docs),
+      },
+    },
+  },
+  check: {
+    about: "check format, types and lint",
+    run: runStaticChecks,
+    parts: {
+      gated: {
+        about: `run due or named gates: ${Object.keys(GATES).join(", ")}`,
+        run: runGated,
+      },
+      browser: {
+        about: "test the web page of real clusters in Chromium",
+        run: (args) => runSource("test/e2e/browser/main.ts", args, SERVERS),
+      },
+      compose: program(
+        "run the compose stack on a container engine",
+        "test/deploy/compose/main.ts",
+      ),
+      observability: program(
+        "check metrics, dashboards and alerts on a real cluster and Prometheus",
+        "test/deploy/observability/src/check.ts",
+        [...SERVERS, "prometheus"],
+      ),
+      tla: program("check the TLA+ models and their mutants", "test/models/tla/main.ts"),
+      trace: {
+        about: "compare a recorded run with the TLA+ models",
+        hasOwnHelp: true,
+        run: (args) =>
+          runSource("test/models/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),
+      },
+      planted: program(
+        "plant each known fault, and expect its test to fail",
+        "test/mutants/planted/main.ts",
+      ),
+      mutate: program(
+        "list the small changes to a file that no quick test notices",
+        "test/mutants/mutate/main.ts",
+      ),
+    },
+  },
+  test: {
+    about: "run check and the quick tests, or only the named ones: npm test -- packages/core",
+    hasOwnHelp: true,
+    run: (args) => withServers((tools) => runTests({ ...tools, args, all: false })),
+  },
+  "test:all": {
+    about: "run all that CI runs",
+    run: (args) => withServers((tools) => runTests({ ...tools, args, all: true })),
+  },
+  "test:release": program("run the long suites in both ordering modes", "test/repo/suites/main.ts"),
+  scenarios: {
+    about: "put real clusters under attacks, faults and load",
+    hasOwnHelp: true,
+    run: playScenarios,
+  },
+  sim: {
+    about: "run the production code in one process, with seeded faults",
+    parts: {
+      etcd: program("whole clusters in etcd mode", "test/sim/etcd-mode/main.ts"),
+      bft: program("whole clusters in BFT mode", "test/sim/bft-mode/main.ts"),
+      consensus: program("the BFT consensus protocol alone", "test/sim/consensus/main.ts"),
+      fuzz: program("one node that receives mutated frames", "test/sim/fuzz/main.ts"),
+    },
+  },
+  bench: program("measure speed and cost", "test/scenarios/bench.ts", SERVERS),
+  release: {
+    about: "make a release, by the steps in test/upgrade/README.md",
+    parts: {
+      version: program("set the version in all files", "test/upgrade/set-version.ts"),
+      freeze: program(
+        "have a commit write its fixtures, and list it as a release",
+        "test/upgrade/freeze.ts",
+        SERVERS,
+      ),
+    },
+  },
+};
+
+const isHelp = (word) => word === "--help" || word === "-h";
+
 /** Runs one command; resolves to the exit code. */
-export async function main([command, ...args]) {
-  if (command === "--help" || command === "-h" || command === "help") {
-    process.stdout.write(HELP);
-    return 0;
-  }
-  if (command === undefined || !Object.hasOwn(COMMANDS, command)) {
-    say(command === undefined ? "No command given.\n" : `Unknown command: ${command}\n`);
-    process.stderr.write(HELP);
-    return USAGE_ERROR;
-  }
+export async function main([name, ...args]) {
+  if (isHelp(name) || name === "help") return printHelp(overview(COMMANDS));
+  if (name === undefined) return refuse("No command given.", overview(COMMANDS));
+  if (!Object.hasOwn(COMMANDS, name)) return refuse(`Unknown command: ${name}`, overview(COMMANDS));
   try {
-    return await COMMANDS[command](args);
+    return await runCommand(name, COMMANDS[name], args);
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
     say(error.message);
     return 1;
   }
+}
+
+function runCommand(name, command, args) {
+  const { parts, run, hasOwnHelp } = command;
+  const [first, ...rest] = args;
+  if (parts !== undefined && Object.hasOwn(parts, first))
+    return runCommand(`${name} -- ${first}`, parts[first], rest);
+  if (!hasOwnHelp && args.some(isHelp)) return printHelp(helpOf(name, command));
+  if (parts !== undefined && first !== undefined)
+    return refuse(`npm run ${name} has no part ${first}.`, helpOf(name, command));
+  if (run === undefined) return refuse("Name a part.", helpOf(name, command));
+  return run(args);
+}
+
+function printHelp(help) {
+  process.stdout.write(help);
+  return 0;
+}
+
+function refuse(reason, help) {
+  say(`${reason}\n`);
+  process.stderr.write(help);
+  return USAGE_ERROR;
 }
 
 async function runSetup() {
@@ -184,11 +245,20 @@ async function runStaticChecks() {
   return runChecks({ env: childEnv() });
 }
 
+async function runFormatter() {
+  await setup();
+  return runAttached("biome", ["format", "--write", "."], { env: childEnv() });
+}
+
+function rewriteBy(tests) {
+  return COMMANDS.test.run([...tests.map((name) => `${name}.test.ts`), "-u"]);
+}
+
 async function runGated(args) {
   const known = Object.keys(GATES);
   if (args.some((name) => !known.includes(name))) {
-    say(`Usage: npm run test:gated -- [${known.join("] [")}]`);
-    return args.includes("--help") ? 0 : USAGE_ERROR;
+    say(`Usage: npm run check -- gated [${known.join("] [")}]`);
+    return USAGE_ERROR;
   }
   const names = args.length > 0 ? args : dueGates();
   if (names.length > 0) return withServers((tools) => runGates({ ...tools, names }));

@@ -46,7 +46,7 @@ export function runTests({ node, args, env, all }) {
   return runPlan(runQuick, { node, env: uncached, reporter: PROGRESS_REPORTER });
 }
 
-/** `npm run test:gated`. Resolves to the exit code. */
+/** `npm run check -- gated`. Resolves to the exit code. */
 export async function runGates({ node, env, names }) {
   let unrecorded = [];
   const plan = async ({ gate }) => {
@@ -134,7 +134,7 @@ async function runAll({ check, bundle, vitest, projects, program, gate }) {
   };
   await Promise.all([compute(), runOthers()]);
   for (const name of dueGates()) {
-    say(`The inputs of ${name} have changed. Run npm run test:gated, and commit ${PASSED_FILE}.`);
+    say(`The inputs of ${name} have changed. Run npm run check -- gated, and commit ${PASSED_FILE}.`);
     await gate(name);
   }
 }

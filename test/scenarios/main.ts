@@ -92,7 +92,7 @@ function assignment(text: string, before: Options["set"]): Options["set"] {
   return { ...before, [name]: Number(number) };
 }
 
-const program = new Command("scenarios")
+const program = new Command("npm run scenarios --")
   .description(
     "Plays scenarios on real clusters of this machine: each starts one, does something to it, and checks what comes of it.",
   )

@@ -69,7 +69,7 @@ test("a release is named by its commit, and keeps its version until work goes on
     expect(read("CHANGELOG.md")).toBe(`## ${next}\n\nNot released yet.\n\n${sections}`);
     expect(read("package.json")).toBe(json({ version, dependencies: { other: "1.9.0" } }));
     expect(read("page.md")).toBe(`Since 1.9.0, run quorate:${version}.\n`);
-    expect(() => planRelease(root, { version: next })).toThrow(`set-version -- ${next}`);
+    expect(() => planRelease(root, { version: next })).toThrow(`release -- version ${next}`);
   }
 });
 
@@ -137,7 +137,7 @@ test("a product file that is edited, added or removed is found without git, but 
 
 test("only the last release's product has that release's version", () => {
   const changed = changedSince(readGzipped(fixturesOf(LATEST).product), CURRENT.root);
-  const advice = `The product has changed since ${LATEST.version}. Run npm run set-version -- NEXT-dev`;
+  const advice = `The product has changed since ${LATEST.version}. Run npm run release -- version NEXT-dev`;
   expect(CURRENT.version === LATEST.version ? changed : [], advice).toEqual([]);
 });
 

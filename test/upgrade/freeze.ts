@@ -5,7 +5,7 @@ import { freeze, planRelease } from "./lib/freeze.ts";
 import { generate, PARTS } from "./lib/generators.ts";
 import { CURRENT } from "./lib/releases.ts";
 
-const program = new Command("npm run freeze --")
+const program = new Command("npm run release -- freeze")
   .description(
     "Makes a commit a release: has it write its fixtures on real clusters, and names it in the list of releases, the changelog and the README's install line. It takes some minutes, and commits nothing.",
   )

@@ -3,7 +3,7 @@ import { runCommandLine, say } from "../kit/command-line.ts";
 import { CURRENT } from "./lib/releases.ts";
 import { setVersion } from "./lib/versions.ts";
 
-const program = new Command("npm run set-version --")
+const program = new Command("npm run release -- version")
   .description(
     "Sets the version in the packages, chart, image names, manual, changelog and list of releases. It commits nothing.",
   )
@@ -14,7 +14,7 @@ const program = new Command("npm run set-version --")
     } catch (error) {
       program.error(error.message);
     }
-    say(`The version is now ${version}. Next: .ci/servers npm run test:gated`);
+    say(`The version is now ${version}. Next: .ci/servers npm run check -- gated`);
   });
 
 await runCommandLine(program);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { buildPage } from "./build-page.ts";
 import { dashboardAssets } from "./index.ts";
 
-it("what is served is what the page's source makes: pnpm run build:dashboard", async () => {
+it("what is served is what the page's source makes: npm run generate -- dashboard", async () => {
   const built = await buildPage();
   const fileOf = (path: string): string =>
     (path.split("/").at(-1) || "index").replace(/^\w+$/, "$&.html");

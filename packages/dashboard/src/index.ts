@@ -10,7 +10,7 @@ export interface Asset {
 
 /**
  * Reads the files of the operator's web page, for a node or a submitter to serve. They are built in
- * advance (`pnpm run build:dashboard`) and committed, so that a running system builds and fetches
+ * advance (`npm run generate -- dashboard`) and committed, so that a running system builds and fetches
  * nothing.
  */
 export function dashboardAssets(): readonly Asset[] {

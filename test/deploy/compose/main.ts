@@ -53,7 +53,7 @@ async function run(options: Flags): Promise<number> {
   }
 }
 
-const program = new Command("test:compose")
+const program = new Command("npm run check -- compose")
   .description(
     "Builds the images, runs docker-compose.yml on a real engine, breaks it, stops it, and looks at it.",
   )

@@ -14,7 +14,7 @@ import { CLUSTER_ID, STEPS, STOP_STEP, type Steps, TRUSTEES } from "./scenario.t
 import { openStack, type Stack } from "./stack.ts";
 import { TRUSTEES_STEPS } from "./trustees-steps.ts";
 
-/** The options of `npm run test:compose`. */
+/** The options of `npm run check -- compose`. */
 export interface ComposeOptions {
   /** Is called while the stack still runs, also after a failed step. The stack is stopped when it resolves. */
   readonly hold?: ((stack: Stack) => Promise<void>) | undefined;

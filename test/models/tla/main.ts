@@ -45,7 +45,7 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
   const holding = instanceFiles().filter(wanted);
   const defective = mutants().filter(({ file }) => wanted(file));
   if (holding.length + defective.length === 0) {
-    say(`check:tla: no instance's name has "${options.only}" in it`);
+    say(`No instance's name has "${options.only}" in it`);
     process.exitCode = USAGE_ERROR;
     return;
   }
@@ -74,7 +74,7 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
   process.exitCode = ok ? 0 : 1;
 }
 
-const program = new Command("check:tla")
+const program = new Command("npm run check -- tla")
   .description(
     "Explores every reachable state of the small instances of the TLA+ model (tla/*.cfg) and checks all that they name, safety and liveness; " +
       "then of their mutants (tla/broken), each of which must break the property that its defect is about. Exit codes: 0 all is well, 1 not, 2 wrong usage. What is checked and what is abstracted is in tla/README.md; " +

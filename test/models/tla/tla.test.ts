@@ -7,7 +7,7 @@ import { checkInstance, moduleOf, type Verdict } from "./lib/check-instance.ts";
 import { BREAKS, instanceFiles, mutants, problemOf } from "./lib/instances.ts";
 import { loadModule, parseCfg, TLA_DIRECTORY } from "./lib/source.ts";
 
-// All of them take minutes: npm run check:tla. Here are the ones that take seconds.
+// All of them take minutes: npm run check -- tla. Here are the ones that take seconds.
 const SMALL_INSTANCES = [
   "Certificates-half.cfg",
   "Certificates-trustee.cfg",
@@ -26,7 +26,7 @@ const SMALL_INSTANCES = [
   "Voting-undecided.cfg",
 ];
 
-// Each of these takes from ten seconds to a minute, so only `npm run check:tla` plays them.
+// Each of these takes from ten seconds to a minute, so only `npm run check -- tla` plays them.
 const SLOW_DEFECTS = new Set([
   "abort-after-claim",
   "clock-from-first-vote",

@@ -60,7 +60,7 @@ async function recordDemo([folder, ...others]: readonly string[]): Promise<numbe
   );
 }
 
-const program = new Command("check:trace")
+const program = new Command("npm run check -- trace")
   .description(
     "Holds what runs recorded against the TLA+ model: every change of durable state must be a step that the\nmodel allows. Shows the first one that is not, what the model held before it, and which guard refused it.",
   )
@@ -74,8 +74,8 @@ Exit code 0: every step was followed and is one of the model. 1: one is not, or 
 because no process told their trustee set. 2: a path, a file or an option is not what it should be, or no step is recorded.
 
 Examples:
-  npm run check:trace -- --demo /tmp/steps
-  npm run attacks -- --short --dir /tmp/attacks && npm run check:trace -- /tmp/attacks --json`,
+  npm run check -- trace --demo /tmp/steps
+  npm run scenarios -- attacks --short --dir /tmp/attacks && npm run check -- trace /tmp/attacks --json`,
   )
   .action(async (paths: readonly string[], options: Options) => {
     const played = options.demo === true ? await recordDemo(paths) : 0;

@@ -117,7 +117,7 @@ async function mutate(paths: string[], options: Options): Promise<void> {
 }
 
 await runCommandLine(
-  new Command("npm run mutate --")
+  new Command("npm run check -- mutate")
     .description(
       "Makes small changes (mutants) in a copy of the source, runs the quick tests of each file's package, and lists the changes that no test notices. The exit code is 1 if there are any.",
     )

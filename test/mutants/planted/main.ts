@@ -38,7 +38,7 @@ async function check(names: string[], options, command: Command) {
 }
 
 await runCommandLine(
-  new Command("npm run check:planted --")
+  new Command("npm run check -- planted")
     .description("Plants each fault in the product as it loads, and expects its test to fail.")
     .argument("[names...]", "only these faults")
     .addOption(new Option("--part <name>", "only the faults of this part").choices(PARTS))

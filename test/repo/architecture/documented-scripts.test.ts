@@ -7,17 +7,8 @@ import { find, read, REPOSITORY } from "./lint.ts";
 // `packages/cli/src/runbooks.test.ts` does the same for each documented `quorate` command.
 
 const PAGES = find("*.md", "{archive,deploy,docs,packages,test,tla}/**/*.md");
-const SCRIPTS = Object.keys(JSON.parse(read("package.json")).scripts);
+const { COMMANDS } = await import("../../../scripts/lib/main.mjs");
 const TEST_FILES = find("{packages,test}/**/*.test.ts");
-/** The scripts that play one group of scenarios, with that group. */
-const GROUPS = {
-  attacks: "attacks",
-  "bench:chain": "bench",
-  chaos: "chaos",
-  "chaos:submitter": "submitter",
-  load: "load",
-  profiles: "profiles",
-};
 
 const matches = (text, pattern) => Array.from(text.matchAll(pattern), ([, found]) => found);
 
@@ -65,12 +56,11 @@ function unknownToBench(words) {
   return [...names.filter((name) => !BENCH_PARTS.includes(name)), ...unknownFlags];
 }
 
-function unknownToScenarios(words, onlyGroup) {
+function unknownToScenarios(words) {
   const { names, settings, unknownFlags } = parse(words, SCENARIOS_HELP);
-  const offered = SCENARIOS.filter(({ group }) => onlyGroup === undefined || group === onlyGroup);
   const named = (name) =>
-    offered.filter(({ group, scenario }) => [group, scenario.name, "NAME"].includes(name));
-  const chosen = names.length === 0 ? offered : names.flatMap(named);
+    SCENARIOS.filter(({ group, scenario }) => [group, scenario.name, "NAME"].includes(name));
+  const chosen = names.length === 0 ? SCENARIOS : names.flatMap(named);
   const keys = chosen.flatMap(({ scenario }) => Object.keys(scenario.settings ?? {}));
   return [
     ...names.filter((name) => named(name).length === 0),
@@ -87,12 +77,13 @@ function unknownTestFiles(words) {
 
 function unknownWordsOf(command) {
   const [script, dashes, ...words] = command.split(" ");
-  if (!SCRIPTS.includes(script)) return [script];
+  if (!Object.hasOwn(COMMANDS, script)) return [script];
   if (dashes !== "--") return [];
+  const { parts } = COMMANDS[script];
+  if (parts) return [...Object.keys(parts), "--help"].includes(words[0]) ? [] : [words[0]];
   if (script === "test") return unknownTestFiles(words);
   if (script === "bench") return unknownToBench(words);
-  const playsScenarios = script === "scenarios" || script in GROUPS;
-  return playsScenarios ? unknownToScenarios(words, GROUPS[script]) : [];
+  return script === "scenarios" ? unknownToScenarios(words) : [];
 }
 
 it("every npm command of a page names only what exists", () => {
@@ -108,9 +99,9 @@ it.each([
   ["script on the span's next line", "`npm\n  run gone`", "gone"],
   ["test file", "npm test -- packages/core packages/none    two folders", "packages/none"],
   ["scenario", "`npm run -s scenarios -- soak --short lost`", "lost"],
-  ["scenario of this group", "`npm run chaos -- soak`", "soak"],
-  ["flag of the scenarios", "`npm run load -- baseline --brief`", "--brief"],
-  ["setting of this scenario", "`npm run load -- committee --set ids=1 --set rate=1`", "rate"],
+  ["part of a script", "`npm run sim -- log --seeds 1`", "log"],
+  ["flag of the scenarios", "`npm run scenarios -- baseline --brief`", "--brief"],
+  ["setting of this scenario", "`npm run scenarios -- committee --set ids=1 --set rate=1`", "rate"],
   ["part of the benchmark", "`npm run bench -- whole --rounds 1 half`", "half"],
   ["flag of the benchmark", "`npm run bench -- whole --alone --together`", "--together"],
 ])("an unknown %s is found", (_what, text, word) => {

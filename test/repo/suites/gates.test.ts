@@ -60,9 +60,10 @@ test.for(Object.keys(GATES))("each input of %s exists, and its test is among the
 });
 
 test("test:release runs the test of each gate", () => {
-  const played = SUITES.flatMap(({ command: [script, ...args] }) => {
-    if (script === "test:compose") return ["compose"];
-    return script === "test:gated" ? args : [];
+  const checks = SUITES.filter(({ command }) => command[0] === "check");
+  const played = checks.flatMap(({ command: [, part, ...args] }) => {
+    if (part === "compose") return [part];
+    return part === "gated" ? args : [];
   });
   expect(new Set(played)).toEqual(new Set(Object.keys(GATES)));
 });

@@ -1,33 +1,57 @@
+import { spawnSync } from "node:child_process";
+import { basename } from "node:path";
 import { expect, test } from "vitest";
 import vitestConfig from "../../../vitest.config.ts";
-import { find, read } from "../architecture/lint.ts";
+import { find, read, REPOSITORY } from "../architecture/lint.ts";
 import { findScenarios } from "../../scenarios/lib/find-scenarios.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
-import { MEASURING, SHORTER_COMMANDS, SUITES } from "./suites.ts";
+import { MEASURING, SHORTER_COMMANDS, SHORTER_SUITES, type Suite, SUITES } from "./suites.ts";
 
 const { scripts } = JSON.parse(read("package.json"));
 const { COMMANDS } = await import("../../../scripts/lib/main.mjs");
 const SCENARIOS = await findScenarios();
 
-test("every script of package.json has a short form in test/repo/suites/short-forms.ts", () => {
-  expect(Object.keys(SHORT_FORMS).toSorted()).toEqual(Object.keys(scripts).toSorted());
+/** Each script that runs without a part, and each part, such as `sim fuzz`. */
+const RUNNABLE = Object.entries(COMMANDS).flatMap(([script, { run, parts = {} }]) => [
+  ...(run ? [script] : []),
+  ...Object.keys(parts).map((part) => `${script} ${part}`),
+]);
+const nameOf = ({ command: [script, part] }: Suite): string =>
+  COMMANDS[script]?.parts ? `${script} ${part}` : script;
+
+test("the scripts of package.json are the commands of bootstrap.mjs", () => {
+  const lines = Object.keys(COMMANDS).map((name) => [name, `node scripts/bootstrap.mjs ${name}`]);
+  expect(scripts).toEqual(Object.fromEntries(lines));
+});
+
+test("every script and part has a short form in test/repo/suites/short-forms.ts", () => {
+  expect(Object.keys(SHORT_FORMS).toSorted()).toEqual(RUNNABLE.toSorted());
 });
 
 test("what is said to run elsewhere in CI is there", () => {
-  const missing = Object.entries(SHORT_FORMS).filter(([, form]) => {
-    if ("file" in form) return !read(form.file).includes(form.text);
-    if (!("group" in form)) return false;
-    return !SCENARIOS.some(({ group, scenario }) => group === form.group && scenario.short);
-  });
+  const missing = Object.entries(SHORT_FORMS).filter(
+    ([, form]) => "file" in form && !read(form.file).includes(form.text),
+  );
   expect(missing).toEqual([]);
 });
 
-test("bootstrap.mjs knows each command that a script or a suite gives it", () => {
-  const ofScripts = Object.values<string>(scripts).flatMap(
-    (line) => /bootstrap\.mjs (\S+)/.exec(line)?.[1] ?? [],
-  );
-  const given = [...ofScripts, ...SUITES.map(({ command }) => command[0])];
-  expect(given.filter((command) => !Object.hasOwn(COMMANDS, command))).toEqual([]);
+test("each suite runs a script or part that exists", () => {
+  expect(RUNNABLE).toEqual(expect.arrayContaining([...SUITES, ...SHORTER_SUITES].map(nameOf)));
+});
+
+test.for([
+  ["--help", 0, /^ {2}sim .*\n {4}etcd /m],
+  ["sim --help", 0, /npm run sim -- PART[^]* consensus /],
+  ["build client --help", 0, /npm run build -- client\n/],
+  ["sim", 2, /Name a part[^]* consensus /],
+  ["sim --seeds 3", 2, /has no part --seeds[^]* consensus /],
+  ["check planetd", 2, /has no part planetd[^]* planted /],
+  ["attacks", 2, /Unknown command[^]* scenarios /],
+])("bootstrap.mjs %s exits with %i, and shows the choices", ([line, code, text]) => {
+  const args = ["scripts/bootstrap.mjs", ...line.split(" ")];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: REPOSITORY });
+  expect(String(code === 0 ? stdout : stderr)).toMatch(text);
+  expect(status).toBe(code);
 });
 
 test("test:release --full plays every scenario that checks something, and names only those that exist", () => {
@@ -44,9 +68,10 @@ test("test:release --full plays every scenario that checks something, and names 
 });
 
 test("test:release plays every simulator and check, each under a name of its own", () => {
-  const played = SUITES.map(({ command }) => command[0]);
-  const long = Object.keys(scripts).filter((script) => /^(sim|check:)/.test(script));
-  expect(long.filter((script) => !played.includes(script))).toEqual([]);
+  const played = SUITES.map(nameOf);
+  const leftOut = RUNNABLE.filter((name) => /^(sim|check) /.test(name) && !played.includes(name));
+  // CI runs all of the first, and the second only reports.
+  expect(leftOut).toEqual(["check browser", "check mutate"]);
   expect(new Set(SUITES.map(({ name }) => name)).size).toBe(SUITES.length);
 });
 
@@ -75,12 +100,9 @@ test("the projects of one group have one number of workers", () => {
   expect(mixed).toEqual([]);
 });
 
-test("the index of the tests names every folder, and every suite in a group", () => {
-  const groups = "{contracts,deploy,e2e,models,mutants,repo,sim}";
-  const folders = find("test/*/", `test/${groups}/*/`).filter((one) => !one.includes("."));
-  expect(folders).toContain("test/sim/fuzz");
+test("the index of the tests names every folder", () => {
+  const folders = find("test/*/").filter((one) => !one.includes("."));
+  expect(folders).toContain("test/sim");
   const index = read("test/README.md");
-  const isNamed = (folder: string) =>
-    index.includes(`\`${folder}\``) || index.includes(`\`${folder.slice("test/".length)}\``);
-  expect(folders.filter((folder) => !isNamed(folder))).toEqual([]);
+  expect(folders.filter((folder) => !index.includes(`\`${basename(folder)}\``))).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { playBlocks } from "./lib/any-blocks.ts";
 import { runBadDay } from "./lib/bad-day.ts";
 import { runStorm } from "./lib/storm.ts";
 
-// The short version of `npm run sim:log`.
+// The short version of `npm run sim -- bft`.
 
 function expectClean(runs, seen: string[]) {
   expect(runs.filter(({ broken }) => broken.length > 0)).toEqual([]);

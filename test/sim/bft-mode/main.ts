@@ -70,7 +70,7 @@ async function simulate(options) {
   return failed.length === 0;
 }
 
-const program = new Command("npm run sim:log --")
+const program = new Command("npm run sim -- bft")
   .description(
     "Runs whole nodes in the trustees' order through storms of liars and crashes, and through bad days of outages, new charters and restarts.",
   )

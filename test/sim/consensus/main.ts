@@ -35,7 +35,7 @@ function simulate(options: Options): boolean {
   return failed.length === 0;
 }
 
-const program = new Command("npm run sim:consensus --")
+const program = new Command("npm run sim -- consensus")
   .description(
     "Runs the trustees' consensus with twins, loss, delay, partitions, crashes and lost disks.",
   )

@@ -134,7 +134,7 @@ function run(options: Options): Promise<boolean> {
   }
 }
 
-const program: Command = new Command("sim")
+const program: Command = new Command("npm run sim -- etcd")
   .description(
     "Runs whole clusters (trustees, submitters, etcd, PostgreSQL, chain, network, clocks) in one process under virtual time, with faults and Byzantine trustees. One seed decides everything. Laws that share no code with the product check what happens. Signatures are simulated by a keyed hash.",
   )

@@ -6,7 +6,7 @@ import { parsePlanFile, planFileText } from "./lib/plan-file.ts";
 import { runPlan } from "./lib/run-seed.ts";
 import { fewest, shrink } from "./lib/shrink.ts";
 
-// The short version of `npm run sim`.
+// The short version of `npm run sim -- etcd`.
 
 /** Seeds that other tests do not use; their plans are as they come. */
 const SEEDS = Array.from({ length: 6 }, (_, i) => 900_002 + i);

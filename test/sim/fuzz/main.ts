@@ -31,8 +31,8 @@ function linesOf(report: FuzzReport): readonly string[] {
   return [
     ...lines,
     failure.alone
-      ? `It fails alone: npm run fuzz -- --replay ${failure.hex}`
-      : `It does not fail alone (${failure.trail.length} inputs came before it on the same node; --json lists them): npm run fuzz -- --seed ${report.seed} --frames ${failure.input}`,
+      ? `It fails alone: npm run sim -- fuzz --replay ${failure.hex}`
+      : `It does not fail alone (${failure.trail.length} inputs came before it on the same node; --json lists them): npm run sim -- fuzz --seed ${report.seed} --frames ${failure.input}`,
     `input ${failure.hex}`,
   ];
 }
@@ -53,7 +53,7 @@ async function run(options: Options): Promise<number> {
   return broken === null ? 0 : 1;
 }
 
-const program = new Command("fuzz")
+const program = new Command("npm run sim -- fuzz")
   .description(
     "Sends mutated frames through the real decoding, admission, pipeline and accusations of a node, and checks after each that nothing throws, nobody is framed, and nothing forged is recorded.",
   )

@@ -34,7 +34,7 @@ export function planRelease(root: string, request: Request): Tag {
   if (entry?.commit) throw new Error(`${version} is used: it is commit ${entry.commit}.`);
   if (versionOf(root) !== version)
     throw new Error(
-      `This checkout calls itself ${versionOf(root)}. Run npm run set-version -- ${version}, and commit that first.`,
+      `This checkout calls itself ${versionOf(root)}. Run npm run release -- version ${version}, and commit that first.`,
     );
   if (entry === undefined) throw new Error(`${LIST} must have an entry for ${version}.`);
 

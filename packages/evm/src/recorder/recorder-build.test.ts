@@ -1,5 +1,5 @@
 // Both recorders' builds are committed, so that nobody needs a Solidity compiler to build or run
-// Quorate. `npm run build:contracts` runs this test with -u, which writes the files anew.
+// Quorate. `npm run generate -- contracts` runs this test with -u, which writes the files anew.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import solc from "solc";
@@ -37,7 +37,7 @@ test.for(RECORDERS)(
     // Warnings too: a contract that nobody can replace should compile without one.
     expect(errors).toEqual([]);
     const { abi, evm } = contracts[source][contract];
-    await expect(`// Generated from ${source}. Do not edit: run "npm run build:contracts".
+    await expect(`// Generated from ${source}. Do not edit: run "npm run generate -- contracts".
 
 /** Which compiler, with which settings, made what is below. */
 export const ${name}Build = {

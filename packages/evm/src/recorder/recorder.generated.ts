@@ -1,4 +1,4 @@
-// Generated from contracts/QuorateRecorder.sol. Do not edit: run "npm run build:contracts".
+// Generated from contracts/QuorateRecorder.sol. Do not edit: run "npm run generate -- contracts".
 
 /** Which compiler, with which settings, made what is below. */
 export const recorderBuild = {

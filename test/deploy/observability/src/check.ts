@@ -15,7 +15,7 @@ import { startPrometheus, type Target } from "./prometheus-server.ts";
 import { runTools } from "./promtool.ts";
 import { readTiles } from "./tiles.ts";
 
-const HELP = `Usage: npm run check:observability -- [--order etcd|trustees] [--short] [--json]
+const HELP = `Usage: npm run check -- observability [--order etcd|trustees] [--short] [--json]
 
 In each order it starts four trustees with a ledger, a real Prometheus that scrapes them, and a real
 Alertmanager. It votes, and has an id aborted: that alert must reach a webhook. Then it stops a node and

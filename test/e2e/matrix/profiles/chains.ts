@@ -1,6 +1,6 @@
 import { profilesOf } from "./chain-profile.ts";
 
-/** Kinds of chain and node. `npm run profiles` plays these with real processes too. */
+/** Kinds of chain and node. `npm run scenarios -- profiles` plays these with real processes too. */
 export const CHAINS = profilesOf({
   // EIP-8037 and EIP-8038: a new slot costs 97,920 state gas and 12,100 more, where it cost 22,100 before.
   amsterdam: {

@@ -74,7 +74,9 @@ export function reportText(report: SimReport): string {
   for (const { seed, findings, file, faultsNeeded } of failed) {
     lines.push("", `Seed ${seed}:`, ...findings.map((text) => `  ${text}`));
     if (file !== undefined)
-      lines.push(`  cut down to ${faultsNeeded} faults: npm run sim -- --replay ${file} --trace`);
+      lines.push(
+        `  cut down to ${faultsNeeded} faults: npm run sim -- etcd --replay ${file} --trace`,
+      );
   }
   return lines.join("\n");
 }

@@ -52,7 +52,7 @@ export function retirementPlan(seed: number, mishaps: readonly Mishap[] = MISHAP
 }
 
 /**
- * Every tenth seed of `npm run sim` plays retirement, and one in twenty each a bad day, an overload,
+ * Every tenth seed of `npm run sim -- etcd` plays retirement, and one in twenty each a bad day, an overload,
  * rollbacks, and a trouble with etcd's storage.
  */
 export function planOf(seed: number): Plan {

@@ -27,7 +27,7 @@ export interface DemoOptions {
   readonly keep?: true | undefined;
   readonly json?: boolean;
   /**
-   * Not a command-line option. `check:trace --demo` sets it to run the nodes and the submitter
+   * Not a command-line option. The trace check sets it to run the nodes and the submitter
    * through an entry point that records their steps.
    */
   readonly programOf?: StartClusterParameters["programOf"];
