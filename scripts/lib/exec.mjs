@@ -41,10 +41,13 @@ export function capture(command, args, options = {}) {
 // gets a session of its own, and lowers that too.
 const AT_LOW_PRIORITY = '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 10 "$@"';
 
+/** The command line that runs another at a low priority. It must be started `detached`. */
+export const atLowPriority = (line) => ["sh", "-c", AT_LOW_PRIORITY, "sh", ...line];
+
 /** Like `capture`, with the CPU time that other programs leave over. */
 export function captureAtLowPriority(command, args, options) {
-  const line = ["-c", AT_LOW_PRIORITY, "sh", command, ...args];
-  return capture("sh", line, { ...options, detached: true });
+  const [shell, ...rest] = atLowPriority([command, ...args]);
+  return capture(shell, rest, { ...options, detached: true });
 }
 
 /** Like `capture`, but a failure ends the set-up with the program's last lines and its command. */

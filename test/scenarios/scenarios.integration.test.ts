@@ -6,35 +6,15 @@ import { json } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CHROMIUM } from "../kit/chromium.ts";
 import { say } from "../kit/command-line.ts";
+import { LEFT_OUT, WITH_TRUSTEES } from "./lib/ci-scenarios.ts";
 import { findScenarios } from "./lib/find-scenarios.ts";
 import type { ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 
 const RUN_MS_MAX = 2_400_000;
-/** CI has a quicker test of each one's kind. `npm run test:release` plays them. */
-const LEFT_OUT = [
-  "alone-charters",
-  "alone-confirmed",
-  "alone-outsiders",
-  "alone-row",
-  "alone-threshold",
-  "bad-signature",
-  "bridge",
-  "frame-replay",
-  "incident-etcd-frozen",
-  "malformed-frame",
-  "load-balanced",
-  "soak",
-  "split-equivocation",
-];
 const short = (await findScenarios()).filter(
   ({ scenario }) => scenario.short && !LEFT_OUT.includes(scenario.name),
 );
-/**
- * These run in the trustees' order instead. With etcd, byzantine-nodes covers a double vote,
- * crash-points.test.ts crashes, and submitter-gauges.test.ts an empty account.
- */
-const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
 /** The longest. It has a lane and a process of its own. */
 const UPGRADE = "upgrade-etcd";
 /** These measure the machine or depend on its speed, so they come last, with no other cluster. */

@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { Command, Option } from "commander";
 import { printReport, runCommandLine, say } from "../../kit/command-line.ts";
 import { FAULTS } from "./faults.ts";
@@ -23,12 +24,17 @@ async function check(names: string[], options, command: Command) {
   say("running the tests without any fault");
   const unfit = await whyUnfit(chosen);
   const results = [];
-  for (const fault of chosen) {
-    const { name, test } = fault;
-    const problem = unfit.get(name) ?? (await whyMissed(fault));
-    results.push({ name, test, problem });
-    say(`${results.length} of ${chosen.length}: ${name} ${problem ?? "is caught"}`);
-  }
+  const waiting = chosen.values();
+  const plantInTurn = async () => {
+    for (const fault of waiting) {
+      const { name, test } = fault;
+      const problem = unfit.get(name) ?? (await whyMissed(fault));
+      results.push({ name, test, problem });
+      say(`${results.length} of ${chosen.length}: ${name} ${problem ?? "is caught"}`);
+    }
+  };
+  // A fault's test keeps one core busy, and changes no file.
+  await Promise.all(Array.from({ length: availableParallelism() }, plantInTurn));
   const missed = results.filter(({ problem }) => problem !== null);
   printReport(options, { results }, [
     ...missed.map(({ name, test, problem }) => `${name} ${problem}: ${test.join(" > ")}`),

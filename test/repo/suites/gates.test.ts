@@ -62,7 +62,8 @@ test.for(Object.keys(GATES))("each input of %s exists, and its test is among the
 test("test:release runs the test of each gate", () => {
   const checks = SUITES.filter(({ command }) => command[0] === "check");
   const played = checks.flatMap(({ command: [, part, ...args] }) => {
-    if (part === "compose") return [part];
+    // These programs do all that the gate of their name does.
+    if (part === "compose" || part === "tla") return [part];
     return part === "gated" ? args : [];
   });
   expect(new Set(played)).toEqual(new Set(Object.keys(GATES)));

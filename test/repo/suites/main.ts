@@ -80,7 +80,7 @@ async function run(words: readonly string[], options: Options): Promise<number> 
 
 const program = new Command("test:release")
   .description(
-    "Runs every long suite in both ordering modes, one at a time, and prints one table. That takes about four hours on two cores, and needs the machine to itself.",
+    "Runs every long suite in both ordering modes, and prints one table. That takes a little over two hours on two cores, and needs the machine to itself.",
   )
   .argument("[suite...]", "names, or parts of them such as soak or trustees; default all")
   .option("--full", "every scenario, with all seeds and the full load: about eight hours")

@@ -16,6 +16,7 @@ function setUp() {
         name,
         order: name === "trustees" ? "trustees" : null,
         command: [`cd "${directory}"; printf '${name} ' >> played; ${line}`, NEW_FOLDER],
+        isBackground: name === "background",
         needs: { network: ["ip", "iptables"], chart: ["helm"] }[name] ?? [],
       })),
       launcher: ["sh", "-c"],
@@ -31,6 +32,17 @@ function setUp() {
 }
 
 const verdictsOf = (results) => results.map(({ verdict }) => verdict);
+
+test("a background suite runs beside the others, at a lower priority, and keeps its row", async () => {
+  const { run, path } = setUp();
+  const results = await run({
+    background: "nice > low; until [ -e usual ]; do sleep 0.05; done; exit 1",
+    a: "nice > usual",
+  });
+  expect(verdictsOf(results)).toEqual(["failed", "ok"]);
+  const nicenessOf = (file: string) => Number(readFileSync(path(file), "utf8"));
+  expect(nicenessOf("low")).toBeGreaterThan(nicenessOf("usual"));
+});
 
 test("every suite is played after a failure too, and the table names the log of each that is not ok", async () => {
   const { run, path } = setUp();

@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { addAbortListener, once } from "node:events";
 import { mkdir, open, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { atLowPriority } from "../../../scripts/lib/exec.mjs";
 import { type Machine, provide } from "./programs.ts";
 import { NEW_FOLDER, type Suite } from "./suites.ts";
 
@@ -39,7 +40,10 @@ export interface SuiteRun {
 /** The exit code by which a suite says that it is incomplete. */
 export const INCOMPLETE = 3;
 
-/** Plays the suites one at a time, also after a failure, and stores each result at once. */
+/**
+ * Plays the suites one at a time, with one background suite beside it. It goes on after a failure,
+ * and stores each result at once.
+ */
 export async function runSuites(run: SuiteRun): Promise<SuiteResult[]> {
   const { suites, say, signal } = run;
   const version = run.readVersion();
@@ -49,34 +53,31 @@ export async function runSuites(run: SuiteRun): Promise<SuiteResult[]> {
   // Else a later resumption would mix this run with an older one.
   if (!run.resume) for (const suite of suites) await rm(fileOf(suite), { force: true });
 
-  const results: SuiteResult[] = [];
   let hasChanged = false;
-  for (const [index, suite] of suites.entries()) {
+  const resultOf = async (suite: Suite): Promise<SuiteResult> => {
     const { name } = suite;
     const stored = await readResult(fileOf(suite));
-    if (stored?.verdict === "ok") {
-      results.push({ ...stored, resumed: true });
-      continue;
-    }
+    if (stored?.verdict === "ok") return { ...stored, resumed: true };
     const notPlayed = { name, verdict: "not played", seconds: 0, resumed: false } as const;
-    if (signal.aborted || hasChanged) {
-      results.push({ ...notPlayed, log: null });
-      continue;
-    }
+    if (signal.aborted || hasChanged) return { ...notPlayed, log: null };
     const log = join(directory, `${name}.log`);
-    say(`[${index + 1}/${suites.length}] ${name}: ${log}`);
+    say(`[${suites.indexOf(suite) + 1}/${suites.length}] ${name}: ${log}`);
     const result = await play(run, suite, log, join(directory, name));
-    hasChanged = run.readVersion() !== version;
+    hasChanged ||= run.readVersion() !== version;
     if (hasChanged) say(`The checkout has changed during ${name}, so the run ends here.`);
-    if (signal.aborted || hasChanged) {
-      results.push({ ...notPlayed, log });
-      continue;
-    }
-    say(`${result.verdict} after ${result.seconds} s`);
+    if (signal.aborted || hasChanged) return { ...notPlayed, log };
+    say(`${name}: ${result.verdict} after ${result.seconds} s`);
     await writeFile(fileOf(suite), JSON.stringify(result));
-    results.push(result);
-  }
-  return results;
+    return result;
+  };
+
+  const results = new Map<Suite, SuiteResult>();
+  const playInTurn = async (lane: readonly Suite[]): Promise<void> => {
+    for (const suite of lane) results.set(suite, await resultOf(suite));
+  };
+  const lanes = Map.groupBy(suites, ({ isBackground }) => isBackground === true);
+  await Promise.all(lanes.values().map(playInTurn));
+  return suites.map((suite) => results.get(suite));
 }
 
 /** @returns null also for a file that a crash has cut */
@@ -89,8 +90,8 @@ async function readResult(file: string): Promise<SuiteResult | null> {
 }
 
 async function play(
-  { launcher: [program, ...first], machine, signal }: SuiteRun,
-  { name, order, command, needs }: Suite,
+  { launcher, machine, signal }: SuiteRun,
+  { name, order, command, needs, isBackground }: Suite,
   log: string,
   folder: string,
 ): Promise<SuiteResult> {
@@ -101,8 +102,10 @@ async function play(
   await rm(folder, { recursive: true, force: true });
   await using output = await open(log, "w");
   const args = command.map((word) => (word === NEW_FOLDER ? folder : word));
+  const line = [...launcher, ...args];
+  const [program, ...words] = isBackground ? atLowPriority(line) : line;
   // Detached, so that Ctrl-C reaches it once: a second signal would cut its clearing up short.
-  const child = spawn(program, [...first, ...args], {
+  const child = spawn(program, words, {
     env: { ...process.env, SCENARIOS_ORDER: order ?? "etcd" },
     stdio: ["ignore", output.fd, output.fd],
     detached: true,

@@ -3,6 +3,7 @@ import { basename } from "node:path";
 import { expect, test } from "vitest";
 import vitestConfig from "../../../vitest.config.ts";
 import { find, read, REPOSITORY } from "../architecture/lint.ts";
+import { LEFT_OUT, WITH_TRUSTEES } from "../../scenarios/lib/ci-scenarios.ts";
 import { findScenarios } from "../../scenarios/lib/find-scenarios.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
 import { MEASURING, SHORTER_COMMANDS, SHORTER_SUITES, type Suite, SUITES } from "./suites.ts";
@@ -75,7 +76,17 @@ test("test:release plays every simulator and check, each under a name of its own
   expect(new Set(SUITES.map(({ name }) => name)).size).toBe(SUITES.length);
 });
 
-test.for(Object.entries(SHORTER_COMMANDS))(
+test("CI and test:release together play every short scenario in etcd mode", () => {
+  const inEtcdMode = SHORTER_SUITES.filter(({ order }) => order !== "trustees");
+  const named = inEtcdMode.flatMap(({ command }) => (command[0] === "scenarios" ? command : []));
+  const notInCi = [...LEFT_OUT, ...WITH_TRUSTEES];
+  const leftOut = SCENARIOS.filter(({ scenario }) => notInCi.includes(scenario.name)).filter(
+    ({ group, scenario }) => !named.includes(group) && !named.includes(scenario.name),
+  );
+  expect(leftOut.map(({ scenario }) => scenario.name)).toEqual([]);
+});
+
+test.for(Object.entries(SHORTER_COMMANDS).filter(([, line]) => line !== null))(
   "the shorter form of %s is a part of the full one",
   ([name, line]) => {
     const [script, ...args] = line.split(" ");

@@ -9,6 +9,8 @@ export interface Suite {
   readonly command: readonly string[];
   /** Without one of these it would leave a check out. */
   readonly needs: readonly Program[];
+  /** It only computes, and never waits on the real clock. So it runs beside the others, at a low priority. */
+  readonly isBackground?: boolean;
 }
 
 /** As an argument: a folder of the suite's own that does not exist yet. */
@@ -20,6 +22,8 @@ const suite = (name: string, order: Suite["order"], line: string, ...needs: Prog
   command: line.split(" "),
   needs,
 });
+
+const inBackground = (one: Suite): Suite => ({ ...one, isBackground: true });
 
 const inBothOrders = (group: string, ...needs: Program[]): Suite[] => [
   suite(group, "etcd", `scenarios ${group}`, ...needs),
@@ -33,15 +37,15 @@ export const MEASURING = ["deposits", "ledger", "ledger-cost"];
 export const SUITES: readonly Suite[] = [
   suite("observability", null, "check observability"),
   suite("trace", "etcd", `check trace --demo ${NEW_FOLDER}`),
-  suite("fuzz", null, "sim fuzz"),
+  inBackground(suite("fuzz", null, "sim fuzz")),
   suite("planted", null, "check planted"),
-  suite("tla", null, "check tla"),
-  suite("gated", null, "check gated alerts dashboards helm install tla tlog", ...KUBERNETES),
+  inBackground(suite("tla", null, "check tla")),
+  suite("gated", null, "check gated alerts dashboards helm install tlog", ...KUBERNETES),
   suite("sim", "etcd", "sim etcd"),
   suite("sim-mutants", "etcd", "sim etcd --mutants"),
-  suite("sim-consensus", "trustees", "sim consensus"),
-  suite("sim-log", "trustees", "sim bft"),
-  suite("sim-blocks", "trustees", "sim bft --blocks"),
+  inBackground(suite("sim-consensus", "trustees", "sim consensus")),
+  inBackground(suite("sim-log", "trustees", "sim bft")),
+  inBackground(suite("sim-blocks", "trustees", "sim bft --blocks")),
   suite("release", null, "scenarios release"),
   ...inBothOrders("outcomes"),
   ...inBothOrders("bridge"),
@@ -68,30 +72,32 @@ export const SUITES: readonly Suite[] = [
   ...inBothOrders("soak"),
 ];
 
-const SHORT_CHAOS = "byzantine-nodes node-crash network-partition";
-
 /**
  * What a suite runs without `--full`: fewer seeds, less load, or some of a group's scenarios.
- * A suite that is not listed always runs in full.
+ * It leaves out what CI has run in the same form, and is null if nothing remains. A suite that is
+ * not listed always runs in full.
  */
-export const SHORTER_COMMANDS: Readonly<Record<string, string>> = {
+export const SHORTER_COMMANDS: Readonly<Record<string, string | null>> = {
   fuzz: "sim fuzz --frames 10000",
   "sim-etcd": "sim etcd --seeds 100",
   "sim-log-trustees": "sim bft --seeds 100",
   "sim-blocks-trustees": "sim bft --blocks --seeds 400",
-  release: "scenarios --short migrate-etcd upgrade-etcd upgrade-trustees",
+  release: "scenarios --short migrate-etcd upgrade-trustees",
+  "outcomes-etcd": "scenarios outcomes --set ids=600",
+  "outcomes-trustees": "scenarios outcomes --set ids=600",
   "bridge-etcd": "scenarios bridge --set deposits=200",
-  "bridge-trustees": "scenarios bridge --set deposits=200",
-  "profiles-etcd": "scenarios --short profiles",
+  // The group's other scenarios check observers and relays alone, which no mode changes.
+  "bridge-trustees": "scenarios --short bridge theft approvals",
+  "profiles-etcd": "scenarios --short load-balanced",
   "profiles-trustees": "scenarios --short profiles",
   "compose-etcd": "check compose",
   "attacks-etcd": "scenarios --short attacks",
   "attacks-trustees": "scenarios --short attacks",
-  "chaos-etcd": `scenarios --short ${SHORT_CHAOS} etcd-failure postgres-failure`,
-  "chaos-trustees": `scenarios --short ${SHORT_CHAOS} log-restart`,
-  "submitter-etcd": "scenarios --short submitter early-certificate",
-  "load-etcd": "scenarios --short load",
-  "costs-etcd": "scenarios gas audit size --set ids=5000",
+  "chaos-etcd": "scenarios --short node-crash network-partition etcd-failure postgres-failure",
+  "chaos-trustees": "scenarios --short byzantine-nodes network-partition log-restart",
+  "submitter-etcd": "scenarios --short early-certificate",
+  "load-etcd": null,
+  "costs-etcd": "scenarios audit size --set ids=5000",
   "costs-trustees": "scenarios size --set ids=5000",
   "newcomer-trustees": "bench catch-up newcomer --votes 100000",
   backlog: "bench backlog --rounds 1 --ids 3000",
@@ -100,7 +106,6 @@ export const SHORTER_COMMANDS: Readonly<Record<string, string>> = {
 };
 
 /** Every suite, in the form that fits one sitting. */
-export const SHORTER_SUITES: readonly Suite[] = SUITES.map((full) => ({
-  ...full,
-  command: SHORTER_COMMANDS[full.name]?.split(" ") ?? full.command,
-}));
+export const SHORTER_SUITES: readonly Suite[] = SUITES.filter(
+  ({ name }) => SHORTER_COMMANDS[name] !== null,
+).map((full) => ({ ...full, command: SHORTER_COMMANDS[full.name]?.split(" ") ?? full.command }));
