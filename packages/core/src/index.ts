@@ -106,7 +106,11 @@ export {
   thresholdDanger,
 } from "./charter/threshold.ts";
 export { clipText } from "./clip-text.ts";
-export { type EvidenceFile, evidenceOf } from "./evidence-file/evidence-file-shape.ts";
+export {
+  type EvidenceFile,
+  evidenceFile,
+  evidenceOf,
+} from "./evidence-file/evidence-file-shape.ts";
 export {
   type EvidenceFileInput,
   evidenceIdText,
@@ -211,6 +215,7 @@ export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";
 export {
+  chosenBy,
   fieldsOf,
   isRecord,
   listOf,
@@ -220,6 +225,7 @@ export {
   parseJson,
   type ReadBy,
   type Reader,
+  refined,
   textLike,
   timeMs,
   trueOrFalse,

@@ -2,12 +2,29 @@ import { err, ok, type Result } from "./result.ts";
 import { LIMITS } from "./limits.ts";
 import { type Epoch, parseEpoch } from "./ids.ts";
 
+// Readers for data that all trustees must accept or refuse alike, or that is read often. What people
+// write is read with zod: see "Reading JSON" in docs/internals/formats.md.
+
 /**
  * Validates a parsed JSON value, and rebuilds it from the validated parts so that no unchecked data
  * passes through. Never throws.
  * @param at the value's location, for error messages
  */
-export type Reader<T> = (input: unknown, at: string) => Result<T, string>;
+export interface Reader<T> {
+  (input: unknown, at: string): Result<T, string>;
+  /** Absent if the value has no parts. It has no effect on what the reader accepts. */
+  readonly layout?: Layout | undefined;
+}
+
+/** The readers of a value's parts, from which the key order of a saved file is restored. */
+type Layout =
+  | { readonly fields: Readonly<Record<string, Reader<unknown>>> }
+  | { readonly item: Reader<unknown> }
+  | { readonly choose: (input: unknown) => Reader<unknown> };
+
+function withLayout<T>(layout: Layout | undefined, read: Reader<T>): Reader<T> {
+  return Object.assign(read, { layout });
+}
 
 /** Reads JSON text, such as a file's. */
 export function parseJson<T>(text: string, at: string, reader: Reader<T>): Result<T, string> {
@@ -32,7 +49,7 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
 /** A reader for an object with these fields, in any order. Other keys are dropped. */
 export function fieldsOf<T extends object>(fields: Readers<T>): Reader<T> {
   const readers = Object.entries<Reader<unknown>>(fields);
-  return (input, at) => {
+  return withLayout({ fields }, (input, at) => {
     if (!isRecord(input)) return err(`${at} is not an object`);
     const read: Record<string, unknown> = {};
     for (const [key, reader] of readers) {
@@ -42,21 +59,22 @@ export function fieldsOf<T extends object>(fields: Readers<T>): Reader<T> {
     }
     // The cast is safe: each key of T was validated by its own reader.
     return ok(read as T);
-  };
+  });
 }
 
 /** An object with exactly these keys, in this order. */
 export function objectOf<T extends object>(fields: Readers<T>): Reader<T> {
   const expected = Object.keys(fields).join(", ");
   const read = fieldsOf(fields);
-  return (input, at) =>
+  return withLayout(read.layout, (input, at) =>
     isRecord(input) && Object.keys(input).join(", ") !== expected
       ? err(`${at} must have the keys ${expected}, in this order and no others`)
-      : read(input, at);
+      : read(input, at),
+  );
 }
 
 export function listOf<T>(item: Reader<T>, countMax: number): Reader<readonly T[]> {
-  return (input, at) => {
+  return withLayout({ item }, (input, at) => {
     if (!Array.isArray(input)) return err(`${at} is not a list`);
     if (input.length > countMax) return err(`${at} has more than ${countMax} entries`);
     const read: T[] = [];
@@ -69,15 +87,33 @@ export function listOf<T>(item: Reader<T>, countMax: number): Reader<readonly T[
       read.push(value.value);
     }
     return ok(read);
-  };
+  });
 }
 
 export function nullable<T>(reader: Reader<T>): Reader<T | null> {
-  return (input, at) => (input === null ? ok(null) : reader(input, at));
+  return withLayout<T | null>(reader.layout, (input, at) =>
+    input === null ? ok(null) : reader(input, at),
+  );
 }
 
 export function optional<T>(reader: Reader<T>): Reader<T | undefined> {
   return (input, at) => (input === undefined ? ok(undefined) : reader(input, at));
+}
+
+/** Checks or converts what a reader has accepted. */
+export function refined<From, To>(
+  reader: Reader<From>,
+  refine: (value: From, at: string) => Result<To, string>,
+): Reader<To> {
+  return withLayout(reader.layout, (input, at) => {
+    const read = reader(input, at);
+    return read.ok ? refine(read.value, at) : read;
+  });
+}
+
+/** A reader for a value whose fields depend on its content, such as on its type. */
+export function chosenBy<T>(choose: (input: unknown) => Reader<T>): Reader<T> {
+  return withLayout({ choose }, (input, at) => choose(input)(input, at));
 }
 
 /**

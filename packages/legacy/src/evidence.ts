@@ -1,7 +1,7 @@
 // Verifies evidence that was signed by the legacy release, which had no charters. This entry point
 // loads no network module.
 export { verifyEvidenceFile } from "./evidence/evidence-file.ts";
-export { hasEvidenceMark } from "./evidence/file-shape.ts";
+export { evidenceFile, hasEvidenceMark } from "./evidence/file-shape.ts";
 export {
   loadClusterFile,
   readTrusteeSet,

@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { unwrap } from "@quorate/core";
+import * as precharter from "@quorate/legacy/evidence";
 import { loadEvidence } from "@quorate/platform/files";
 import { JSON_SAVINGS, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
@@ -8,7 +9,7 @@ import { INPUTS, placesIn, refused, TYPES, textOf } from "./evidence-cases.ts";
 function load(content) {
   const path = scratchFile("evidence.json");
   writeFileSync(path, content);
-  return loadEvidence(path);
+  return loadEvidence(path, precharter.evidenceFile);
 }
 
 test.each(TYPES)("evidence of %s gives the exported bytes, however it was saved", (type) => {
@@ -22,14 +23,16 @@ test.each(TYPES)("no object in evidence of %s can carry an unsigned key", (type)
   const holders = new Set(placesIn(file).map(({ holder }) => holder));
   for (const holder of [...holders].filter((one) => !Array.isArray(one))) {
     holder.note = "unsigned";
-    expect(load(JSON.stringify(file)).error).toContain('unknown key "note"');
+    expect(load(JSON.stringify(file)).error.problem).toContain('unknown key "note"');
     delete holder.note;
   }
 });
 
 test("evidence of another release is named as such", () => {
-  expect(load('{"format": "quorate-evidence/3"}').error).toMatch(/version 3, .* version 2\b/);
-  expect(load('{"format": "quorate-evidence/0"}').error).toContain("older release");
+  expect(load('{"format": "quorate-evidence/3"}').error.problem).toMatch(
+    /version 3, .* version 2\b/,
+  );
+  expect(load('{"format": "quorate-evidence/0"}').error.problem).toContain("older release");
 });
 
 test.each([

@@ -7,6 +7,7 @@ import { restartJson } from "./restart.ts";
 import type { Rules } from "./rules.ts";
 import { parseSignature, type Signature } from "../signature.ts";
 import {
+  chosenBy,
   epochNumber,
   isRecord,
   listOf,
@@ -16,6 +17,7 @@ import {
   publicKeyHex,
   type ReadBy,
   type Reader,
+  refined,
   wholeNumber,
   wordOf,
 } from "../strict-json.ts";
@@ -85,12 +87,12 @@ type ReadFields<Fields> = {
 type DocumentJson = ReadFields<typeof DOCUMENT_FIELDS> &
   Partial<ReadFields<typeof OPTIONAL_FIELDS>>;
 
-const documentJson: Reader<DocumentJson> = (input, at) => {
+const documentJson = chosenBy<DocumentJson>((input) => {
   const present = Object.entries(OPTIONAL_FIELDS).filter(
     ([name]) => isRecord(input) && name in input,
   );
-  return objectOf({ ...DOCUMENT_FIELDS, ...Object.fromEntries(present) })(input, at);
-};
+  return objectOf({ ...DOCUMENT_FIELDS, ...Object.fromEntries(present) });
+});
 
 /** Checks only the structure of a charter. `charterFromJson` validates its content. */
 export const charterJson = objectOf({
@@ -108,10 +110,7 @@ export const charterJson = objectOf({
  * Parses a charter without verifying its signatures. Never throws.
  * @param at names the input in error messages
  */
-export const readCharter: Reader<SignedCharter> = (input, at) => {
-  const json = charterJson(input, at);
-  return json.ok ? charterFromJson(json.value, at) : json;
-};
+export const readCharter: Reader<SignedCharter> = refined(charterJson, charterFromJson);
 
 /** @param at names the input in error messages */
 export function charterFromJson(json: CharterJson, at: string): Result<SignedCharter, string> {

@@ -4,6 +4,8 @@ import { parseClusterId, parseNodeId, parsePeerId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
 import {
+  chosenBy,
+  fieldsOf,
   isRecord,
   listOf,
   nullable,
@@ -13,6 +15,7 @@ import {
   publicKeyHex,
   type ReadBy,
   type Reader,
+  refined,
   textLike,
   timeMs,
   wholeNumber,
@@ -90,17 +93,28 @@ const time: Reader<string> = (input, at) => {
     : err(`${at} is not a time such as 2026-01-15T12:00:00.000Z`);
 };
 
+/** Only names the fields. `voteFromJson` validates them. */
+const voteFields = fieldsOf<Record<keyof VoteJson, unknown>>({
+  value: ok,
+  timestamp: ok,
+  signature: ok,
+  peer_id: ok,
+  leaf: ok,
+  index: ok,
+  size: ok,
+  path: ok,
+});
+
 /**
  * Rebuilds a vote from its signed bytes, so that the human-readable fields show exactly what was
  * signed.
  */
-const vote: Reader<VoteJson> = (input, at) => {
-  const signed = voteFromJson(input);
+const vote: Reader<VoteJson> = refined(voteFields, (fields, at) => {
+  const signed = voteFromJson(fields);
   if (!signed.ok) return err(`${at}: ${signed.error.message}`);
-  const { peer_id } = input as { readonly peer_id?: unknown };
-  const peer = peerId(peer_id, `${at}.peer_id`);
+  const peer = peerId(fields.peer_id, `${at}.peer_id`);
   return peer.ok ? ok(voteToJson(signed.value, peer.value)) : peer;
-};
+});
 
 const EVIDENCE: Readonly<Record<ViolationType, Reader<Evidence>>> = {
   DOUBLE_VOTING: objectOf({
@@ -137,10 +151,10 @@ const EVIDENCE: Readonly<Record<ViolationType, Reader<Evidence>>> = {
  * Parses evidence, which must have exactly the fields of its type, each within its size limit. Pass
  * all evidence from a store or a file through this first.
  */
-export const evidenceOf: Reader<Evidence> = (input, at) => {
+export const evidenceOf = chosenBy<Evidence>((input) => {
   const type = VIOLATION_TYPES.find((t) => isRecord(input) && input["type"] === t);
-  return type === undefined ? err(`${at} is of no known type`) : EVIDENCE[type](input, at);
-};
+  return type === undefined ? (_, at) => err(`${at} is of no known type`) : EVIDENCE[type];
+});
 
 const tally = objectOf({
   revision: DIGITS,
@@ -150,7 +164,8 @@ const tally = objectOf({
   votes: listOf(objectOf({ nodeId, vote }), LIMITS.trusteesMax),
 });
 
-const evidenceFile = objectOf({
+/** Checks only the structure of an evidence file. */
+export const evidenceFile = objectOf({
   format: wordOf([EVIDENCE_FORMAT]),
   clusterId: parsedBy(parseClusterId),
   id: PRINTABLE,

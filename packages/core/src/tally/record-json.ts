@@ -8,6 +8,7 @@ import {
   nullable,
   parsedBy,
   type Reader,
+  refined,
   textLike,
   timeMs,
   trueOrFalse,
@@ -50,7 +51,6 @@ export function recordToJson(record: TxRecord): RecordJson {
 }
 
 /** Validates a record's JSON, and returns it with its keys in canonical order. */
-export const recordJson: Reader<RecordJson> = (input, at) => {
-  const record = recordFromJson(input, at);
-  return record.ok ? ok(recordToJson(record.value)) : record;
-};
+export const recordJson: Reader<RecordJson> = refined(recordFromJson, (record) =>
+  ok(recordToJson(record)),
+);

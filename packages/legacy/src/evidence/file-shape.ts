@@ -1,5 +1,6 @@
 import {
   type AbortReason,
+  chosenBy,
   type Evidence,
   err,
   fieldsOf,
@@ -18,6 +19,7 @@ import {
   parseValue,
   type ReadBy,
   type Reader,
+  refined,
   type Result,
   TX_STATUSES,
   textLike,
@@ -29,7 +31,7 @@ import {
   wholeNumber,
   wordOf,
 } from "@quorate/core";
-import { voteFromJson } from "./vote.ts";
+import { voteFromJson, voteJson } from "./vote.ts";
 
 const EVIDENCE_FORMAT = "quorate-evidence/1";
 
@@ -92,10 +94,10 @@ const valueText: Reader<string> = (input, at) => {
   return value.ok ? ok(value.value.toString()) : value;
 };
 
-const vote: Reader<VoteJson> = (input, at) => {
-  const read = voteFromJson(input, at);
+const vote: Reader<VoteJson> = refined(voteJson, (json, at) => {
+  const read = voteFromJson(json, at);
   return read.ok ? ok(read.value.json) : read;
-};
+});
 
 const EVIDENCE: Readonly<Record<ViolationType, Reader<Evidence>>> = {
   DOUBLE_VOTING: fieldsOf({
@@ -129,12 +131,12 @@ const EVIDENCE: Readonly<Record<ViolationType, Reader<Evidence>>> = {
 };
 
 /** Parses evidence, whose fields depend on its type. */
-export const evidenceOf: Reader<Evidence> = (input, at) => {
+export const evidenceOf = chosenBy<Evidence>((input) => {
   const type = VIOLATION_TYPES.find(
     (t) => typeof input === "object" && input !== null && "type" in input && input.type === t,
   );
-  return type === undefined ? err(`${at} has an unknown type`) : EVIDENCE[type](input, at);
-};
+  return type === undefined ? (_, at) => err(`${at} has an unknown type`) : EVIDENCE[type];
+});
 
 const ABORT_REASONS: readonly AbortReason[] = [
   "DOUBLE_VOTING",
@@ -167,7 +169,8 @@ const tally = fieldsOf({
   votes: listOf(fieldsOf({ nodeId, vote }), LIMITS.trusteesMax),
 });
 
-const evidenceFile = fieldsOf({
+/** Checks only the structure of an evidence file. */
+export const evidenceFile = fieldsOf({
   format: wordOf([EVIDENCE_FORMAT]),
   clusterId: parsedBy(parseClusterId),
   id: PRINTABLE,

@@ -113,7 +113,8 @@ export function decodeVote(leaf: Uint8Array, at = "the vote"): Result<Vote, stri
 
 const shortText = textLike(/^[ -~]{0,700}$/, "short printable text");
 
-const voteJson: Reader<VoteJson> = fieldsOf({
+/** Checks only the structure of a stored vote. */
+export const voteJson: Reader<VoteJson> = fieldsOf({
   value: shortText,
   timestamp: shortText,
   signature: shortText,

@@ -19,7 +19,6 @@ import {
   parseEvmAddress,
   parseNodeId,
   precharterMessage,
-  readCharter,
   type Reader,
   type Result,
   sha256,
@@ -29,10 +28,10 @@ import {
   utf8,
 } from "@quorate/core";
 import { parseMailedJson } from "./json.ts";
-import { CHARTER } from "./layouts.ts";
 import { FILE_BYTES_MAX } from "./limits.ts";
 import { asIs, hex, ordered, time } from "./normalise.ts";
 import { readText } from "./read-file.ts";
+import { readSavedCharter } from "./signed-files.ts";
 
 /**
  * Version 2 adds the date and the submitter's CA. A file of version 1 is copied as version 1, so
@@ -225,7 +224,7 @@ const multiaddr = textLike(
   "like /dns4/node.example/tcp/4001",
 );
 
-const firstCharter: Reader<Charter> = after(after(CHARTER, readCharter), (signed, at) =>
+const firstCharter: Reader<Charter> = after(readSavedCharter, (signed, at) =>
   signed.charter.epoch === 1 && signed.signatures.length === 0
     ? ok(signed.charter)
     : err(`${at} is not a first charter`),

@@ -10,7 +10,6 @@ export {
   parseClusterFile,
 } from "./cluster-file.ts";
 export { lineOfKey, parseSavedJson, readJson } from "./json.ts";
-export { whyCharterIsNewer } from "./layouts.ts";
 export { FILE_BYTES_MAX } from "./limits.ts";
 export { NewFiles, type Owner, ownerOfNewFiles } from "./owners.ts";
 export { decodeText, type FileProblem, readBytes, readText } from "./read-file.ts";

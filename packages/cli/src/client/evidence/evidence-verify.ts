@@ -1,13 +1,7 @@
-import {
-  type EvidenceVerdict,
-  isRecord,
-  markedVersion,
-  verifyEvidenceFile,
-  whyNewer,
-} from "@quorate/core";
+import { type EvidenceVerdict, markedVersion, verifyEvidenceFile } from "@quorate/core";
 import * as precharter from "@quorate/legacy/evidence";
 import { verifyEd25519 as verify } from "@quorate/platform/crypto";
-import { loadEvidence, readJson, whyCharterIsNewer } from "@quorate/platform/files";
+import { loadEvidence, readJson } from "@quorate/platform/files";
 import { argument, command, flag, repeated } from "../../shell/command.ts";
 import type { CommandContext } from "../../shell/context.ts";
 import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
@@ -137,22 +131,8 @@ async function setPins(
 }
 
 function judgeFile(file: string, pins: ReadonlySet<string> | null): FileVerdict {
-  const bytes = loadEvidence(file);
-  if (bytes.ok) return judgeBytes(file, bytes.value, pins);
-  const problem = whyEvidenceIsNewer(file);
-  if (problem !== null) return { file, ok: false, problem, newer: true };
-  return { file, ok: false, problem: bytes.error };
-}
-
-function whyEvidenceIsNewer(file: string): string | null {
-  const json = readJson(file);
-  if (!json.ok || !isRecord(json.value)) return null;
-  const charters = [json.value["charters"]].flat();
-  return (
-    whyNewer(json.value, "evidence", "the file") ??
-    charters.map((one) => whyCharterIsNewer(one, "a charter in the file")).find(Boolean) ??
-    null
-  );
+  const bytes = loadEvidence(file, precharter.evidenceFile);
+  return bytes.ok ? judgeBytes(file, bytes.value, pins) : { file, ok: false, ...bytes.error };
 }
 
 /** @param pins the fingerprints of the trusted charters, or null to accept those in the file */

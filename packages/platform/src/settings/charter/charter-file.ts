@@ -10,9 +10,9 @@ import {
   whyNewer,
 } from "@quorate/core";
 import type { CharterFile, KeptCharters } from "@quorate/core/ports";
-import { whyCharterIsNewer } from "../../files/layouts.ts";
 import { FILE_BYTES_MAX } from "../../files/limits.ts";
 import { readText } from "../../files/read-file.ts";
+import { whyCharterIsNewer } from "../../files/signed-files.ts";
 import { replaceFile } from "../replace-file.ts";
 import { SettingFileError } from "../setting-file.ts";
 
