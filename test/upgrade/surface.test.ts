@@ -71,6 +71,7 @@ test.each([
   ["export quorate/consumer logKeyOf argument 2", "logKeyOf"],
   ["solidity contracts/Quorate.sol function keyOf", "contracts/Quorate.sol"],
   ["package file deploy/trustee/compose.yml", "deploy/trustee/compose.yml"],
+  ["package exports ./client is ./dist/client/index.js", "quorate/client"],
   ["sql grant INSERT on backup_made to submitter", "sql/grants.sql"],
 ])("the removal of %s needs a step for %s", (line, name) => {
   const current = without((other) => other === line);

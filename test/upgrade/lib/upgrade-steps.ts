@@ -26,6 +26,7 @@ const NAMES: readonly (readonly [RegExp, string])[] = [
   [/^setting \w+ (?:requires )?(\S+).*/, "$1"],
   [/^metric \w+ (\w+).*/, "$1"],
   [/^(?:alert|query|export \S+|package file|solidity|contract) (\S+).*/, "$1"],
+  [/^package exports \.(\S+) is .*/, "quorate$1"],
   [/^sql grant .*/, "sql/grants.sql"],
   [/^sql (\S+).*/, "$1"],
 ];
