@@ -25,7 +25,7 @@ export {
   type ObservedGuard,
   unpaidOf,
   watchStateInWords,
-} from "./observers/bridge-words.ts";
+} from "./bridge/bridge-words.ts";
 export type {
   BridgeExchange,
   BridgeReport,
@@ -33,8 +33,8 @@ export type {
   DepositQuery,
   TrackedBridge,
   TrackedDeposit,
-} from "./observers/tracked-deposits.ts";
-export { describeTrustees, type Verdict, verdictOf } from "./observers/verdict.ts";
+} from "./bridge/tracked-deposits.ts";
 export { namedOpenApiDocument } from "./openapi.ts";
 export { OUTCOME_PAGE } from "./outcomes.ts";
 export { DETAILS_WITHHELD, publicCheck, publicProblem } from "./public-readiness.ts";
+export { describeTrustees, type Verdict, verdictOf } from "./verdict.ts";

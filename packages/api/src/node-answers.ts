@@ -14,11 +14,11 @@ import {
   violationType,
   whole,
 } from "./fields.ts";
-import { observedGuard } from "./observers/observed-guards.ts";
-import { observedRoute } from "./observers/observed-routes.ts";
+import { observedGuard } from "./bridge/observed-guards.ts";
+import { observedRoute } from "./bridge/observed-routes.ts";
 import { errorBody, verifiedReceipt } from "./refusals.ts";
 import { reputation, sender, submission, submitterStatus } from "./submitter-answers.ts";
-import { trackedBridge } from "./observers/tracked-deposits.ts";
+import { trackedBridge } from "./bridge/tracked-deposits.ts";
 
 const cast = z.object({
   txId,

@@ -15,19 +15,19 @@ import {
   WAIT_MS_MAX,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
-import { fundsReport, watchReport } from "./observers/observed-guards.ts";
+import { fundsReport, watchReport } from "./bridge/observed-guards.ts";
 import {
   address,
   consumerLook,
   installationLook,
   routesReport,
-} from "./observers/observed-routes.ts";
+} from "./bridge/observed-routes.ts";
 import { OUTCOMES_ROUTE, RECORD_KEY_ROUTE } from "./outcomes.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
 import { certificate, submissionDetail } from "./submitter-answers.ts";
-import * as tracked from "./observers/tracked-deposits.ts";
+import * as tracked from "./bridge/tracked-deposits.ts";
 
 /**
  * This schema only documents a vote. The node validates it, so that a malformed vote gets a refusal

@@ -1,14 +1,14 @@
 import { type Json, WAIT_MS_MAX } from "../fields.ts";
 import type { FeedMessage, TransactionView } from "../node-answers.ts";
 import { NODE_API } from "../node-api.ts";
-import type { fundsReport, watchReport } from "../observers/observed-guards.ts";
-import type { routesReport } from "../observers/observed-routes.ts";
+import type { fundsReport, watchReport } from "../bridge/observed-guards.ts";
+import type { routesReport } from "../bridge/observed-routes.ts";
 import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
 import type { OutcomeEntry } from "../outcomes.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
 import { type RetryOptions, retry, sleep } from "./retry.ts";
 import type { Answer } from "../route.ts";
-import type { BridgeExchange, DepositCheckRequest } from "../observers/tracked-deposits.ts";
+import type { BridgeExchange, DepositCheckRequest } from "../bridge/tracked-deposits.ts";
 import { type Ballot, type BatchAnswer, VoteQueue } from "./vote-queue.ts";
 
 const { routes } = NODE_API;

@@ -9,9 +9,9 @@ import {
   guardianName,
   missingApproversOf,
   unpaidOf,
-} from "./bridge-words.ts";
-import type { NodeStatus } from "../node-answers.ts";
-import type { Problem } from "../problems.ts";
+} from "./bridge/bridge-words.ts";
+import type { NodeStatus } from "./node-answers.ts";
+import type { Problem } from "./problems.ts";
 
 export interface Verdict {
   readonly tone: "good" | "warn" | "bad";
