@@ -37,7 +37,7 @@ const SWEEPS = [
   "test/sim/ordering/{bad-day,handover,host,limits,reports,restart,snapshots,turns}.test.ts",
   "test/upgrade/{examples,files,formats,rules,surface}.test.ts",
   "packages/evm/src/**/*-build.test.ts",
-  "packages/{bridge/src/chain/source/receipt-stream,evm/src/calls/senders,evm/src/logs/readers}.test.ts",
+  "packages/{bridge/src/chain/readers,bridge/src/chain/source/receipt-stream,evm/src/calls/senders}.test.ts",
   "packages/cli/src/doctor/situations.test.ts",
   "packages/core/src/vote/frame-part.test.ts",
   "packages/{engine/src/trustee-node,etcd-mode/src/ordering/witness,etcd-mode/src/submitter/submitter-outages}.test.ts",

@@ -1,5 +1,6 @@
 import { batchIdOf, encodeFrame, LIMITS, makeCharter, unwrap } from "@quorate/core";
 import { noTracer, type Tracer } from "@quorate/core/ports";
+import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import { createMemoryLedgerStore } from "@quorate/ledger";
 import {
   MemoryChain,
@@ -18,7 +19,6 @@ import {
   signedFrame,
 } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { wireEtcd } from "../../etcd-mode/src/ordering/wire-etcd.ts";
 import {
   CLUSTER,
   chartersOf,

@@ -7,6 +7,7 @@ import {
   FOLDERS,
   INNER_FOLDERS,
   LAYERS,
+  LIBRARIES,
   OUTER_FOLDERS,
   PURE,
 } from "./layers.ts";
@@ -74,6 +75,8 @@ export function objectionTo(file: string, imported: Import): string | null {
     return mayImportNode(place, imported) ? null : "a pure folder may not use Node";
   const library = module.split("/", module.startsWith("@") ? 2 : 1).join("/");
   if (!declared(`packages/${name}`).includes(library)) return "package.json does not list it";
+  const homes = ruleAt(LIBRARIES, library);
+  if (homes?.every((folder) => !isIn(place, folder))) return `it belongs in ${homes.join(" or ")}`;
   const purity = ruleAt(PURE, place);
   if (!module.startsWith("@quorate/"))
     return (purity?.libraries.includes(library) ?? true) ? null : "it is not of its layer";
@@ -84,6 +87,16 @@ export function objectionTo(file: string, imported: Import): string | null {
   const namesOtherPort =
     entry === "core/ports" && imported.names.some((one) => !DETERMINISTIC_PORTS.includes(one));
   return purity?.isDeterministic && namesOtherPort ? "it differs from node to node" : null;
+}
+
+/** Why a test, or a file that supports tests, may not have this import. Null if it may. */
+export function objectionInTest(file: string, { module }: Import): string | null {
+  if (!module.startsWith(".")) return null;
+  const [, own] = file.split("/");
+  const [top, other] = join(dirname(file), module).split("/");
+  if (top !== "packages" || other === own) return null;
+  const isDependency = declared(`packages/${own}`).includes(`@quorate/${other}`);
+  return isDependency ? null : `${other} is not a dependency, so use one of its entries`;
 }
 
 function mayImportFile(from: string, to: string): boolean {

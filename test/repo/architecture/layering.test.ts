@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { forkOf, importsIn, objectionTo, placeOf } from "./imports.ts";
-import { FOLDERS, INNER_FOLDERS, LAYERS, OUTER_FOLDERS, PURE } from "./layers.ts";
+import { forkOf, importsIn, objectionInTest, objectionTo, placeOf } from "./imports.ts";
+import { FOLDERS, INNER_FOLDERS, LAYERS, LIBRARIES, OUTER_FOLDERS, PURE } from "./layers.ts";
 import { declared, find, lint, read, REPOSITORY } from "./lint.ts";
 
 const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
@@ -13,11 +13,12 @@ const PACKAGES = find("packages/*/package.json").map(dirname);
 /** The dashboard's build-page.ts runs before a release, with the tools of development. */
 const SUPPORT = /\/testing\/|\.test\.ts$|\/build-page\.ts$/;
 const PRODUCT = FILES.filter((file) => file.startsWith("packages/") && !SUPPORT.test(file));
+const TESTS = FILES.filter((file) => file.startsWith("packages/") && SUPPORT.test(file));
 const IMPORTS = new Map(PRODUCT.map((file) => [file, importsIn(read(file))]));
 
 function objectionsIn(file: string, imports = IMPORTS.get(file)): readonly string[] {
   return imports.flatMap((one) => {
-    const why = objectionTo(file, one);
+    const why = SUPPORT.test(file) ? objectionInTest(file, one) : objectionTo(file, one);
     return why === null ? [] : `${file}: imports ${one.module}, but ${why}`;
   });
 }
@@ -25,6 +26,25 @@ function objectionsIn(file: string, imports = IMPORTS.get(file)): readonly strin
 test("each file imports only what its layer allows", () => {
   expect(PRODUCT).toContain("packages/core/src/tally/decide.ts");
   expect(PRODUCT.flatMap((file) => objectionsIn(file))).toEqual([]);
+});
+
+test("a test reaches by a relative path only into the dependencies of its package", () => {
+  expect(TESTS).toContain("packages/engine/src/testing/node-world.ts");
+  expect(TESTS.flatMap((file) => objectionsIn(file, importsIn(read(file))))).toEqual([]);
+});
+
+test("the watch reaches neither the voter nor a node's client, through any file", () => {
+  const trustingFilesOf = (folder: string): readonly string[] => {
+    const reached = new Set(PRODUCT.filter((file) => placeOf(file).startsWith(folder)));
+    for (const file of reached)
+      for (const { module } of IMPORTS.get(file) ?? [])
+        if (module.startsWith(".")) reached.add(join(dirname(file), module));
+    const asksNode = (file: string) =>
+      IMPORTS.get(file)?.some(({ module, isType }) => module.startsWith("@quorate/api") && !isType);
+    return [...reached].filter((file) => file.includes("/voting/") || asksNode(file));
+  };
+  expect(trustingFilesOf("bridge/observer/watch/")).toEqual([]);
+  expect(trustingFilesOf("bridge/observer/compose.ts")).not.toEqual([]);
 });
 
 test("no import is a circle, no export is a default, and deterministic code reads no clock", () => {
@@ -42,7 +62,8 @@ test("each package has a layer, and each folder with a rule exists", () => {
   );
   const ruled = [...[LAYERS, PURE, OUTER_FOLDERS].flatMap(Object.keys), ...INNER_FOLDERS];
   const exists = (one: string) => PRODUCT.some((file) => `${placeOf(file)}/`.startsWith(`${one}/`));
-  expect([...ruled, ...inFolders].filter((one) => !exists(one))).toEqual([]);
+  const homes = Object.values(LIBRARIES).flat();
+  expect([...ruled, ...inFolders, ...homes].filter((one) => !exists(one))).toEqual([]);
 });
 
 test.each(PACKAGES)("%s lists no workspace package that it does not import", (folder) => {
@@ -142,10 +163,16 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["engine/src/trustee/outcomes", 'import "../../delivery/certifying/a.ts";', "layer"],
   ["engine/src/delivery/sending", 'import "../../trustee/uses.ts";', "layer"],
   ["engine/src/shared/tally", 'import "../../trustee/uses.ts";', "layer"],
+  ["engine/src/a.test.ts", 'import "../../etcd-mode/src/ordering/index.ts";', "not a dependency"],
+  ["engine/src/testing", 'import "../../../bft-mode/src/ordering/index.ts";', "not a dependency"],
+  ["engine/src/testing", 'import "@quorate/etcd-mode/ordering"; import "../../../core/a.ts";', null],
   ["engine/src/new", 'import "../shared/a.ts";', "layer"],
   ["etcd-mode/src/ordering/pipeline", 'import "@quorate/engine";', null],
   ["etcd-mode/src/ordering", 'import "../submitter/claims/a.ts";', "layer"],
-  ["etcd-mode/src/ordering", 'import "etcd3";', "layer"],
+  ["etcd-mode/src/ordering", 'import "etcd3";', "belongs"],
+  ["etcd-mode/src/backup", 'import { Etcd3 } from "etcd3";', "belongs"],
+  ["etcd-mode/src/etcd-store", 'import type { Pool } from "pg";', "belongs"],
+  ["etcd-mode/src/postgres-store", 'import "pg";', null],
   ["etcd-mode/src/submitter/claims", 'import "../../postgres-store/a.ts";', "layer"],
   ["etcd-mode/src/etcd-store", 'import "etcd3"; import "node:fs/promises";', null],
   ["etcd-mode/src/etcd-store", 'import fs from "fs";', "package.json"],
@@ -173,10 +200,15 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["bridge/src/deposits/rules", 'import "../source/panel.ts";', "layer"],
   ["bridge/src/observer/watch", 'import "../limits.ts"; import "../../deposits/a.ts";', null],
   ["bridge/src/observer/watch", 'import "../voting/standing.ts";', "layer"],
+  ["bridge/src/observer/watch", 'import "viem/chains";', "belongs"],
+  ["bridge/src/observer/voting", 'import "../watch/guardian.ts";', "layer"],
   ["bridge/src/observer/voting", 'import "../compose.ts";', "layer"],
   ["bridge/src/observer/state.ts", 'import "./errors.ts"; import "./voting/agenda.ts";', "layer"],
   ["node/src", 'import "@quorate/bridge/observer";', "layer"],
   ["node/src", 'import "@quorate/legacy";', "layer"],
+  ["node/src", 'import type { PeerId } from "@libp2p/interface";', "belongs"],
+  ["node/src/http", 'import "libp2p";', "belongs"],
+  ["node/src/network", 'import "libp2p"; import "@libp2p/tcp";', null],
   ["node/src/network", 'import "../http/routes.ts";', "layer"],
   ["cli/src/bridge", 'import "@quorate/dev/apps"; import "@quorate/bridge/observer";', null],
   ["cli/src/client", 'import "@quorate/bridge/chain";', "layer"],

@@ -73,7 +73,7 @@ export interface Purity {
 
 /**
  * The folders that do no I/O. The innermost listed folder counts. Every other folder may import
- * Node's modules, and the libraries in its package.json.
+ * Node's modules, and the libraries in its package.json, within `LIBRARIES`.
  */
 export const PURE: Rules<Purity | null> = {
   core: { libraries: ["@noble/hashes", "@scure/base", "hash-wasm"], isDeterministic: true },
@@ -92,6 +92,22 @@ export const PURE: Rules<Purity | null> = {
     node: { "node:crypto": ["createHash"] },
     isDeterministic: true,
   },
+};
+
+/** The only folders that may import each of these libraries, or a library of that scope. */
+export const LIBRARIES: Rules<readonly string[]> = {
+  etcd3: ["etcd-mode/etcd-store"],
+  protobufjs: ["etcd-mode/etcd-store"],
+  pg: ["etcd-mode/postgres-store"],
+  libp2p: ["node/network"],
+  "@libp2p": ["node/network"],
+  "@chainsafe": ["node/network"],
+  "@multiformats": ["node/network"],
+  // The rules of deposits use it only to format an amount.
+  viem: ["evm", "bridge/chain", "bridge/deposits/rules/amount.ts"],
+  fastify: ["platform/http", "ledger/io"],
+  "@fastify": ["platform/http", "ledger/io"],
+  "sodium-native": ["platform/crypto"],
 };
 
 /** The ports that a deterministic folder may name. None of them has a clock or a peer. */

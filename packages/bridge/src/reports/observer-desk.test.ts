@@ -1,6 +1,6 @@
+import { testServer } from "@quorate/node/testing";
 import { SimClock, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { testServer } from "../../../node/src/testing/test-server.ts";
 import { ObserverDesk } from "./observer-desk.ts";
 import { RouteBoard } from "./route-board.ts";
 import { problemsOfRoutes } from "./route-problems.ts";

@@ -1,5 +1,5 @@
 import type { FinalityMode } from "@quorate/core/ports";
-import type { SpentKeys } from "../../../etcd-mode/src/ordering/retirement/spent-keys.ts";
+import type { SpentKeys } from "@quorate/etcd-mode/ordering/testing";
 import { type FollowerDependencies, RecordFollower } from "../trustee/records/record-follower.ts";
 
 /** A follower that fills only the index of recorded ids, which is created after it. */

@@ -8,6 +8,8 @@ import {
 } from "@quorate/core";
 import type { BanEntry, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/core/ports";
 import { Problems } from "@quorate/core/runtime";
+import { BATCHING } from "@quorate/etcd-mode/ordering";
+import { type PipelineOptions, VotePipeline } from "@quorate/etcd-mode/ordering/testing";
 import {
   type MemoryAccusationJournal,
   type MemoryTallyStore,
@@ -22,9 +24,6 @@ import {
   vote,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
-import { VotePipeline } from "../../../etcd-mode/src/ordering/pipeline/vote-pipeline.ts";
-import type { PipelineOptions } from "../../../etcd-mode/src/ordering/pipeline/vote-pipeline-options.ts";
-import { BATCHING } from "../../../etcd-mode/src/ordering/wire-etcd.ts";
 import { Muted } from "../shared/evidence/muted.ts";
 import { nodeMetrics } from "../shared/monitoring/metrics.ts";
 import { TallyView } from "../shared/tally/tally-view.ts";

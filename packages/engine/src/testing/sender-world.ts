@@ -8,6 +8,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import type { Attempt, FinalityMode, SenderLease, Slot } from "@quorate/core/ports";
+import { LostDeliveries } from "@quorate/etcd-mode/submitter/testing";
 import {
   type ChainFault,
   type ChainOperation,
@@ -20,7 +21,6 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import { expect } from "vitest";
-import { LostDeliveries } from "../../../etcd-mode/src/submitter/lost-deliveries.ts";
 import { BatchSize } from "../delivery/certifying/batch-size.ts";
 import { Finality } from "../delivery/sending/finality.ts";
 import { type SenderOptions, SubmissionSender } from "../delivery/sending/submission-sender.ts";

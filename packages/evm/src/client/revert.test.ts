@@ -1,11 +1,7 @@
 import { readFileSync } from "node:fs";
+import { approvalGuardAbi, guardAbi, guardedPayoutAbi } from "@quorate/bridge/chain";
 import { encodeErrorResult, parseAbiItem } from "viem";
 import { expect, test } from "vitest";
-import {
-  approvalGuardAbi,
-  guardAbi,
-  guardedPayoutAbi,
-} from "../../../bridge/src/chain/guard/guard.generated.ts";
 import { describeRevert } from "./revert.ts";
 
 const ADDRESS = `0x${"11".repeat(20)}`;

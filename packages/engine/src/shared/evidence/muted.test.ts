@@ -1,10 +1,7 @@
 import { decide, emptySnapshot, type TxWrites } from "@quorate/core";
+import { ClaimsStage, DEADLINE_MS } from "@quorate/etcd-mode/submitter/testing";
 import { minorityOffence, nodeAt, type TestCluster, vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import {
-  ClaimsStage,
-  DEADLINE_MS,
-} from "../../../../etcd-mode/src/submitter/testing/claims-world.ts";
 import { CLUSTER, doubleOffence, nextOf, tx, votesOf } from "../../testing/fixtures.ts";
 
 const EVIL = 4;

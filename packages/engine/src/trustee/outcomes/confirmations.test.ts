@@ -1,7 +1,7 @@
 import { decideConfirm, LIMITS, recordKeyOf } from "@quorate/core";
+import { SpentKeys } from "@quorate/etcd-mode/ordering/testing";
 import { onlySet, type ChainFault, MemoryChain, memorySpentIndex, valueOf } from "@quorate/testkit";
 import { describe, expect, test, vi } from "vitest";
-import { SpentKeys } from "../../../../etcd-mode/src/ordering/retirement/spent-keys.ts";
 import { TallyView } from "../../shared/tally/tally-view.ts";
 import {
   CLUSTER,

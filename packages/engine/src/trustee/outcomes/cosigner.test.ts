@@ -1,6 +1,7 @@
 import { type Batch, batchIdOf, checkCertificate, orderSignatures } from "@quorate/core";
 import type { ChangeSet } from "@quorate/core/ports";
 import { Problems } from "@quorate/core/runtime";
+import { AbortReplay } from "@quorate/etcd-mode/submitter/testing";
 import {
   type ChainFault,
   MemoryChain,
@@ -12,7 +13,6 @@ import {
   vote,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
-import { AbortReplay } from "../../../../etcd-mode/src/submitter/abort-replay.ts";
 import { TallyView } from "../../shared/tally/tally-view.ts";
 import { overriding } from "../../shared/util/port-overrides.ts";
 import {

@@ -1,9 +1,9 @@
 // packages/node/src/http/outcome-route.test.ts covers the follower together with the feed's file.
 import { recordKeyOf } from "@quorate/core";
 import { ChainError } from "@quorate/core/ports";
+import { SpentRecords } from "@quorate/etcd-mode/ordering/testing";
 import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { SpentRecords } from "../../../../etcd-mode/src/ordering/retirement/spent-records.ts";
 import { overriding } from "../../shared/util/port-overrides.ts";
 import { CLUSTER, quietly } from "../../testing/fixtures.ts";
 import { POLL_MS, RecordFollower } from "./record-follower.ts";

@@ -1,8 +1,8 @@
 import { validVotes, type VerifiedVote } from "@quorate/core";
+import { ClaimsStage } from "@quorate/etcd-mode/submitter/testing";
 import { vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { recordOf } from "../../shared/evidence/votes-say.ts";
-import { ClaimsStage } from "../../../../etcd-mode/src/submitter/testing/claims-world.ts";
 import { CLUSTER, misSigned, nextOf, peek, votesOf } from "../../testing/fixtures.ts";
 
 let stage: ClaimsStage;

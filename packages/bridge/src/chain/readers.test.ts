@@ -1,14 +1,14 @@
 import { createClient, http } from "viem";
 import { describe, expect, test } from "vitest";
-import { AgreedChain } from "../calls/agreed-chain.ts";
-import { searchLogs } from "../client/agreed-logs.ts";
-import { ReceiptReader } from "../../../bridge/src/chain/consumer/receipt-reader.ts";
-import { contractEventsAt } from "../records/read-events.ts";
-import { LogEndpoint } from "../../../bridge/src/chain/source/log-endpoint.ts";
-import { listingChain, recordIn, word } from "../testing/listing-chain.ts";
-import { AGREED, CONTRACT, chainOf, LATEST, log } from "../testing/scripted-chain.ts";
-import { http as status, refusal, serve } from "../testing/scripted-rpc.ts";
-import { parts } from "../testing/test-world.ts";
+import { AgreedChain } from "../../../evm/src/calls/agreed-chain.ts";
+import { searchLogs } from "../../../evm/src/client/agreed-logs.ts";
+import { contractEventsAt } from "../../../evm/src/records/read-events.ts";
+import { listingChain, recordIn, word } from "../../../evm/src/testing/listing-chain.ts";
+import { AGREED, CONTRACT, chainOf, LATEST, log } from "../../../evm/src/testing/scripted-chain.ts";
+import { http as status, refusal, serve } from "../../../evm/src/testing/scripted-rpc.ts";
+import { parts } from "../../../evm/src/testing/test-world.ts";
+import { ReceiptReader } from "./consumer/receipt-reader.ts";
+import { LogEndpoint } from "./source/log-endpoint.ts";
 
 const HEAD = 20;
 const [TOPIC] = log().topics;
