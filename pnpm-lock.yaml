@@ -189,6 +189,9 @@ importers:
       '@quorate/platform':
         specifier: workspace:*
         version: link:../platform
+      p-map:
+        specifier: 7.1.2
+        version: 7.1.2
       viem:
         specifier: 2.57.1
         version: 2.57.1(typescript@7.0.2)(zod@4.6.7)
@@ -241,6 +244,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      shlex:
+        specifier: 3.0.1
+        version: 3.0.1
 
   packages/core:
     dependencies:
@@ -253,6 +259,9 @@ importers:
       hash-wasm:
         specifier: 4.13.0
         version: 4.13.0
+      p-map:
+        specifier: 7.1.2
+        version: 7.1.2
 
   packages/dashboard:
     devDependencies:
@@ -337,6 +346,9 @@ importers:
       protobufjs:
         specifier: 7.6.6
         version: 7.6.6
+      shlex:
+        specifier: 3.0.1
+        version: 3.0.1
     devDependencies:
       '@types/pg':
         specifier: 8.23.1
@@ -516,6 +528,9 @@ importers:
 
   packages/platform:
     dependencies:
+      '@exodus/bytes':
+        specifier: 1.16.0
+        version: 1.16.0(@noble/hashes@2.4.0)
       '@fastify/rate-limit':
         specifier: 11.2.0
         version: 11.2.0
@@ -893,6 +908,15 @@ packages:
     engines: {node: '>=18'}
     cpu: [x64]
     os: [win32]
+
+  '@exodus/bytes@1.16.0':
+    resolution: {integrity: sha512-IcpW84uEn3N7ETtNZMlxKhfl6Pec8rUNGOTBtWbK1FKhJxIFAptZyVrvVRVBimAJxJCgc3PxepxkdWWG4DVzfA==}
+    engines: {node: ^20.19.0 || ^22.12.0 || >=24.0.0}
+    peerDependencies:
+      '@noble/hashes': ^1.8.0 || ^2.0.0
+    peerDependenciesMeta:
+      '@noble/hashes':
+        optional: true
 
   '@fastify/ajv-compiler@4.0.7':
     resolution: {integrity: sha512-VP0yIfwlc1ohj733keYDqyHm1VWeP9VQxYomunhr90jkC4aNNibbkrRiaNgPgqj1ORxUenILR4qzA/ppYBNAtQ==}
@@ -2427,6 +2451,10 @@ packages:
     resolution: {integrity: sha512-Pw3vXLa+0Gp43DyxuB/P+nWP+jJptOO0pA8Tltl9q3il1PbVn2DoB/VZoEnqV1XMdYDrANL99lIWx+6/rR3b0g==}
     engines: {node: '>=22'}
 
+  p-map@7.1.2:
+    resolution: {integrity: sha512-pwkZBFsy3HUZPeQjWLqYeSxW7tZS+3sCitdRIaEgnib19IJOsZIlNfsKr7yHr9pYpJQTbTkzboRLvngjgjv7ag==}
+    engines: {node: '>=18'}
+
   p-queue@9.3.5:
     resolution: {integrity: sha512-Lki/zhXFVmDhesBUn/yHRLW9Bte7mE7xoFHzTR8sIomV7a2z+LxYAPkGvdfidNiu4fKSfjtawixxSHcZci5QcQ==}
     engines: {node: '>=20'}
@@ -2644,6 +2672,9 @@ packages:
 
   set-cookie-parser@3.2.3:
     resolution: {integrity: sha512-bDO7NdAkLprNt3BNl3LAh0oVnOS5+WspzxOxiboo7vRIyTqj2pvFmNWYEFynSGQgpJ+7yG/9nc/aSG20UDBUpg==}
+
+  shlex@3.0.1:
+    resolution: {integrity: sha512-5ZM9M0xaWThR0cJDJKfNSKKbrACHjND55F25yS8HLl1FsQcyVy5oAxcaBLLaV/vHUtWpzd+PZlzGfxYLibVLZg==}
 
   sodium-native@5.1.0:
     resolution: {integrity: sha512-3RxgyWyJlhTsABPnJVpCI5CoTDANZTqqFrEPqr+kjfnRaBihpVtMUE3yTF40ukdoB1APXeoBNKF3MzZAIHg39g==}
@@ -3129,6 +3160,10 @@ snapshots:
 
   '@esbuild/win32-x64@0.28.2':
     optional: true
+
+  '@exodus/bytes@1.16.0(@noble/hashes@2.4.0)':
+    optionalDependencies:
+      '@noble/hashes': 2.4.0
 
   '@fastify/ajv-compiler@4.0.7':
     dependencies:
@@ -4723,6 +4758,8 @@ snapshots:
     dependencies:
       p-timeout: 8.1.0
 
+  p-map@7.1.2: {}
+
   p-queue@9.3.5:
     dependencies:
       eventemitter3: 5.0.4
@@ -4956,6 +4993,8 @@ snapshots:
   semver@7.8.6: {}
 
   set-cookie-parser@3.2.3: {}
+
+  shlex@3.0.1: {}
 
   sodium-native@5.1.0(bare-events@2.9.2):
     dependencies:
