@@ -5,9 +5,10 @@ export {
   reasonInWords,
   type RecentAborts,
 } from "./aborts/abort-words.ts";
+export { castBatch } from "./client/cast-batch.ts";
+export { ownRefusalIn } from "./client/own-refusal.ts";
 export { tokenRefusal } from "./client/plain-text.ts";
-export { retry } from "./client/retry.ts";
-export { isTransientRefusal, isTransientStatus } from "./client/transient.ts";
+export { pauseAfter, retry } from "./client/retry.ts";
 export { DIAGNOSED_REMEDIES, remedyFor } from "./diagnoses.ts";
 export { diagnosed, withProblemsHeard } from "./problems.ts";
 export {

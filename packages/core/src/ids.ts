@@ -50,6 +50,7 @@ const branded = <T>(value: unknown): T => value as T;
 
 /** Quotes bad input for an error message. */
 export function shown(input: unknown): string {
+  if (input === undefined) return "nothing";
   if (typeof input !== "string") return `a ${input === null ? "null" : typeof input}`;
   // JSON.stringify does not escape non-ASCII control characters, which a terminal might interpret.
   const printable = JSON.stringify(input.slice(0, 40)).replace(

@@ -1,4 +1,5 @@
 import type { CommittedEvent } from "@quorate/api";
+import { isTransientAnswer, OWN_ANSWER_HEADER } from "@quorate/api/http-status";
 
 const TOKEN_KEY = "quorate-token";
 
@@ -30,8 +31,11 @@ export class ApiError extends Error {
   readonly status: number;
   /** The API's error code, if the response had one. */
   readonly code: string | undefined;
-  constructor(status: number, message: string, code?: string) {
+  /** True if the same request may succeed later. */
+  readonly retryable: boolean;
+  constructor(status: number, message: string, code?: string, retryable = true) {
     super(message);
+    this.retryable = retryable;
     this.code = code;
     this.status = status;
   }
@@ -57,7 +61,10 @@ export async function read<T>(path: string): Promise<T | ApiError> {
     const body: unknown = await response.json();
     if (response.ok) return body as T;
     const { error } = (body ?? {}) as { error?: { code?: string; message?: string } };
-    return new ApiError(response.status, error?.message ?? "it was refused", error?.code);
+    const { status, headers } = response;
+    // This page came from the same URL, so Quorate has answered there.
+    const retryable = isTransientAnswer({ status, isOwn: headers.has(OWN_ANSWER_HEADER), hasAnswered: true });
+    return new ApiError(status, error?.message ?? "it was refused", error?.code, retryable);
   } catch {
     return new ApiError(0, "it does not answer");
   }

@@ -92,9 +92,7 @@ async function begin(change: Change, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   if (first instanceof ApiError) {
     change(() => ({ problem: first }));
-    // Retry, unless the token was refused, in which case a retry would fail too.
-    if (first.status !== 401 && first.status !== 403)
-      setTimeout(() => void begin(change, signal), STATUS_INTERVAL_MS);
+    if (first.retryable) setTimeout(() => void begin(change, signal), STATUS_INTERVAL_MS);
     return;
   }
   every(SUBMITTER_INTERVAL_MS, signal, async () => {

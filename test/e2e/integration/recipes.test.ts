@@ -17,13 +17,13 @@ function recipeIn(page: string, text: string): string {
 
 const lacks = (program: string): boolean => spawnSync(program, ["--version"]).status !== 0;
 
-type Answer = readonly [status: number, body: string];
+type Answer = readonly [status: number, body: string, headers?: Record<string, string>];
 
 /** Process options for a recipe whose node gives these answers in turn, and takes each from the list. */
 async function nodeAnswering(answers: Answer[]) {
   const { url } = await loopbackServer((_request, response) => {
-    const [status, body] = answers.shift() ?? [400, ""];
-    response.writeHead(status).end(body);
+    const [status, body, headers] = answers.shift() ?? [400, ""];
+    response.writeHead(status, headers).end(body);
   });
   const tokenFile = scratchFile("vote.token");
   writeFileSync(tokenFile, "token");
@@ -36,7 +36,9 @@ const proxyPage = (status: number): Answer => [status, "<html>"];
 const refusal = (status: number, code: string): Answer => [
   status,
   JSON.stringify({ error: { code, message: code } }),
+  { "quorate-answer": "1" },
 ];
+const gatewayError = (status: number): Answer => [status, '{"error":{"code":"X","message":"x"}}'];
 
 describe.skipIf(lacks("python3"))("the Python recipe", () => {
   const transient = [
@@ -44,6 +46,9 @@ describe.skipIf(lacks("python3"))("the Python recipe", () => {
     PAGE,
     proxyPage(404),
     proxyPage(200),
+    gatewayError(404),
+    gatewayError(500),
+    [200, '{"status":"maintenance"}'],
     refusal(503, "STARTING"),
   ];
   test.each([

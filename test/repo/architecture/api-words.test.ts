@@ -1,5 +1,5 @@
 import { checkRequest, NODE_API, openApiDocument, Refusal, SUBMITTER_API } from "@quorate/api";
-import { DIAGNOSED_REMEDIES, isTransientStatus } from "@quorate/api/internal";
+import { DIAGNOSED_REMEDIES } from "@quorate/api/internal";
 import {
   LIMITS,
   parseNodeId,
@@ -12,7 +12,7 @@ import {
   TX_STATUSES,
   VIOLATION_TYPES,
 } from "@quorate/core";
-import { DIAGNOSES, isTransientStatus as isTransientForAdapters } from "@quorate/core/ports";
+import { DIAGNOSES } from "@quorate/core/ports";
 import { expect, it } from "vitest";
 
 // @quorate/api is installed without core, so it repeats some of core's words.
@@ -30,11 +30,6 @@ it("the API has core's states and reasons", () => {
 
 it("the API has a remedy for each diagnosis of the adapters", () => {
   expect(Object.keys(DIAGNOSED_REMEDIES)).toEqual(expect.arrayContaining([...DIAGNOSES]));
-});
-
-it("the API's clients and the adapters retry the same HTTP statuses", () => {
-  const statuses = Array.from({ length: 500 }, (_, i) => 100 + i);
-  expect(statuses.filter(isTransientStatus)).toEqual(statuses.filter(isTransientForAdapters));
 });
 
 it("the API has core's bounds", () => {

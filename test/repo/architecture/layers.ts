@@ -34,7 +34,7 @@ export const LAYERS: Rules<readonly string[]> = {
   ledger: CORE,
   "ledger/tlog": ["core"],
   "ledger/io": [...CORE, "api/*", "platform/*"],
-  evm: [...CORE, "platform/files"],
+  evm: [...CORE, "platform/files", "platform/http/status"],
   engine: [...CORE, ...LEDGER],
   "etcd-mode": [...CORE, ...LEDGER],
   "etcd-mode/ordering": [...CORE, ...LEDGER, "engine"],

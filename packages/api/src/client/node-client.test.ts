@@ -1,10 +1,10 @@
 import { getEventListeners, once } from "node:events";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
+import { LIMITS } from "@quorate/core";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createNodeClient } from "./node-client.ts";
-import { WINDOW } from "./vote-queue.ts";
 
 const PEER = `12D3KooW${"a".repeat(44)}`;
 
@@ -120,6 +120,9 @@ test("concurrent votes share four connections, and each gets its own answer", as
 
 const idsOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `tx-${i}`);
 
+const clientOf = (fetch: (url: string, init: RequestInit) => Promise<Response>) =>
+  createNodeClient({ url: "http://127.0.0.1", token: undefined, fetch });
+
 /** A client whose requests go to a function, so that their order is the order of sending. */
 function scripted(answer: (txIds: string[]) => object[] | Response) {
   const fetch = async (_url: string, { body }: RequestInit) => {
@@ -129,7 +132,7 @@ function scripted(answer: (txIds: string[]) => object[] | Response) {
     const named = results.map((result, at) => ({ txId: txIds[at], value: "7", ...result }));
     return Response.json({ nodeId: "n", results: named });
   };
-  return createNodeClient({ url: "http://127.0.0.1", token: undefined, fetch });
+  return clientOf(fetch);
 }
 const TAKEN = { httpStatus: 200, ...RECORDED };
 
@@ -150,7 +153,8 @@ test("votes arrive in the order of the calls, also after an outage, and share a 
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
 
-test("no vote beyond the window is sent before an earlier one has ended", async () => {
+test("no more votes are under way than a node can park", async () => {
+  const count = LIMITS.parkedVotes.max + 300;
   const arrived = new Set<string>();
   let arrivedAtFirstRecord = 0;
   const client = scripted((txIds) =>
@@ -160,9 +164,9 @@ test("no vote beyond the window is sent before an earlier one has ended", async 
       return arrivedAtFirstRecord > 0 ? TAKEN : PARKED;
     }),
   );
-  await Promise.all(idsOf(WINDOW + 300).map((txId) => client.vote(txId, "7")));
-  expect(arrivedAtFirstRecord).toBeLessThanOrEqual(WINDOW);
-  expect(arrived.size).toBe(WINDOW + 300);
+  await Promise.all(idsOf(count).map((txId) => client.vote(txId, "7")));
+  expect(arrivedAtFirstRecord).toBeLessThanOrEqual(LIMITS.parkedVotes.max);
+  expect(arrived.size).toBe(count);
 }, 60_000);
 
 test("a parked vote keeps its retryMs while the line moves, and a refused one does not", async () => {
@@ -203,22 +207,146 @@ test.each([
   [524, '{"error":{"code":"GATEWAY"}}', true, true],
   [404, "404 page not found", false, true],
   [200, "<html>back soon", false, true],
-  [200, "{}", false, false],
+  [200, '{"status":"maintenance"}', false, true],
+  [404, '{"error":{"code":"NOT_FOUND","message":"no upstream"}}', false, true],
+  [500, '{"error":{"code":"InternalServerError"}}', true, true],
+  [500, '{"error":{"code":"INTERNAL","message":"upstream reset"}}', true, true],
   [403, "<html>", false, false],
-  [404, '{"error":{"code":"NOT_FOUND"}}', false, false],
-  [500, '{"error":{"code":"INTERNAL"}}', false, false],
+  // The refusals of a node whose answers are not marked.
+  [404, '{"error":{"code":"NOT_FOUND","message":"there is no such route"}}', false, false],
+  [500, '{"error":{"code":"INTERNAL","message":"internal error"}}', false, false],
+  [500, '{"error":{"code":"POSTGRES_CORRUPT","message":"a row"}}', false, false],
 ])(
   "%i %s is transient at a new URL: %s, and where a node has answered: %s",
   async (status, body, atFirst, later) => {
     const answer = () => new Response(body, { status });
     const answers = [answer(), Response.json({ bans: [] }), answer()];
-    const fetch = async () => answers.shift()!;
-    const client = createNodeClient({ url: "http://127.0.0.1", token: undefined, fetch });
+    const client = clientOf(async () => answers.shift()!);
     await expect(client.bans()).rejects.toMatchObject({ retryable: atFirst });
     await client.bans();
     await expect(client.bans()).rejects.toMatchObject({ retryable: later });
   },
 );
+
+test.each([
+  [500, '{"error":{"code":"OF_A_LATER_RELEASE","message":"no"}}', "OF_A_LATER_RELEASE"],
+  [200, '{"bans":7}', "NOT_A_NODE"],
+])("%i %s is permanent if it is marked as Quorate's own", async (status, body, code) => {
+  const headers = { "quorate-answer": "1" };
+  const answers = [Response.json({ bans: [] }), new Response(body, { status, headers })];
+  const client = clientOf(async () => answers.shift()!);
+  await client.bans();
+  await expect(client.bans()).rejects.toMatchObject({ code, retryable: false });
+});
+
+test.each([
+  ["another id", [{ txId: "first", value: "7" }]],
+  ["another value", [{ txId: "tx", value: "8" }]],
+  ["no vote", []],
+  ["more votes", [{ txId: "tx", value: "7" }, { txId: "more", value: "7" }]],
+])("an answer about %s is not taken for the vote's own", async (_what, votes) => {
+  const client = scripted(() => votes.map((vote) => ({ ...TAKEN, ...vote })));
+  const refused = { code: "NOT_A_NODE", retryable: true, message: expect.stringContaining("cache") };
+  await expect(client.vote("tx", "7", { retryMs: 0 })).rejects.toMatchObject(refused);
+  await expect(client.voteBatch([{ txId: "tx", value: "7" }])).rejects.toMatchObject(refused);
+});
+
+test("a vote in hexadecimal is answered in decimal", async () => {
+  expect(await scripted(() => [TAKEN]).vote("tx", "0x07")).toMatchObject({ value: "7" });
+});
+
+test("a bigint is refused with the way forward, and nothing is sent", async () => {
+  const { client, asked } = await answering(200, {});
+  const refused = { code: "VALUE_INVALID", retryable: false, message: expect.stringContaining("String(value)") };
+  await expect(client.vote("tx", 5n)).rejects.toMatchObject(refused);
+  await expect(client.voteBatch([{ txId: "tx", value: 5n }])).rejects.toMatchObject(refused);
+  await expect(client.vote(5n, "5")).rejects.toMatchObject({ code: "TX_ID_INVALID" });
+  expect(asked).toEqual([]);
+});
+
+test.each([400, 403, 406])("a firewall's %i for one vote fails no other", async (status) => {
+  const client = scripted((txIds) =>
+    txIds.includes("tx-77") ? Response.json({ error: { code: "Blocked" } }, { status }) : txIds.map(() => TAKEN),
+  );
+  const ends = await Promise.allSettled(idsOf(200).map((txId) => client.vote(txId, "7")));
+  expect(ends.filter((end) => end.status === "rejected")).toEqual([ends[77]]);
+  expect(ends[77].reason).toMatchObject({ httpStatus: status, message: expect.stringContaining("firewall") });
+});
+
+test("a batch that exceeds a proxy's limit is sent in parts, in order", async () => {
+  const arrived: string[] = [];
+  const client = scripted((txIds) => {
+    if (txIds.length > 50) return new Response("<html>", { status: 413 });
+    arrived.push(...txIds);
+    return txIds.map(() => TAKEN);
+  });
+  await Promise.all(idsOf(256).map((txId) => client.vote(txId, "7")));
+  expect(arrived).toEqual(idsOf(256));
+});
+
+test("a proxy that refuses every request is not asked for each vote", async () => {
+  let requests = 0;
+  const client = scripted(() => (requests++, new Response("<html>", { status: 403 })));
+  const ends = await Promise.allSettled(idsOf(256).map((txId) => client.vote(txId, "7")));
+  expect(ends.filter(({ reason }) => /Authorization/.test(reason.message))).toHaveLength(256);
+  expect(requests).toBe(2);
+});
+
+test("stalled requests do not hold a later vote", async () => {
+  const stalled: string[] = [];
+  const client = clientOf(async (_url, { body }) => {
+    const [vote] = JSON.parse(body as string).votes;
+    if (vote.txId === "later") return Response.json({ nodeId: "n", results: [{ ...TAKEN, ...vote }] });
+    stalled.push(vote.txId);
+    return await new Promise(() => {});
+  });
+  for (const txId of idsOf(4)) {
+    void client.vote(txId, "7");
+    await expect.poll(() => stalled).toContain(txId);
+  }
+  expect(await client.vote("later", "7")).toMatchObject(RECORDED);
+  expect(stalled).toEqual(idsOf(4));
+}, 30_000);
+
+test.each([
+  [429, "20", 20_000],
+  [429, "3600", 30_000],
+  [429, "Fri, 01 Jan 2100 00:00:00 GMT", 30_000],
+  [503, "3600", 5_000],
+])("after a proxy's %i with Retry-After %s, calls wait %i ms", async (status, header, retryAfterMs) => {
+  let requests = 0;
+  const client = clientOf(async () => (requests++, new Response("", { status, headers: { "retry-after": header } })));
+  // Each call gives up at once, because its next attempt would come too late.
+  const options = { retryMs: 3_000 };
+  for (const call of [
+    () => client.vote("tx", "7", options),
+    () => client.vote("during-the-pause", "7", options),
+    () => client.outcomes(options).next(),
+    () => client.events(options).next(),
+  ])
+    await expect(call()).rejects.toMatchObject({ retryable: true, retryAfterMs });
+  expect(requests).toBe(3);
+});
+
+const streamOf = (body: string, type = "text/event-stream") =>
+  new Response(body, { headers: { "content-type": type } });
+
+test.each([
+  ["text/event-stream; charset=utf-8", 'data: {"type":"hello"}\n\n'],
+  ["Text/Event-Stream", 'data:{"type":"hello"}\r\n\r\n'],
+])("events arrive through a proxy that rewrites them to %s", async (type, body) => {
+  const events = clientOf(async () => streamOf(body, type)).events({ retryMs: 0 });
+  expect((await events.next()).value).toEqual({ type: "hello" });
+});
+
+test("a stream without a message is a failure, which is reported and retried", async () => {
+  const bodies = ["", 'data: {"type":"hello"}\n\n'];
+  const client = clientOf(async () => streamOf(bodies.shift() ?? ":\n\n"));
+  const reported: string[] = [];
+  const events = client.events({ onRetry: ({ code }) => reported.push(code) });
+  expect([(await events.next()).value, reported]).toEqual([{ type: "hello" }, ["UNREACHABLE"]]);
+  await expect(client.events({ retryMs: 0 }).next()).rejects.toThrow("without a message");
+});
 
 test("a parked vote waits for Retry-After, and each timeout says that it may still be cast", async () => {
   const mayBeCast = { message: expect.stringContaining("may still be cast") };

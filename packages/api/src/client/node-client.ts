@@ -3,23 +3,20 @@ import type { FeedMessage, TransactionView } from "../node-answers.ts";
 import { NODE_API } from "../node-api.ts";
 import type { fundsReport, watchReport } from "../bridge/observed-guards.ts";
 import type { routesReport } from "../bridge/observed-routes.ts";
+import { type Ballot, type BatchAnswer, checkAnswered, refuseBigints } from "./ballots.ts";
+import { type EventOptions, readEvents } from "./event-reader.ts";
 import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
 import type { OutcomeEntry } from "../outcomes.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
-import { type RetryOptions, retry, sleep } from "./retry.ts";
+import type { RetryOptions } from "./retry.ts";
 import type { Answer } from "../route.ts";
 import type { BridgeExchange, DepositCheckRequest } from "../bridge/tracked-deposits.ts";
-import { type Ballot, type BatchAnswer, VoteQueue } from "./vote-queue.ts";
+import { VoteQueue } from "./vote-queue.ts";
 
 const { routes } = NODE_API;
 
 /** The request timeout. It exceeds the 10 s that a node may wait for a vote to be recorded. */
 const TIMEOUT_MS = 15_000;
-/**
- * An event stream is reopened after this many ms, because a dead connection is indistinguishable
- * from a quiet one.
- */
-const LISTEN_MS = 45_000;
 
 /** The client that `createNodeClient` returns. Later releases may add methods to it. */
 export type ExactNodeClient = ReturnType<typeof createNodeClient>;
@@ -68,14 +65,6 @@ interface ParkOptions {
   readonly park?: boolean | undefined;
 }
 
-interface EventOptions extends RetryOptions {
-  /**
-   * Resumes the stream after this point: the `position` of the last message that the caller
-   * handled.
-   */
-  readonly after?: string | undefined;
-}
-
 /**
  * Creates a client for a node's HTTP API. Every call may reject with an ApiError.
  * @throws TypeError if the URL is invalid, or if the token would cross a network in plain text
@@ -92,13 +81,15 @@ interface EventOptions extends RetryOptions {
  */
 export function createNodeClient(access: ApiAccess) {
   const server = connect({ ...access, kind: "node", timeoutMs: TIMEOUT_MS });
-  const { url, ask, askText, open } = server;
+  const { url, ask, askText } = server;
   const voteBatch = async (
     votes: readonly Ballot[],
     { park, ...options }: CallOptions & ParkOptions = {},
   ): Promise<BatchAnswer> => {
+    votes.forEach(refuseBigints);
     const call = { ...options, body: { votes }, prefer: park ? "respond-async" : undefined };
     const { answer, ...timing } = await server.askTimed(routes.voteBatch, call);
+    checkAnswered(votes, answer, url);
     return { ...answer, ...timing };
   };
   const parking = new VoteQueue((votes, signal) => voteBatch(votes, { signal, park: true }));
@@ -109,8 +100,8 @@ export function createNodeClient(access: ApiAccess) {
     /**
      * Casts the node's own vote, and retries until it is recorded or `retryMs` has passed.
      * Idempotent for the same value. Any number of calls may run at once: their votes go out in the
-     * order of the calls, in batches, and as fast as the node takes them. A vote that waits for its
-     * turn uses up `retryMs` only while no other vote is recorded.
+     * order of the calls, in batches, and as fast as the node takes them. A long queue does not
+     * time out: for a vote that waits in it, `retryMs` restarts whenever another vote is recorded.
      * @example
      * ```ts
      * import { createNodeClient } from "quorate/client";
@@ -187,16 +178,8 @@ export function createNodeClient(access: ApiAccess) {
      * }
      * ```
      */
-    async *events({ after, ...options }: EventOptions = {}): AsyncGenerator<FeedMessage, void> {
-      for (; ; await sleep(100)) {
-        const call = { ...options, query: { after }, waitMs: LISTEN_MS };
-        for await (const data of dataOf(await retry(() => open(routes.events, call), options))) {
-          const message: FeedMessage = JSON.parse(data);
-          after = message.position;
-          if (message.type !== "hello" || !message.resumed) yield message;
-        }
-      }
-    },
+    events: (options: EventOptions = {}): AsyncGenerator<FeedMessage, void> =>
+      readEvents(server, options),
     /**
      * A transaction's current state, or null if no trustee has voted on it.
      * @example
@@ -289,20 +272,6 @@ export function createNodeClient(access: ApiAccess) {
     receipts: (query: Query<typeof routes.receipts> = {}, options?: CallOptions) =>
       ask(routes.receipts, { ...options, query }),
   };
-}
-
-/** The data of server-sent events, until the stream ends or breaks. */
-async function* dataOf({ body }: Response): AsyncGenerator<string> {
-  let rest = "";
-  try {
-    for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
-      const lines = (rest + chunk).split("\n");
-      rest = lines.pop() ?? "";
-      for (const line of lines) if (line.startsWith("data: ")) yield line.slice("data: ".length);
-    }
-  } catch {
-    // Ignore the error. If the problem persists, the next connection attempt reports it.
-  }
 }
 
 /**

@@ -1,9 +1,9 @@
-import { z } from "zod";
-import { text } from "../fields.ts";
-import { type Receipt, receipt } from "../refusals.ts";
+import type { z } from "zod";
+import { isTransientAnswer, OWN_ANSWER_HEADER, retryAfterMsOf } from "../http-status.ts";
+import type { Receipt } from "../refusals.ts";
 import { type Answer, EVENT_STREAM, fits, type Route } from "../route.ts";
+import { ownRefusalIn } from "./own-refusal.ts";
 import { tokenRefusal } from "./plain-text.ts";
-import { isTransientRefusal, isTransientStatus } from "./transient.ts";
 
 /** Where an API is, and the token for it. */
 export interface ApiAccess {
@@ -44,18 +44,21 @@ export class ApiError extends Error {
   readonly retryable: boolean;
   /** The node's receipt for a refused vote. Its signature has not been verified. */
   readonly receipt: Receipt | null;
+  /** How long the answer's Retry-After asks to wait, in ms: at most 30 s, or 5 s in an outage. */
+  readonly retryAfterMs: number | null;
   constructor(
     code: string,
     message: string,
-    options: ErrorOptions & Partial<Pick<ApiError, "httpStatus" | "receipt" | "retryable">> = {},
+    options: ErrorOptions & Partial<Pick<ApiError, "httpStatus" | "receipt" | "retryable" | "retryAfterMs">> = {},
   ) {
     super(message, { cause: options.cause });
     this.code = code;
     this.httpStatus = options.httpStatus ?? null;
     this.receipt = options.receipt ?? null;
+    this.retryAfterMs = options.retryAfterMs ?? null;
     const status = this.httpStatus;
     this.retryable =
-      options.retryable ?? (status === null || status === 202 || isTransientRefusal(status));
+      options.retryable ?? (status === null || status === 202 || isTransientAnswer({ status, isOwn: true }));
   }
 }
 
@@ -128,12 +131,6 @@ export type Query<R extends { readonly query: z.ZodObject }> = {
 };
 
 /**
- * Caps the Retry-After delay, which a proxy may set too high. A vote that an overloaded node has
- * queued expires unless it is repeated within a minute.
- */
-const RETRY_AFTER_MS_MAX = 30_000;
-
-/**
  * Builds the request functions that both clients use.
  * @throws TypeError if the URL is invalid, or if the token would cross a network in plain text
  */
@@ -151,9 +148,8 @@ export function connect(given: Server) {
      */
     askTimed: async <R extends Route>(route: R, call?: Call) => {
       const { answer, response } = await request(server, route, call);
-      const seconds = Number(response.headers.get("retry-after"));
-      const retryAfterMs = Math.min(1_000 * seconds, RETRY_AFTER_MS_MAX);
-      return { answer: answer as Answer<R>, ...(seconds > 0 && { retryAfterMs }) };
+      const retryAfterMs = retryAfterOf(response);
+      return { answer: answer as Answer<R>, ...(retryAfterMs !== null && { retryAfterMs }) };
     },
     /** Calls a route and returns the response's body as unmodified text. */
     askText: async (route: Route, call?: Call) => (await request(server, route, call)).text,
@@ -162,45 +158,50 @@ export function connect(given: Server) {
   };
 }
 
-const refused = z.object({
-  error: z.object({ code: text, message: text.optional(), receipt: z.unknown().optional() }),
-});
-
 /** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
 async function request<R extends Route>(server: Connection, route: R, call: Call = {}) {
-  const { kind, url } = server;
   const { response, body } = await exchange(server, pathOf(route, call), call);
-  const httpStatus = response.status;
   const answer = isStream(response) ? body : parseJson(body);
   if (response.ok && fits<R["answer"]>(route.answer, answer)) {
     server.hasAnswered = true;
     return { answer, text: body, response };
   }
-  if (!response.ok && fits(refused, answer) && answer.error.code !== "NOT_FOUND") {
-    server.hasAnswered = true;
-    const { code, message = code, receipt: signed } = answer.error;
-    throw new ApiError(code, message, {
-      httpStatus,
-      receipt: fits(receipt, signed) ? signed : null,
-    });
+  const isMarked = response.headers.has(OWN_ANSWER_HEADER);
+  const refusal = response.ok ? null : ownRefusalIn(answer, isMarked);
+  // NOT_FOUND comes from a process of another kind or version, or from a wrong path.
+  if (refusal === null || refusal.code === "NOT_FOUND") {
+    const isOwn = refusal !== null || (isMarked && answer !== null);
+    const cause = response.ok ? route.answer.safeParse(answer).error : undefined;
+    throw unexpectedAnswer(server, response, isOwn, cause);
   }
-  const code = `NOT_A_${kind.toUpperCase()}`;
-  // While its upstream server restarts, a proxy may also answer 404, or show a maintenance page.
-  const isPlaceholder = response.ok
-    ? answer === null
-    : httpStatus === 404 && !fits(refused, answer);
-  if (isTransientStatus(httpStatus) || (isPlaceholder && server.hasAnswered)) {
-    const message = `another server answers in place of the ${kind} at ${url} (HTTP ${httpStatus}). ${outageAdvice(httpStatus)}`;
-    throw new ApiError(code, message, { httpStatus, retryable: true });
-  }
-  const cause = response.ok ? route.answer.safeParse(answer).error : undefined;
+  server.hasAnswered = true;
+  throw new ApiError(refusal.code, refusal.message, {
+    httpStatus: response.status,
+    receipt: refusal.receipt,
+    retryAfterMs: retryAfterOf(response),
+  });
+}
+
+/** The error for an answer that the route's contract does not allow. */
+function unexpectedAnswer(
+  { kind, url, hasAnswered }: Connection,
+  response: Response,
+  isOwn: boolean,
+  cause: z.ZodError | undefined,
+): ApiError {
+  const { status } = response;
+  const retryable = isTransientAnswer({ status, isOwn, hasAnswered });
   const field = cause?.issues[0]?.path.join(".");
   const or = field ? `, or its field ${field} is not valid` : "";
-  throw new ApiError(
-    code,
-    `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version${or}${proxyAdvice(httpStatus, url)}`,
-    { httpStatus, cause },
-  );
+  const message = retryable
+    ? `another server answers in place of the ${kind} at ${url} (HTTP ${status})${or}. ${outageAdvice(status)}`
+    : `what answers at ${url} (HTTP ${status}) is not a Quorate ${kind} of this version${or}${proxyAdvice(status, url)}`;
+  return new ApiError(`NOT_A_${kind.toUpperCase()}`, message, {
+    httpStatus: status,
+    retryable,
+    retryAfterMs: retryAfterOf(response),
+    cause,
+  });
 }
 
 /**
@@ -214,10 +215,12 @@ function proxyAdvice(status: number, url: string): string {
     return ". A proxy in front of it must forward the header Authorization, and ask for no password of its own";
   if (status === 404 && new URL(url).pathname !== "/")
     return ". A proxy in front of it must remove its path prefix";
+  if (status === 413) return ". A proxy in front of it must accept bodies of 64 KiB";
   return "";
 }
 
 function outageAdvice(status: number): string {
+  if (status === 429) return "It may be a proxy that limits the rate of requests";
   return status === 504 || status === 524
     ? "A proxy in front of it must wait more than 60 s for an answer"
     : "It may be a proxy that can't reach the process";
@@ -257,7 +260,14 @@ function anyOf(signals: AbortSignal[]): AbortSignal {
   return controller.signal;
 }
 
-const isStream = ({ headers }: Response) => headers.get("content-type") === EVENT_STREAM;
+/** A proxy may add a charset to the media type, or change its case. */
+function isStream({ ok, headers }: Response): boolean {
+  const [mediaType = ""] = (headers.get("content-type") ?? "").split(";");
+  return ok && mediaType.trim().toLowerCase() === EVENT_STREAM;
+}
+
+const retryAfterOf = ({ status, headers }: Response): number | null =>
+  retryAfterMsOf(status, headers.get("retry-after"));
 
 function pathOf(route: Route, { params = {}, query = {} }: Call): string {
   const path = route.path.replace(/:(\w+)/g, (_, name: string) =>

@@ -23,12 +23,16 @@ export interface RetryOptions extends CallOptions {
   readonly onRetry?: ((error: ApiError) => void) | undefined;
 }
 
+/** How long to wait after this error before the next attempt, in ms. */
+export const pauseAfter = (error: unknown): number =>
+  Math.max(PAUSE_MS, (error instanceof ApiError && error.retryAfterMs) || 0);
+
 /**
- * Decides that a failed call is tried again, and tells `onRetry`.
+ * Tells `onRetry` that a failed call will be tried again, or ends the call.
  * @param retryAtMs when the next attempt would start, counted from the start of `retryMs`
  * @throws the error, if it is permanent or the time for retries is over
  */
-export function allowRetry(error: unknown, retryAtMs: number, options: RetryOptions): void {
+export function announceRetryOrThrow(error: unknown, retryAtMs: number, options: RetryOptions): void {
   const { retryMs = RETRY_MS, onRetry } = options;
   const isTransient = error instanceof ApiError && error.retryable;
   if (!isTransient || retryAtMs > retryMs) throw error;
@@ -38,15 +42,15 @@ export function allowRetry(error: unknown, retryAtMs: number, options: RetryOpti
 /**
  * Waits before the next attempt. The jitter spreads the clients of a server that restarts.
  * @param sinceMs when `retryMs` began, by `performance.now()`
- * @throws as `allowRetry`
+ * @throws as `announceRetryOrThrow`
  */
 export async function pauseOrThrow(
   error: unknown,
   sinceMs: number,
   options: RetryOptions,
 ): Promise<void> {
-  const pauseMs = PAUSE_MS * (1 + Math.random() / 2);
-  allowRetry(error, performance.now() + pauseMs - sinceMs, options);
+  const pauseMs = pauseAfter(error) + (PAUSE_MS * Math.random()) / 2;
+  announceRetryOrThrow(error, performance.now() + pauseMs - sinceMs, options);
   await sleep(pauseMs, options.signal);
 }
 

@@ -1,25 +1,22 @@
 import { API_LIMITS } from "../fields.ts";
-import type { CastVote } from "../node-answers.ts";
 import { NODE_API } from "../node-api.ts";
-import type { Answer } from "../route.ts";
+import { type Ballot, type BatchAnswer, refuseBigints } from "./ballots.ts";
+import { type CastResult, castBatch, type RecordedVote } from "./cast-batch.ts";
 import { ApiError } from "./request.ts";
-import { allowRetry, PAUSE_MS, type RetryOptions } from "./retry.ts";
-
-export interface Ballot {
-  readonly txId: string;
-  readonly value: string;
-}
-
-export type BatchAnswer = Answer<typeof NODE_API.routes.voteBatch> & {
-  /**
-   * How long to wait, in ms, before resending votes that an overloaded node has queued or
-   * temporarily refused.
-   */
-  readonly retryAfterMs?: number;
-};
+import { announceRetryOrThrow, PAUSE_MS, pauseAfter, type RetryOptions } from "./retry.ts";
 
 type SendBatch = (ballots: readonly Ballot[], signal: AbortSignal) => Promise<BatchAnswer>;
-type RecordedVote = Answer<typeof NODE_API.routes.vote>;
+
+/**
+ * What a vote waits for. It begins `unanswered`, and each answer of the node sets the next state.
+ * An outage leaves the state as it is.
+ * - `unanswered`: for its turn in this queue.
+ * - `overloaded`: for room at the node, which has parked or refused it.
+ * - `failing`: for the end of a problem of its own, such as QUOTA.
+ *
+ * Only a `failing` vote uses up `retryMs` while the node records other votes.
+ */
+type State = "unanswered" | "overloaded" | "failing";
 
 /** One call of `cast` that has not ended. All times are by `performance.now()`. */
 interface Vote {
@@ -28,20 +25,32 @@ interface Vote {
   readonly options: RetryOptions;
   readonly resolve: (vote: RecordedVote) => void;
   readonly reject: (error: unknown) => void;
-  /** When it may be sent next. Infinity while a request carries it. */
+  state: State;
+  /** Whether a request carries it now. */
+  isInFlight: boolean;
+  /** When it may be sent next. */
   dueMs: number;
   /** When its `retryMs` began. */
   sinceMs: number;
-  /** True while it waits for its turn: in this queue before its first answer, or parked. */
-  isInLine: boolean;
+  /** If true, the node may cast it even after the call has given up. */
   wasParked: boolean;
 }
 
+interface Request {
+  readonly batch: readonly Vote[];
+  /** When it stops counting towards `FRESH_REQUESTS_MAX`. */
+  readonly slowAtMs: number;
+}
+
 /**
- * Maximum concurrent requests. One is too few, because a request may wait 10 s for its votes to be
- * recorded.
+ * Maximum concurrent requests that are younger than `SLOW_MS`. One is too few, because a request
+ * waits until its votes are recorded.
  */
-const REQUESTS_MAX = 4;
+const FRESH_REQUESTS_MAX = 4;
+/** An older request may be stalled, and must not hold later votes until their deadlines. */
+const SLOW_MS = 2_000;
+/** Maximum of all concurrent requests. Stalled ones time out before there are that many. */
+const REQUESTS_MAX = 32;
 /**
  * Only this many of the oldest votes are sent. A node parks up to 20,000, and should know as many as
  * possible, because it casts a parked vote as soon as another trustee opens its id.
@@ -63,10 +72,11 @@ export class VoteQueue {
   readonly #send: SendBatch;
   /** In the order of the calls. The caller's own promises bound it. */
   readonly #votes = new Set<Vote>();
-  readonly #requests = new Map<AbortController, readonly Vote[]>();
+  readonly #requests = new Map<AbortController, Request>();
   /** Thousands of calls may share a signal, so each signal gets only one listener. */
   readonly #bySignal = new Map<AbortSignal, Set<Vote>>();
-  #pausedUntilMs = 0;
+  /** The latest failure of a whole request. Nothing is sent before `untilMs`. */
+  #outage: { readonly error: unknown; readonly untilMs: number } = { error: null, untilMs: 0 };
   #lastRecordedMs = 0;
   #wake: { readonly atMs: number; readonly timer: ReturnType<typeof setTimeout> } | null = null;
 
@@ -78,19 +88,24 @@ export class VoteQueue {
   cast(ballot: Ballot, options: RetryOptions): Promise<RecordedVote> {
     return new Promise((resolve, reject) => {
       options.signal?.throwIfAborted();
+      refuseBigints(ballot);
       const vote: Vote = {
         ballot,
         sizeBytes: new TextEncoder().encode(`${JSON.stringify(ballot)},`).length,
         options,
         resolve,
         reject,
+        state: "unanswered",
+        isInFlight: false,
         dueMs: 0,
         sinceMs: performance.now(),
-        isInLine: true,
         wasParked: false,
       };
       this.#votes.add(vote);
       if (options.signal) this.#votesOf(options.signal).add(vote);
+      // A long pause counts towards this call's `retryMs` too, and its `onRetry` hears of it.
+      const { error, untilMs } = this.#outage;
+      if (untilMs - vote.sinceMs > PAUSE_MS) this.#retryOrFail(vote, error, untilMs);
       // A later turn of the event loop, so that all votes of this turn are batched together.
       this.#wakeAt(0);
     });
@@ -106,7 +121,7 @@ export class VoteQueue {
   readonly #onAbort = ({ target }: Event): void => {
     const signal = target as AbortSignal;
     for (const vote of this.#bySignal.get(signal) ?? []) this.#fail(vote, signal.reason);
-    for (const [request, batch] of this.#requests)
+    for (const [request, { batch }] of this.#requests)
       if (!batch.some((vote) => this.#votes.has(vote))) request.abort();
     this.#wakeAt(0);
   };
@@ -141,73 +156,80 @@ export class VoteQueue {
     let place = 0;
     for (const vote of this.#votes) {
       if (++place > WINDOW) break;
-      const dueMs = Math.max(vote.dueMs, this.#pausedUntilMs);
+      if (vote.isInFlight) continue;
+      const dueMs = Math.max(vote.dueMs, this.#outage.untilMs);
       if (dueMs <= nowMs) due.push(vote);
       else nextMs = Math.min(nextMs, dueMs);
     }
-    while (due.length > 0 && this.#requests.size < REQUESTS_MAX) void this.#request(takeBatch(due));
-    this.#wakeAt(nextMs);
+    while (due.length > 0 && this.#roomAtMs() <= nowMs) void this.#request(takeBatch(due));
+    this.#wakeAt(due.length > 0 ? this.#roomAtMs() : nextMs);
+  }
+
+  /** When the next request may start, unless another one ends before. */
+  #roomAtMs(): number {
+    if (this.#requests.size >= REQUESTS_MAX) return Infinity;
+    return [...this.#requests.values()].at(-FRESH_REQUESTS_MAX)?.slowAtMs ?? 0;
   }
 
   async #request(batch: readonly Vote[]): Promise<void> {
     const request = new AbortController();
-    this.#requests.set(request, batch);
-    for (const vote of batch) vote.dueMs = Infinity;
+    this.#requests.set(request, { batch, slowAtMs: performance.now() + SLOW_MS });
+    for (const vote of batch) vote.isInFlight = true;
     try {
-      const ballots = batch.map(({ ballot }) => ballot);
-      this.#onAnswer(batch, await this.#send(ballots, request.signal));
+      const send = (ballots: readonly Ballot[]) => this.#send(ballots, request.signal);
+      const results = await castBatch(batch, ({ ballot }) => ballot, send);
+      const nowMs = performance.now();
+      for (const [vote, result] of results) this.#onResult(vote, result, nowMs);
     } catch (error) {
       this.#onFailure(batch, error);
     }
+    for (const vote of batch) vote.isInFlight = false;
     this.#requests.delete(request);
     this.#wakeAt(0);
   }
 
-  #onAnswer(batch: readonly Vote[], answer: BatchAnswer): void {
-    const { nodeId, results, retryAfterMs = PAUSE_MS } = answer;
-    const nowMs = performance.now();
-    for (const [at, vote] of batch.entries()) {
-      const result = results[at];
-      if (result === undefined) this.#fail(vote, partAnswered());
-      else if ("error" in result) {
-        const { code, message, receipt = null } = result.error;
-        const refusal = new ApiError(code, message, { httpStatus: result.httpStatus, receipt });
-        this.#retryOrFail(vote, refusal, nowMs + PAUSE_MS);
-        vote.isInLine = false;
-      } else if (result.outcome === "RECORDED") {
-        const { httpStatus: _, ...recorded } = result;
-        this.#lastRecordedMs = nowMs;
-        this.#remove(vote);
-        vote.resolve({ ...recorded, nodeId });
-      } else {
-        const isParked = result.parked === true;
-        vote.wasParked ||= isParked;
-        vote.isInLine ||= isParked;
-        this.#retryOrFail(vote, pending(result), nowMs + (isParked ? retryAfterMs : PAUSE_MS));
-        vote.isInLine = isParked;
-      }
+  #onResult(vote: Vote, result: CastResult, nowMs: number): void {
+    if (result.kind === "recorded") {
+      this.#lastRecordedMs = nowMs;
+      this.#remove(vote);
+      vote.resolve(result.vote);
+    } else if (result.kind === "parked") {
+      vote.wasParked = true;
+      this.#enter(vote, "overloaded");
+      this.#retryOrFail(vote, pending(vote.ballot.txId, "parked"), nowMs + result.retryAfterMs);
+    } else {
+      const error = result.kind === "refused" ? result.error : pending(vote.ballot.txId, "pending");
+      this.#enter(vote, error.code === "OVERLOADED" ? "overloaded" : "failing");
+      this.#retryOrFail(vote, error, nowMs + pauseAfter(error));
     }
   }
 
-  /**
-   * An outage would fail every other batch too, so the whole queue pauses, and keeps its order. An
-   * overloaded node still takes votes on open ids, so the other batches go on.
-   */
+  #enter(vote: Vote, state: State): void {
+    vote.sinceMs = this.#retriesSinceMs(vote);
+    vote.state = state;
+  }
+
+  /** When a vote's `retryMs` began. While it waits for its turn, each recorded vote restarts it. */
+  #retriesSinceMs({ state, sinceMs }: Vote): number {
+    return state === "failing" ? sinceMs : Math.max(sinceMs, this.#lastRecordedMs);
+  }
+
+  /** An outage would fail every other batch too, so the whole queue pauses, and keeps its order. */
   #onFailure(batch: readonly Vote[], error: unknown): void {
     const nowMs = performance.now();
-    const isOutage = error instanceof ApiError && error.retryable && error.code !== "OVERLOADED";
-    if (isOutage) this.#pausedUntilMs = nowMs + PAUSE_MS;
-    const waiting = isOutage ? [...this.#votes].filter(({ dueMs }) => dueMs <= nowMs) : [];
-    for (const vote of [...batch, ...waiting]) this.#retryOrFail(vote, error, nowMs + PAUSE_MS);
+    const untilMs = nowMs + pauseAfter(error);
+    const isOutage = error instanceof ApiError && error.retryable;
+    if (isOutage && untilMs > this.#outage.untilMs) this.#outage = { error, untilMs };
+    const isDue = ({ isInFlight, dueMs }: Vote): boolean => !isInFlight && dueMs <= nowMs;
+    const waiting = isOutage ? [...this.#votes].filter(isDue) : [];
+    for (const vote of [...batch, ...waiting]) this.#retryOrFail(vote, error, untilMs);
   }
 
   #retryOrFail(vote: Vote, error: unknown, dueMs: number): void {
     if (!this.#votes.has(vote)) return;
-    // A long line must not use up `retryMs` while it moves.
-    if (vote.isInLine) vote.sinceMs = Math.max(vote.sinceMs, this.#lastRecordedMs);
     vote.dueMs = dueMs;
     try {
-      allowRetry(error, dueMs - vote.sinceMs, vote.options);
+      announceRetryOrThrow(error, dueMs - this.#retriesSinceMs(vote), vote.options);
     } catch (cause) {
       this.#fail(vote, vote.wasParked ? withParkingNote(cause) : cause);
     }
@@ -231,8 +253,8 @@ function takeBatch(due: Vote[]): Vote[] {
   return due.splice(0, Math.max(1, count));
 }
 
-function pending({ txId, parked }: CastVote): ApiError {
-  const why = parked
+function pending(txId: string, kind: "parked" | "pending"): ApiError {
+  const why = kind === "parked"
     ? `the node is overloaded, and has parked the vote on ${txId}. It ${MAY_BE_CAST}`
     : `the vote on ${txId} is signed, but it is not recorded yet; repeat it`;
   return new ApiError("PENDING", `${why}. If this continues, "quorate status" says why`, {
@@ -243,12 +265,7 @@ function pending({ txId, parked }: CastVote): ApiError {
 /** Adds to a transient error that the node may still hold the vote. */
 function withParkingNote(cause: unknown): unknown {
   if (!(cause instanceof ApiError && cause.retryable) || cause.code === "PENDING") return cause;
-  const { code, httpStatus, receipt, retryable } = cause;
+  const { code, httpStatus, receipt, retryable, retryAfterMs } = cause;
   const message = `${cause.message}. The vote was parked earlier, and ${MAY_BE_CAST}`;
-  return new ApiError(code, message, { httpStatus, receipt, retryable, cause });
+  return new ApiError(code, message, { httpStatus, receipt, retryable, retryAfterMs, cause });
 }
-
-const partAnswered = (): ApiError =>
-  new ApiError("NOT_A_NODE", "the node has answered only part of a batch of votes", {
-    httpStatus: 200,
-  });

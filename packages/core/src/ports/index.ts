@@ -128,7 +128,6 @@ export type { ContinuityState, Rollback, SeenEtcd, TallyContinuity } from "./ser
 export { diagnoseFreeze, DIAGNOSES, type Diagnosis, diagnosisOf } from "./servers/diagnosis.ts";
 export { distinctEndpoints, lacksSecondProvider } from "./servers/distinct-endpoints.ts";
 export { proxyAdvice, proxyEnvOf } from "./servers/egress-proxy.ts";
-export { isTransientStatus } from "./servers/http-status.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
 export type { MemberFault, MemberHealth } from "./servers/member-health.ts";
 export {

@@ -1,5 +1,6 @@
 import type { ValueBits } from "@quorate/core";
-import { type AbortOptions, type Clock, isTransientStatus } from "@quorate/core/ports";
+import type { AbortOptions, Clock } from "@quorate/core/ports";
+import { isTransientStatus } from "@quorate/platform/http/status";
 
 import { blockByNumber, finalBlock, newestBlock } from "../client/chain-reads.ts";
 import { lasting, passing } from "../client/endpoint-pool.ts";

@@ -61,6 +61,8 @@ describe("a JSON-RPC call", () => {
       "error",
     ],
     ["HTTP 500", http(500, "oops"), "unreachable"],
+    ["a gateway's error in JSON", json(503, { error: { code: "NoUpstream" } }), "unreachable"],
+    ["a JSON-RPC error with HTTP 500", json(500, { error: { code: 1, message: "no" } }), "error"],
     ["text that is not JSON", http(200, "<html>"), "malformed"],
     ["an answer to another request", json(200, { jsonrpc: "2.0", id: 99, result: 1 }), "malformed"],
     ["an answer without a result", json(200, { jsonrpc: "2.0", id: 1 }), "malformed"],

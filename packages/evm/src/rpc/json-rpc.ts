@@ -9,6 +9,7 @@ import {
   proxyAdvice,
   tlsProblemOf,
 } from "@quorate/core/ports";
+import { isTransientStatus } from "@quorate/platform/http/status";
 
 import { budgetOf, type Rank } from "./budget.ts";
 import { noteRpcCall } from "./call-counter.ts";
@@ -441,9 +442,10 @@ function readAnswer(
       data: isRecord(error) ? error["data"] : null,
     };
     // Some endpoints send JSON-RPC errors with an HTTP error: the body says more than the status.
+    // But a gateway's page may have an `error` too, so a transient status needs a JSON-RPC code.
+    const hasRpcError = isTransientStatus(status) ? rpcCode !== null : error !== null;
     const refused =
-      !NOT_SERVED_STATUSES.includes(status) &&
-      (error !== null || REFUSED_STATUSES.includes(status));
+      !NOT_SERVED_STATUSES.includes(status) && (hasRpcError || REFUSED_STATUSES.includes(status));
     if (error !== null && refused)
       throw new RpcFailure("error", shorten(said[0] ?? `code ${rpcCode}`), details);
     const how = KEY_STATUSES.includes(status) ? explainRefusal(status) : `HTTP ${status}`;

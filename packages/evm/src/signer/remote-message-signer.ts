@@ -6,7 +6,8 @@ import {
   type Signature,
   signingDigest,
 } from "@quorate/core";
-import { type Clock, isTransientStatus, type Logger, SignerError } from "@quorate/core/ports";
+import { type Clock, type Logger, SignerError } from "@quorate/core/ports";
+import { isTransientStatus } from "@quorate/platform/http/status";
 import { DeadlineError, withDeadline } from "../rpc/deadline.ts";
 import { httpPost } from "../rpc/http-post.ts";
 import { RpcFailure, readBounded } from "../rpc/json-rpc.ts";

@@ -27,6 +27,14 @@ test.each([408, 500, 521])("a proxy's %i is retried", async (status) => {
   expect(await readFrom(says(status, "<html>"), says(200, "tile"))).toBe("tile");
 });
 
+test("a gateway's JSON error is not taken for the server's own", async () => {
+  const gateway = (status: number, code: string) => says(status, JSON.stringify({ error: { code, message: "no upstream" } }));
+  const [checkpoint, tile] = [says(200, "checkpoint"), says(200, "tile")];
+  const ledger = await ledgerAnswering(gateway(500, "INTERNAL"), checkpoint, gateway(404, "NOT_FOUND"), checkpoint, tile);
+  await ledger.read("checkpoint");
+  expect(String(await ledger.read(TILE))).toBe("tile");
+});
+
 test("the server's own 500 is not retried", async () => {
   const damaged = says(500, '{"error":{"code":"LEDGER_DAMAGED","message":"damaged"}}');
   await expect(readFrom(damaged, says(200, "tile"))).rejects.toThrow("HTTP 500: damaged");

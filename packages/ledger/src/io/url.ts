@@ -1,6 +1,8 @@
+import type { IncomingHttpHeaders } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorBody, oneLine, RETRY_AFTER_SECONDS } from "@quorate/api";
-import { isTransientRefusal, isTransientStatus } from "@quorate/api/internal";
+import { oneLine, RETRY_AFTER_SECONDS } from "@quorate/api";
+import { isTransientAnswer, OWN_ANSWER_HEADER, retryAfterMsOf } from "@quorate/api/http-status";
+import { ownRefusalIn } from "@quorate/api/internal";
 import { ok, parseJson } from "@quorate/core";
 import { type LedgerFiles, plainTextRefusal, proxyAdvice } from "@quorate/core/ports";
 import { httpGet } from "@quorate/platform/http";
@@ -20,6 +22,10 @@ const IDLE_MS = 5_000;
  * a checkpoint to 96 kB.
  */
 const OTHER_BYTES_MAX = 131_072;
+/** Maximum requests for a file that meet a transient failure. */
+const TRIES_MAX = 4;
+/** Maximum pause between them, in ms, so that all of them fit into `TIMEOUT_MS`. */
+const PAUSE_MS_MAX = 5_000;
 
 /** How a reader proves who it is, and verifies the server. */
 export interface LedgerAccess {
@@ -57,61 +63,28 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
   const { origin, pathname } = new URL(url);
   const name = `${origin}${pathname.replace(/\/(checkpoint)?$/, "") || "/ledger"}`;
   let hasServedCheckpoint = false;
-  /** `isUp` says that the server has served its checkpoint just now. */
-  const read = async (
-    path: string,
-    signal: AbortSignal,
-    { tries = 4, isUp = false } = {},
-  ): Promise<Uint8Array | null> => {
-    const authorization = authorizationFor(name, path, access);
-    const response = await httpGet(`${name}/${path}`, {
-      ...access.tls,
-      headers: { "accept-encoding": "identity", ...(authorization && { authorization }) },
-      timeout: IDLE_MS,
-      signal,
-    });
-    const { tile } = tileIn(path) ?? {};
-    let room = tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX;
-    const chunks: Buffer[] = [];
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      room -= chunk.length;
-      if (room < 0) throw new Error("the answer is too long");
-      chunks.push(chunk);
+  const read = async (path: string, signal: AbortSignal): Promise<Uint8Array | null> => {
+    let isKnownUp = false;
+    for (let failures = 0; ; ) {
+      const answer = await request(name, path, access, signal);
+      refuseIfClosed(name, path, access, answer);
+      const kind = kindOf(path, answer, hasServedCheckpoint && !isKnownUp);
+      if (kind === "missing") return null;
+      if (kind === "file") {
+        const file = fileIn(answer);
+        hasServedCheckpoint ||= path === "checkpoint";
+        return file;
+      }
+      if (kind === "missing or down") {
+        // A server that is down lacks its checkpoint too, so this read waits for it.
+        await read("checkpoint", signal);
+        isKnownUp = true;
+        continue;
+      }
+      if (kind === "permanent" || ++failures === TRIES_MAX) throw failureOf(answer);
+      isKnownUp = false;
+      await sleep(pauseAfter(answer), undefined, { signal });
     }
-    const { statusCode: status = 0, headers } = response;
-    const refusal = status === 200 ? null : refusalIn(Buffer.concat(chunks));
-    // The checkpoint needs no token, so a server asks for one only if it lacks that route.
-    const lacksRoute = refusal?.code === "NOT_FOUND" || (status === 401 && path === "checkpoint");
-    if (refusal !== null && (refusal.code === "LEDGER_OFF" || lacksRoute))
-      throw new LedgerOffError(name);
-    if (status === 401) {
-      const why = authorization === null ? "it needs a token" : (refusal?.message ?? "HTTP 401");
-      const remedy = access.remedy === undefined ? "" : `. ${access.remedy}`;
-      throw new LedgerPrivateError(`${name} is private: ${why}${remedy}`);
-    }
-    // Object stores answer 403 for a missing file.
-    const isMissing = status === 404 || (status === 403 && tile !== undefined);
-    // A proxy may answer 404 while its server restarts. It then lacks the checkpoint too.
-    const mayBeOutage = status === 404 && refusal === null && hasServedCheckpoint && !isUp;
-    if (isMissing && !mayBeOutage) return null;
-    if (mayBeOutage && path !== "checkpoint") {
-      await read("checkpoint", signal);
-      return await read(path, signal, { tries, isUp: true });
-    }
-    const isTransient = refusal === null ? isTransientStatus(status) : isTransientRefusal(status);
-    if (isTransient || mayBeOutage) {
-      await sleep(1_000 * RETRY_AFTER_SECONDS, undefined, { signal });
-      if (tries > 1) return await read(path, signal, { tries: tries - 1 });
-    }
-    if (status !== 200) throw new Error(`HTTP ${status}${refusal ? `: ${refusal.message}` : ""}`);
-    if (headers["content-type"]?.includes("html"))
-      throw new Error("the answer is a web page, not a ledger file");
-    // Treat an empty or compressed response as a network error, or an audit would mistake a proxy's
-    // fault for a forged file.
-    if (chunks.length === 0 || (headers["content-encoding"] ?? "identity") !== "identity")
-      throw new Error("the answer is empty or compressed");
-    hasServedCheckpoint ||= path === "checkpoint";
-    return Buffer.concat(chunks);
   };
   return {
     name,
@@ -131,6 +104,84 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
   };
 }
 
+interface Answer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+  /** Null unless Quorate itself has refused the request. */
+  readonly refusal: { readonly code: string; readonly message: string } | null;
+}
+
+/** Asks for a file once. @throws if no answer comes, or if it is too long for that file */
+async function request(name: string, path: string, access: LedgerAccess, signal: AbortSignal): Promise<Answer> {
+  const authorization = authorizationFor(name, path, access);
+  const response = await httpGet(`${name}/${path}`, {
+    ...access.tls,
+    headers: { "accept-encoding": "identity", ...(authorization && { authorization }) },
+    timeout: IDLE_MS,
+    signal,
+  });
+  const { tile } = tileIn(path) ?? {};
+  let room = tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX;
+  const chunks: Buffer[] = [];
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    room -= chunk.length;
+    if (room < 0) throw new Error("the answer is too long");
+    chunks.push(chunk);
+  }
+  const { statusCode: status = 0, headers } = response;
+  const body = Buffer.concat(chunks);
+  return { status, headers, body, refusal: status === 200 ? null : refusalIn(body, headers) };
+}
+
+/** @throws LedgerOffError or LedgerPrivateError if this reader gets no file from the server */
+function refuseIfClosed(name: string, path: string, access: LedgerAccess, { status, refusal }: Answer): void {
+  // The checkpoint needs no token, so a server asks for one only if it lacks that route.
+  const lacksRoute = refusal?.code === "NOT_FOUND" || (status === 401 && path === "checkpoint");
+  if (refusal !== null && (refusal.code === "LEDGER_OFF" || lacksRoute))
+    throw new LedgerOffError(name);
+  if (status !== 401) return;
+  const hasCredential = Boolean(access.sign ?? access.token);
+  const why = hasCredential ? (refusal?.message ?? "HTTP 401") : "it needs a token";
+  const remedy = access.remedy === undefined ? "" : `. ${access.remedy}`;
+  throw new LedgerPrivateError(`${name} is private: ${why}${remedy}`);
+}
+
+/**
+ * What an answer says about a file.
+ * @param mayBeDown whether a 404 may come from a proxy whose server restarts
+ */
+function kindOf(
+  path: string,
+  { status, refusal }: Answer,
+  mayBeDown: boolean,
+): "file" | "missing" | "missing or down" | "transient" | "permanent" {
+  if (status === 200) return "file";
+  // Object stores answer 403 for a missing file.
+  if (status === 403 && tileIn(path)?.tile !== undefined) return "missing";
+  const isTransient = isTransientAnswer({ status, isOwn: refusal !== null, hasAnswered: mayBeDown });
+  if (status !== 404) return isTransient ? "transient" : "permanent";
+  if (!isTransient) return "missing";
+  return path === "checkpoint" ? "transient" : "missing or down";
+}
+
+/** @throws if a proxy has changed the file, which an audit would mistake for a forgery */
+function fileIn({ headers, body }: Answer): Buffer {
+  if (headers["content-type"]?.includes("html"))
+    throw new Error("the answer is a web page, not a ledger file");
+  if (body.length === 0 || (headers["content-encoding"] ?? "identity") !== "identity")
+    throw new Error("the answer is empty or compressed");
+  return body;
+}
+
+const failureOf = ({ status, refusal }: Answer): Error =>
+  new Error(`HTTP ${status}${refusal ? `: ${refusal.message}` : ""}`);
+
+function pauseAfter({ status, headers }: Answer): number {
+  const askedMs = retryAfterMsOf(status, headers["retry-after"]) ?? 0;
+  return Math.min(Math.max(askedMs, 1_000 * RETRY_AFTER_SECONDS), PAUSE_MS_MAX);
+}
+
 /** @throws if the credential would cross a network in plain text */
 function authorizationFor(url: string, path: string, { token, sign }: LedgerAccess): string | null {
   const authorization = sign?.(path) ?? (token ? `Bearer ${token}` : null);
@@ -140,9 +191,8 @@ function authorizationFor(url: string, path: string, { token, sign }: LedgerAcce
   return authorization;
 }
 
-/** The error in a response of Quorate's API. Null if some other server has answered. */
-function refusalIn(body: Buffer): { readonly code: string; readonly message: string } | null {
+function refusalIn(body: Buffer, headers: IncomingHttpHeaders): Answer["refusal"] {
   const json = parseJson(body.toString(), "the answer", ok);
-  const error = json.ok ? errorBody.safeParse(json.value).data?.error : undefined;
-  return error === undefined ? null : { code: error.code, message: oneLine(error.message) };
+  const refusal = json.ok ? ownRefusalIn(json.value, OWN_ANSWER_HEADER in headers) : null;
+  return refusal && { code: refusal.code, message: oneLine(refusal.message) };
 }

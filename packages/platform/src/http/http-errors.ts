@@ -1,6 +1,7 @@
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { Refusal, refuse } from "@quorate/api";
+import { OWN_ANSWER_HEADER } from "@quorate/api/http-status";
 import { LIMITS } from "@quorate/core";
 import { systemErrorCode } from "@quorate/core/runtime";
 import { HTTP_LIMITS } from "./limits.ts";
@@ -74,6 +75,7 @@ function lastAnswerOf({ status, body }: Refusal) {
     "content-type": "application/json; charset=utf-8",
     "content-length": Buffer.byteLength(text),
     "cache-control": "no-store",
+    [OWN_ANSWER_HEADER]: "1",
     connection: "close",
   };
   return { status, headers, text };

@@ -13,6 +13,9 @@ const [ada, bob] = [createApiToken("ada", "operate"), createApiToken("bob", "ope
 const by = ({ token }: typeof ada) => `authorization: Bearer ${token}`;
 const JSON_BODY = ["content-type: application/json", "content-length: 50"];
 
+/** More than the kernel buffers for a connection. */
+const LARGE = Buffer.alloc(32 * 1_048_576, "a");
+
 /** A server whose `/held` routes answer only after `release`. */
 function serve(host = "127.0.0.1") {
   const server = testServer({
@@ -32,6 +35,8 @@ function serve(host = "127.0.0.1") {
     app.get("/tx/:id", () => "secret");
     app.post("/echo", ({ body }) => body);
     app.get("/broken", () => Promise.reject(new Error("broken")));
+    app.get("/large", () => LARGE);
+    app.get("/open/large", { config: { access: "open" } }, () => LARGE);
     app.get("/held", { config: { rateLimit: false } }, hold);
     app.get("/open/held", { config: { access: "open", rateLimit: false } }, hold);
     addStaticPage(app, [{ path: "/page", contentType: "text/html", body: "<p>" }]);
@@ -59,6 +64,20 @@ test("every answer forbids caching, unless its route says otherwise", async () =
   expect(await cachingOf("GET /%zz", by(ada))).toBe("400 no-store");
   expect(await cachingOf("nonsense")).toBe("400 no-store");
   expect(await cachingOf("GET /page")).toBe("200 no-cache");
+});
+
+test.each(["GET /health", "GET /tx/a", "GET /nowhere", "GET /%zz", "nonsense"])(
+  "the answer to %s is marked as Quorate's own",
+  async (line) => {
+    const answer = await serve().answerTo(head(line, "connection: close"));
+    expect(answer).toContain("\r\nquorate-answer: 1\r\n");
+  },
+);
+
+test("an idle connection outlasts a load balancer's 60 s", async () => {
+  const socket = await serve().open(head("GET /tx/a", by(ada)));
+  const [answer] = await once(socket, "data");
+  expect(Number(/keep-alive: timeout=(\d+)/i.exec(String(answer))?.[1])).toBeGreaterThan(60);
 });
 
 test.each([
@@ -155,6 +174,32 @@ describe("a full server", () => {
       expect(await server.answerTo(request)).toMatch(/done$/);
     },
   );
+
+  /** Fills a pool with requests in progress, and one connection whose answer is not being read. */
+  async function fillBesideSlowReader(prefix: string, ...headers: string[]) {
+    const server = serve();
+    await occupy(server, head(`GET ${prefix}/held`, "connection: close", ...headers), max - 1);
+    const slow = await server.open(head(`GET ${prefix}/large`, "connection: close", ...headers));
+    onTestFinished(() => {
+      slow.destroy();
+      server.release();
+    });
+    await once(slow, "readable");
+    return { server, slow };
+  }
+
+  test("does not cut an answer that a caller with a token still reads", async () => {
+    const { server, slow } = await fillBesideSlowReader("", by(ada));
+    const refused = await server.answerTo(head("GET /tx/a", by(ada), "connection: close"));
+    expect(refused).toMatch(refusal(503, "TOO_MANY_CONNECTIONS"));
+    expect((await textOf(slow)).length).toBeGreaterThan(LARGE.length);
+  });
+
+  test("lets a probe displace a slow reader without a token", async () => {
+    const { server } = await fillBesideSlowReader("/open");
+    const answer = await server.answerTo(head("GET /health", "connection: close"));
+    expect(answer).toMatch(/^HTTP\/1\.1 200 /);
+  });
 
   test("silently closes the oldest of too many connections that send nothing", async () => {
     const server = serve();

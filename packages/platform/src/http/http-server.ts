@@ -1,5 +1,6 @@
 import { addAbortListener } from "node:events";
 import { Refusal, refuse } from "@quorate/api";
+import { OWN_ANSWER_HEADER } from "@quorate/api/http-status";
 import { LIMITS } from "@quorate/core";
 import type { AbortOptions, Logger, ServerSecurity } from "@quorate/core/ports";
 import { systemErrorCode, TelemetryError } from "@quorate/core/runtime";
@@ -97,7 +98,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   let stopping = false;
   let started: ReturnType<typeof listen> | undefined;
   let closed: Promise<void> | undefined;
-  forbidCaching(app);
+  addCommonHeaders(app);
   shapeErrors(app, options);
   if (tls) maintainTls(app, tls, logger);
   guardRoutes(app, tokens);
@@ -108,6 +109,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   addApiPlugins(app);
 
   const close = async (): Promise<void> => {
+    // An answer that began before the stop has promised keep-alive, which must not delay the stop.
+    app.server.keepAliveTimeout = HTTP_LIMITS.httpGraceMs;
     const closeListeners = await started?.catch(() => undefined);
     const timer = setTimeout(() => connections.closeTokenless(), HTTP_LIMITS.httpGraceMs);
     await Promise.all([closeListeners?.(), app.close()]).finally(() => clearTimeout(timer));
@@ -167,12 +170,12 @@ function addressOf({ server }: FastifyInstance): ReturnType<HttpServer["address"
 }
 
 /**
- * A proxy may cache whatever lacks this header. It would serve stale answers, also to callers
- * without a token. This is the first hook, so that it covers the other hooks' refusals.
+ * Marks each answer as Quorate's own, and forbids caching: a proxy would serve stale answers, also
+ * to callers without a token. This is the first hook, so that it covers the other hooks' refusals.
  */
-function forbidCaching(app: FastifyInstance): void {
+function addCommonHeaders(app: FastifyInstance): void {
   app.addHook("onRequest", (_request, reply, done) => {
-    reply.header("cache-control", "no-store");
+    reply.headers({ "cache-control": "no-store", [OWN_ANSWER_HEADER]: "1" });
     done();
   });
 }

@@ -41,8 +41,11 @@ export const HTTP_LIMITS = {
    * trickling bytes.
    */
   httpRequestTimeoutMs: 10_000,
-  /** Idle timeout of a keep-alive connection, in ms. */
-  httpKeepAliveTimeoutMs: 5_000,
+  /**
+   * Idle timeout of a keep-alive connection, in ms. It exceeds the 60 s after which most load
+   * balancers close theirs. If the server closed first, a request on its way would get 502.
+   */
+  httpKeepAliveTimeoutMs: 75_000,
   /**
    * Maximum length of a path parameter as sent: a transaction id with every character
    * percent-encoded.

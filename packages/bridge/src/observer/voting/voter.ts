@@ -1,4 +1,5 @@
-import { ApiError, type NodeClient, type NodeStatus, RETRY_AFTER_SECONDS } from "@quorate/api";
+import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
+import { castBatch } from "@quorate/api/internal";
 import { backoffMs, formatValueHex } from "@quorate/core";
 import type { Clock, Hex, Logger } from "@quorate/core/ports";
 import { FIRST_ATTEMPT, type Route } from "../../chain/consumer/ids.ts";
@@ -273,29 +274,22 @@ export class Voter {
   async #cast(entries: readonly Entry[], signal: AbortSignal): Promise<void> {
     const { node, agenda, state, counters } = this.#deps;
     if (entries.length === 0 || state.cursor().isReorged) return;
-    const votes = entries.map((entry) => ({
-      txId: idOf(entry),
-      value: BigInt(entry.hash).toString(),
-    }));
-    const answer = await node.voteBatch(votes, { signal, park: true }).catch((error: unknown) => {
-      // An overloaded node refuses only new ids, so don't fail the round, which must continue for
-      // ids that are already being voted on.
-      if (!(error instanceof ApiError && error.code === "OVERLOADED")) throw error;
-      return { results: votes.map(() => ({ error })), retryAfterMs: undefined };
-    });
-    const { results, retryAfterMs = 1_000 * RETRY_AFTER_SECONDS } = answer;
-    for (const [at, entry] of entries.entries()) {
-      const result = results[at];
-      if (result === undefined) continue;
-      if (!("error" in result)) {
-        if (result.outcome === "RECORDED") counters.events.inc({ step: "voted" });
-        if (result.parked) agenda.notePark(entry, retryAfterMs);
-        else if (entry.phase === "unopened") agenda.setPhase(entry, "collecting");
-      } else if (result.error.code === "ALREADY_VOTED") {
-        entry.problem = result.error.message;
-        this.#reportConflict(entry, result.error.message);
-      } else if (result.error.code !== "TX_ABORTED") entry.problem = result.error.message;
+    const results = await castBatch(
+      entries,
+      (entry) => ({ txId: idOf(entry), value: BigInt(entry.hash).toString() }),
+      (votes) => node.voteBatch(votes, { signal, park: true }),
+    );
+    for (const [entry, result] of results) {
+      if (result.kind === "recorded") counters.events.inc({ step: "voted" });
+      if (result.kind === "parked") agenda.notePark(entry, result.retryAfterMs);
+      else if (result.kind === "refused") this.#onRefused(entry, result.error);
+      else if (entry.phase === "unopened") agenda.setPhase(entry, "collecting");
     }
+  }
+
+  #onRefused(entry: Entry, { code, message }: ApiError): void {
+    if (code !== "TX_ABORTED") entry.problem = message;
+    if (code === "ALREADY_VOTED") this.#reportConflict(entry, message);
   }
 
   #reportConflict(entry: Entry, other: string): void {

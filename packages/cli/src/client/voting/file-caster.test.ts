@@ -8,11 +8,13 @@ const ABORTED = refuse("TX_ABORTED", { txId: "it", why: "SILENT_FAILURE" });
 const ARCHIVED = refuse("TX_ARCHIVED", { txId: "it", outcome: "the contract holds 1 for it" });
 
 /** Casts to a server that answers each vote by its row, and by how often it has come. */
-async function cast(rows, answer, timeoutMs = 0, park = false) {
+async function cast(rows, answer, timeoutMs = 0, blocked = "") {
   const sent = new Map();
   const url = await serve(async (request, response) => {
     if (request.method === "GET") return response.writeHead(410).end(JSON.stringify(ARCHIVED.body));
-    const results = (await json(request)).votes.map((vote) => {
+    const { votes } = await json(request);
+    if (votes.some(({ txId }) => txId === blocked)) return response.writeHead(403).end("<html>");
+    const results = votes.map((vote) => {
       sent.set(vote.txId, (sent.get(vote.txId) ?? 0) + 1);
       const status = answer(Number(vote.value), sent.get(vote.txId));
       if (status instanceof Refusal) return { httpStatus: status.status, ...status.body };
@@ -27,7 +29,7 @@ async function cast(rows, answer, timeoutMs = 0, park = false) {
     value: BigInt(line),
     line,
   }));
-  const options = { timeoutMs, park, onProgress: () => {}, signal: new AbortController().signal };
+  const options = { timeoutMs, onProgress: () => {}, signal: new AbortController().signal };
   const caster = new FileCaster(createNodeClient({ url }), votes, options);
   const stopped = await caster.cast().then(() => null, String);
   return { ...caster.counts, sent: sent.size, stopped };
@@ -78,9 +80,14 @@ it("a temporary refusal is retried, and a ban ends the run", async () => {
 it("parked votes are all repeated, and a timeout says that they may still be cast", async () => {
   const times = [];
   const parked = (row, count) => ((times[row] = count), "parked");
-  const { stopped } = await cast(300, parked, 900, true);
+  const { stopped } = await cast(300, parked, 900);
   expect(stopped).toContain("may still be cast");
   expect(times).toEqual(Array(256).fill(times[0]));
+});
+
+it("a row that a firewall refuses fails alone", async () => {
+  const end = await cast(100, () => "CONFIRMED", 0, "tx-7");
+  expect(end).toMatchObject({ confirmed: 99, failed: 1, stopped: null });
 });
 
 it("an archived id is done only if it has the row's value", async () => {

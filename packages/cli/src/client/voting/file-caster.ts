@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { ApiError, type NodeClient, RETRY_AFTER_SECONDS } from "@quorate/api";
+import { ApiError, type NodeClient } from "@quorate/api";
+import { castBatch, pauseAfter } from "@quorate/api/internal";
 import { LIMITS } from "@quorate/core";
 import type { FileVote } from "@quorate/platform/files/votes";
 import { formatDuration } from "@quorate/platform/settings/duration";
@@ -24,6 +25,8 @@ const FIRST_WINDOW = 16;
 const BATCH_MIN = 32;
 const BATCH_MAX = LIMITS.votesPerFrameMax;
 
+const NOT_RECORDED = new Error("votes are signed, but the cluster has not recorded them yet");
+
 export interface RowFailure {
   readonly line: number;
   readonly txId: string;
@@ -34,8 +37,6 @@ export interface RowFailure {
 export interface CasterOptions {
   /** Give up after this many ms without progress. */
   readonly timeoutMs: number;
-  /** Lets an overloaded node queue ("park") the votes instead of refusing them. */
-  readonly park?: boolean | undefined;
   /** If true, a vote counts as confirmed only once `awaitResults` has seen its value win. */
   readonly wait?: boolean | undefined;
   readonly onProgress: (text: string) => void;
@@ -69,8 +70,8 @@ export class FileCaster {
   #window: number;
   #abortsInARow = 0;
   #batchSize: number = BATCH_MAX;
-  /** The message of this round's last transient refusal. */
-  #refusal: string | null = null;
+  /** This round's last transient refusal. */
+  #refusal: Error | null = null;
   /**
    * Delay, in ms, before repeating the votes that the node parked in this round. Null if it parked
    * none.
@@ -164,7 +165,7 @@ export class FileCaster {
       const cause = this.#describeWait();
       if (performance.now() - movedAtMs >= timeoutMs)
         throw new CliError(`no progress for ${formatDuration(timeoutMs)} (--timeout): ${cause}`);
-      const pauseMs = this.#parkedForMs ?? RETRY_AFTER_SECONDS * 1_000;
+      const pauseMs = this.#parkedForMs ?? pauseAfter(this.#refusal);
       await sleep(pauseMs, undefined, { signal }).catch(() => {});
       signal.throwIfAborted();
       onProgress(`${before}; ${cause}`);
@@ -199,27 +200,23 @@ export class FileCaster {
    * transient refusal, a vote stays in its stage.
    */
   async #send(batch: readonly FileVote[]): Promise<void> {
-    const { signal, park, onProgress } = this.#options;
+    const { signal, onProgress } = this.#options;
     const before = this.#describeCounts();
     try {
-      const votes = batch.map(({ txId, value }) => ({ txId, value: value.toString() }));
-      const { results, retryAfterMs } = await this.#client.voteBatch(votes, { signal, park });
-      for (const [at, vote] of batch.entries()) {
-        const result = results[at];
-        if (result === undefined) throw new CliError("the node has answered only part of a batch");
-        if ("error" in result) {
-          const { code, message } = result.error;
-          await this.#onRefused(
-            vote,
-            new ApiError(code, message, { httpStatus: result.httpStatus }),
-          );
-        } else if (result.outcome === "RECORDED") this.#onRecorded(vote, result.status);
-        else if (result.parked) this.#parkedForMs = retryAfterMs ?? RETRY_AFTER_SECONDS * 1_000;
-        else this.#refusal = "votes are signed, but the cluster has not recorded them yet";
+      const results = await castBatch(
+        batch,
+        ({ txId, value }) => ({ txId, value: value.toString() }),
+        (votes) => this.#client.voteBatch(votes, { signal, park: true }),
+      );
+      for (const [vote, result] of results) {
+        if (result.kind === "recorded") this.#onRecorded(vote, result.vote.status);
+        else if (result.kind === "refused") await this.#onRefused(vote, result.error);
+        else if (result.kind === "parked") this.#parkedForMs = result.retryAfterMs;
+        else this.#refusal = NOT_RECORDED;
       }
     } catch (error) {
       if (!(error instanceof ApiError && error.retryable)) throw error;
-      this.#refusal = error.message;
+      this.#refusal = error;
     }
     if (this.#describeCounts() !== before) onProgress(this.#describeCounts());
   }
@@ -241,7 +238,7 @@ export class FileCaster {
   async #onRefused(vote: FileVote, refusal: ApiError): Promise<void> {
     const { code, message } = refusal;
     if (code === "BANNED") throw refusal;
-    if (refusal.retryable) this.#refusal = message;
+    if (refusal.retryable) this.#refusal = refusal;
     else if (code === "TX_ARCHIVED") await this.#onArchived(vote);
     else this.#fail(vote, code, message);
   }
@@ -282,7 +279,7 @@ export class FileCaster {
   #describeWait(): string {
     if (this.#parkedForMs !== null)
       return "the node is overloaded, and has parked votes that may still be cast";
-    if (this.#refusal !== null) return this.#refusal;
+    if (this.#refusal !== null) return this.#refusal.message;
     if (this.#undecided.size === 0) return "waiting for the chain";
     return `waiting for other trustees to vote on ${this.#undecided.size} of the ids`;
   }

@@ -21,7 +21,7 @@ it.each([
   const taken = { httpStatus: 200, txId: "tx", value: "7", outcome: "RECORDED", status: null };
   let asked = 0;
   const url = await serve(({ headers }, response) => {
-    const results = headers.prefer === undefined ? [taken] : [];
+    const results = headers.prefer === "respond-async" ? [taken] : [];
     if (asked++ > 0) response.end(JSON.stringify({ nodeId: "n", results }));
     else response.writeHead(status).end(body);
   });
@@ -48,13 +48,13 @@ it("following an id outlasts a proxy's error page, and ends at a permanent refus
   await expect(following).rejects.toMatchObject({ code: "TOKEN_UNKNOWN" });
 });
 
-it("with --park, a timeout says that the vote may still be cast", async () => {
+it("an overloaded node parks the vote, and a timeout says that it may still be cast", async () => {
   const parked = { txId: "tx", value: "7", outcome: "PENDING", status: null, parked: true };
   const url = await serve(({ headers }, response) => {
     const results = headers.prefer === "respond-async" ? [{ httpStatus: 202, ...parked }] : [];
     response.writeHead(200, { "retry-after": 5 }).end(JSON.stringify({ nodeId: "n", results }));
   });
-  const said = await quorate("vote", "tx", "7", "--yes", "--park", "--timeout", "3", "--node", url);
+  const said = await quorate("vote", "tx", "7", "--yes", "--timeout", "3", "--node", url);
   expect(said).toEqual(failure(1, "may still be cast"));
 });
 

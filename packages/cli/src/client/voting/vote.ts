@@ -72,7 +72,6 @@ const INPUTS = {
   yes: toggle("-y, --yes", "vote against other trustees without being asked or refused"),
   node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
   all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
-  park: toggle("--park", "let an overloaded node keep the vote; it may be cast after a timeout"),
   wait: toggle(
     "-w, --wait",
     "follow each transaction to its end; exit code 1 if it is aborted, or another value wins",
@@ -86,7 +85,7 @@ const INPUTS = {
 };
 type Given = ValuesOf<typeof INPUTS>;
 
-interface Ballot extends Pick<Given, "timeout" | "park"> {
+interface Ballot extends Pick<Given, "timeout"> {
   readonly txId: string;
   readonly value: string;
 }
@@ -103,6 +102,7 @@ A file's hash: quorate vote report-7 --hash report.pdf
 
 One vote decides nothing: each trustee votes through its own node. An id is used once.
 A vote can't be changed, and one against the deciding majority gets the trustee banned.
+An overloaded node keeps a vote, and may cast it after this command has given up.
 To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote.`,
   run: async (given, out) => {
     checkFlags(given);
@@ -167,7 +167,7 @@ async function voteOnce(given: Given, out: Output): Promise<number> {
   }
   return await castAndFollow(
     clients,
-    { ...ballot, timeout: given.timeout, park: given.park },
+    { ...ballot, timeout: given.timeout },
     given,
     out,
   );
@@ -220,14 +220,14 @@ async function castAndFollow(
   return exitCodeIf(end.status === "CONFIRMED");
 }
 
-async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, out: Output) {
+async function cast(client: NodeClient, { txId, value, timeout }: Ballot, out: Output) {
   let retries = 0;
   const onRetry = (error: ApiError): void => {
     // A mistyped URL should fail at once. After an earlier answer, the node may be restarting.
     if (error.code === "UNREACHABLE" && retries === 0) throw error;
     if (retries++ === 0) out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
   };
-  const options = { retryMs: timeout * 1_000, onRetry, park: park === true };
+  const options = { retryMs: timeout * 1_000, onRetry };
   const receipt = await client.vote(txId, value, options).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));

@@ -480,7 +480,10 @@ export class Cosigner implements BatchListener {
     return new Map((await Promise.all(read)).map(({ snapshot }) => [snapshot.txId, snapshot]));
   }
 
-  /** An abort is journaled before it is signed, and stays. Results prove nothing, as they leave. */
+  /**
+   * The journal gets an abort before it is signed, and keeps it for ever, so a missing abort proves
+   * that the journal is stale. Results are not checked, because the journal drops old ones.
+   */
   #checkJournalHas(signedAborts: readonly TxId[]): void {
     const { journal, staleMark } = this.#deps;
     const unknown = signedAborts.find((txId) => journal.get(txId) === undefined);
