@@ -17,7 +17,7 @@ export type {
 } from "./node-answers.ts";
 export { LEDGER_API } from "./ledger-api.ts";
 export { NODE_API } from "./node-api.ts";
-export { createNodeClient, type ExactNodeClient, type NodeClient } from "./client/node-client.ts";
+export { createNodeClient, type NodeClient } from "./client/node-client.ts";
 export { openApiDocument } from "./openapi.ts";
 export type { OutcomeEntry, OutcomePage } from "./outcomes.ts";
 export {

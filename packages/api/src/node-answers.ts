@@ -56,7 +56,7 @@ const pendingAbort = z
       ),
   })
   .optional()
-  .describe("What an abort waits for, while it is not final. Absent before 0.6.0.");
+  .describe("What an abort waits for, while it is not final.");
 
 export const transaction = z.object({
   txId,
@@ -152,15 +152,10 @@ export const nodeStatus = z.object({
     settleMs: whole,
     deadlineMs: whole,
   }),
-  contractAddress: text
-    .optional()
-    .describe("The recorder that holds the results. Absent in 0.1.0."),
-  valueBits: z
-    .literal([64, 256])
-    .optional()
-    .describe("The width of the cluster's values. Release 0.1.0 leaves it out, and has 64."),
-  order: z.enum(["etcd", "trustees"]).optional().describe("The ordering mode. Absent in 0.1.0."),
-  log: logStatus.nullable().optional().describe("Null in etcd mode. Absent in 0.1.0."),
+  contractAddress: text.describe("The recorder that holds the results."),
+  valueBits: z.literal([64, 256]).describe("The width of the cluster's values."),
+  order: z.enum(["etcd", "trustees"]).describe("The ordering mode."),
+  log: logStatus.nullable().describe("Null in etcd mode."),
   threshold: whole,
   totalNodes: whole,
   faultBounds: z.object({
@@ -172,25 +167,17 @@ export const nodeStatus = z.object({
   ready: flag,
   checks: z.array(check),
   trustees: z.array(trustee),
-  routes: z
-    .array(observedRoute)
-    .optional()
-    .describe("What the trustees' observers report. Absent before 0.3.0."),
-  guards: z
-    .array(observedGuard)
-    .optional()
-    .describe("What the trustees' watches report. Absent before 0.4.0."),
+  routes: z.array(observedRoute).describe("What the trustees' observers report."),
+  guards: z.array(observedGuard).describe("What the trustees' watches report."),
   bridges: z
     .array(trackedBridge)
-    .optional()
-    .describe("The deposits of this trustee's own observers, by route. Absent before 0.5.0."),
-  aborts: recentAborts.optional().describe("Absent before 0.6.0."),
+    .describe("The deposits of this trustee's own observers, by route."),
+  aborts: recentAborts,
   payer: z
     .object({ address: text, balanceWei: decimal.nullable() })
     .nullable()
-    .optional()
     .describe(
-      "The account that pays for this node's deliveries. Null in etcd mode, and if the node does not deliver. Absent before 0.6.0.",
+      "The account that pays for this node's deliveries. Null in etcd mode, and if the node does not deliver.",
     ),
   openTransactions: whole,
   pendingVotes: whole,

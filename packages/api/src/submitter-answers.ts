@@ -28,8 +28,7 @@ export const submitterStatus = z.object({
   projectorRevision: decimal.nullable(),
   balanceWei: decimal
     .nullable()
-    .optional()
-    .describe("The account's balance. Null while no endpoint reports it. Absent before 0.6.0."),
+    .describe("The account's balance. Null while no endpoint reports it."),
   checks: z.array(check),
 });
 export type SubmitterStatusView = Json<typeof submitterStatus>;

@@ -63,7 +63,11 @@ export async function read<T>(path: string): Promise<T | ApiError> {
     const { error } = (body ?? {}) as { error?: { code?: string; message?: string } };
     const { status, headers } = response;
     // This page came from the same URL, so Quorate has answered there.
-    const retryable = isTransientAnswer({ status, isOwn: headers.has(OWN_ANSWER_HEADER), hasAnswered: true });
+    const retryable = isTransientAnswer({
+      status,
+      isOwn: headers.has(OWN_ANSWER_HEADER),
+      hasAnswered: true,
+    });
     return new ApiError(status, error?.message ?? "it was refused", error?.code, retryable);
   } catch {
     return new ApiError(0, "it does not answer");

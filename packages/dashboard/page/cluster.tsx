@@ -32,9 +32,9 @@ export function Cluster({ status }: { status: NodeStatus }) {
     <Section id="cluster" title="Cluster">
       <Facts
         facts={[
-          ["Contract", <code>{status.contractAddress ?? "–"}</code>],
+          ["Contract", <code>{status.contractAddress}</code>],
           ["Epoch", `${status.epoch}`],
-          ["Values", `${status.valueBits ?? 64} bits`],
+          ["Values", `${status.valueBits} bits`],
           ["Deadline", duration(status.rules.deadlineMs)],
           ["Ordered by", isOrderedByTrustees(status) ? <>the trustees: {stateOf("log")}</> : "etcd"],
           ...(status.log ? logFacts(status.log) : []),

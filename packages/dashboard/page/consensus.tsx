@@ -40,7 +40,7 @@ export function Consensus({ state, status, onOpen }: { state: State; status: Nod
 /** Lists the newest transactions, with a text filter. */
 export function Votes({ state, status, onOpen }: { state: State; status: NodeStatus; onOpen: OnOpen }) {
   const [filter, setFilter] = useState("");
-  const { guards = [], totalNodes } = status;
+  const { guards, totalNodes } = status;
   const wanted = filter.trim().toLowerCase();
   const textOf = (tx: State["transactions"][number]): string =>
     `${tx.txId} ${tx.status} ${outcomeOf(tx, guards).label} ${tx.value ?? ""} ${valueInFull(tx.value ?? "")}`.toLowerCase();

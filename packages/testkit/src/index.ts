@@ -120,3 +120,4 @@ export type { TallyClient } from "./tally/tally-streams.ts";
 export { JSON_SAVINGS, TEXT_SAVINGS } from "./savings.ts";
 export { memorySpentIndex } from "./memory-spent-index.ts";
 export { senderStoreContract } from "./contracts/sender-store.contract.ts";
+export { NODE_STATUS } from "./node-status.ts";

@@ -44,6 +44,10 @@ const forAllValues = (check) =>
   fc.assert(fc.property(values, check), { seed: 1, examples: EDGES.map((value) => [value]) });
 
 describe("a value", () => {
+  test("that is missing is said to be missing", () => {
+    expect(parseValueInput(undefined, 256).error.message).toMatch(/but got nothing$/);
+  });
+
   test("is read alike in each spelling, and only where it fits", () => {
     forAllValues((value) => {
       for (const text of [

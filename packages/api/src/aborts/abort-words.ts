@@ -25,7 +25,7 @@ export function describeAbortFinality(
   formatTime: (time: string) => string = (time) => time,
 ): string {
   if (final === true) return "yes";
-  // A node before release 0.6.0 does not say what the abort waits for.
+  // Not every answer says what the abort waits for.
   if (pendingAbort === undefined)
     return "not yet: it takes seconds, or up to a day after a change of charter";
   const { signed, finalAfter } = pendingAbort;

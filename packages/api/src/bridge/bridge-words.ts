@@ -130,7 +130,7 @@ type Bridged = Pick<NodeStatus, "bridges" | "guards" | "nodeId" | "trustees">;
  * may have invented it.
  */
 export function bridgeRowsOf(status: Bridged): readonly BridgeRow[] {
-  const { bridges = [], guards = [], nodeId } = status;
+  const { bridges, guards, nodeId } = status;
   const own = bridges.map((tracked) => rowOf(tracked, tracked, guardOfBridge(tracked, guards)));
   const others = guards
     .filter((guard) => !own.some((row) => row.guard === guard))

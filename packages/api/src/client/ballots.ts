@@ -33,7 +33,11 @@ export function refuseBigints({ txId, value }: Readonly<Record<keyof Ballot, unk
  * batch's answer, and these votes would be lost unnoticed.
  * @throws ApiError NOT_A_NODE, which is retryable
  */
-export function checkAnswered(ballots: readonly Ballot[], { results }: BatchAnswer, url: string): void {
+export function checkAnswered(
+  ballots: readonly Ballot[],
+  { results }: BatchAnswer,
+  url: string,
+): void {
   const isAnswered = ({ txId, value }: Ballot, at: number): boolean => {
     const result = results[at];
     if (result === undefined) return false;

@@ -18,7 +18,9 @@ export type CastResult =
 const BODY_REFUSALS: readonly (number | null)[] = [400, 403, 406, 413, 422];
 
 const isProxyRefusal = (error: unknown): error is ApiError =>
-  error instanceof ApiError && error.code === "NOT_A_NODE" && BODY_REFUSALS.includes(error.httpStatus);
+  error instanceof ApiError &&
+  error.code === "NOT_A_NODE" &&
+  BODY_REFUSALS.includes(error.httpStatus);
 
 /**
  * Casts a batch once, and pairs each item with the result of its vote, in order. If a proxy refuses

@@ -243,10 +243,20 @@ test.each([
   ["another id", [{ txId: "first", value: "7" }]],
   ["another value", [{ txId: "tx", value: "8" }]],
   ["no vote", []],
-  ["more votes", [{ txId: "tx", value: "7" }, { txId: "more", value: "7" }]],
+  [
+    "more votes",
+    [
+      { txId: "tx", value: "7" },
+      { txId: "more", value: "7" },
+    ],
+  ],
 ])("an answer about %s is not taken for the vote's own", async (_what, votes) => {
   const client = scripted(() => votes.map((vote) => ({ ...TAKEN, ...vote })));
-  const refused = { code: "NOT_A_NODE", retryable: true, message: expect.stringContaining("cache") };
+  const refused = {
+    code: "NOT_A_NODE",
+    retryable: true,
+    message: expect.stringContaining("cache"),
+  };
   await expect(client.vote("tx", "7", { retryMs: 0 })).rejects.toMatchObject(refused);
   await expect(client.voteBatch([{ txId: "tx", value: "7" }])).rejects.toMatchObject(refused);
 });
@@ -257,7 +267,11 @@ test("a vote in hexadecimal is answered in decimal", async () => {
 
 test("a bigint is refused with the way forward, and nothing is sent", async () => {
   const { client, asked } = await answering(200, {});
-  const refused = { code: "VALUE_INVALID", retryable: false, message: expect.stringContaining("String(value)") };
+  const refused = {
+    code: "VALUE_INVALID",
+    retryable: false,
+    message: expect.stringContaining("String(value)"),
+  };
   await expect(client.vote("tx", 5n)).rejects.toMatchObject(refused);
   await expect(client.voteBatch([{ txId: "tx", value: 5n }])).rejects.toMatchObject(refused);
   await expect(client.vote(5n, "5")).rejects.toMatchObject({ code: "TX_ID_INVALID" });
@@ -266,11 +280,16 @@ test("a bigint is refused with the way forward, and nothing is sent", async () =
 
 test.each([400, 403, 406])("a firewall's %i for one vote fails no other", async (status) => {
   const client = scripted((txIds) =>
-    txIds.includes("tx-77") ? Response.json({ error: { code: "Blocked" } }, { status }) : txIds.map(() => TAKEN),
+    txIds.includes("tx-77")
+      ? Response.json({ error: { code: "Blocked" } }, { status })
+      : txIds.map(() => TAKEN),
   );
   const ends = await Promise.allSettled(idsOf(200).map((txId) => client.vote(txId, "7")));
   expect(ends.filter((end) => end.status === "rejected")).toEqual([ends[77]]);
-  expect(ends[77].reason).toMatchObject({ httpStatus: status, message: expect.stringContaining("firewall") });
+  expect(ends[77].reason).toMatchObject({
+    httpStatus: status,
+    message: expect.stringContaining("firewall"),
+  });
 });
 
 test("a batch that exceeds a proxy's limit is sent in parts, in order", async () => {
@@ -296,7 +315,8 @@ test("stalled requests do not hold a later vote", async () => {
   const stalled: string[] = [];
   const client = clientOf(async (_url, { body }) => {
     const [vote] = JSON.parse(body as string).votes;
-    if (vote.txId === "later") return Response.json({ nodeId: "n", results: [{ ...TAKEN, ...vote }] });
+    if (vote.txId === "later")
+      return Response.json({ nodeId: "n", results: [{ ...TAKEN, ...vote }] });
     stalled.push(vote.txId);
     return await new Promise(() => {});
   });
@@ -313,20 +333,25 @@ test.each([
   [429, "3600", 30_000],
   [429, "Fri, 01 Jan 2100 00:00:00 GMT", 30_000],
   [503, "3600", 5_000],
-])("after a proxy's %i with Retry-After %s, calls wait %i ms", async (status, header, retryAfterMs) => {
-  let requests = 0;
-  const client = clientOf(async () => (requests++, new Response("", { status, headers: { "retry-after": header } })));
-  // Each call gives up at once, because its next attempt would come too late.
-  const options = { retryMs: 3_000 };
-  for (const call of [
-    () => client.vote("tx", "7", options),
-    () => client.vote("during-the-pause", "7", options),
-    () => client.outcomes(options).next(),
-    () => client.events(options).next(),
-  ])
-    await expect(call()).rejects.toMatchObject({ retryable: true, retryAfterMs });
-  expect(requests).toBe(3);
-});
+])(
+  "after a proxy's %i with Retry-After %s, calls wait %i ms",
+  async (status, header, retryAfterMs) => {
+    let requests = 0;
+    const client = clientOf(
+      async () => (requests++, new Response("", { status, headers: { "retry-after": header } })),
+    );
+    // Each call gives up at once, because its next attempt would come too late.
+    const options = { retryMs: 3_000 };
+    for (const call of [
+      () => client.vote("tx", "7", options),
+      () => client.vote("during-the-pause", "7", options),
+      () => client.outcomes(options).next(),
+      () => client.events(options).next(),
+    ])
+      await expect(call()).rejects.toMatchObject({ retryable: true, retryAfterMs });
+    expect(requests).toBe(3);
+  },
+);
 
 const streamOf = (body: string, type = "text/event-stream") =>
   new Response(body, { headers: { "content-type": type } });

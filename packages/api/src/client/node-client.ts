@@ -19,33 +19,7 @@ const { routes } = NODE_API;
 const TIMEOUT_MS = 15_000;
 
 /** The client that `createNodeClient` returns. Later releases may add methods to it. */
-export type ExactNodeClient = ReturnType<typeof createNodeClient>;
-
-/**
- * The type to implement in your own wrapper of a client. The newer methods are optional and untyped
- * here, so use `ExactNodeClient` to call them.
- */
-export type NodeClient = Omit<ExactNodeClient, LaterMethod> & {
-  // oxlint-disable-next-line typescript/no-explicit-any -- no other type is both optional and callable
-  [Name in LaterMethod]?: any;
-};
-
-/**
- * Methods added after release 0.2.0. Wrappers written for 0.2.0 lack them, while programs written
- * for 0.3.0 call them without a check.
- */
-type LaterMethod =
-  | "votes"
-  | "reportRoutes"
-  | "reportWatch"
-  | "reportFunds"
-  | "consumer"
-  | "installation"
-  | "reportBridge"
-  | "checkDeposits"
-  | "deposits"
-  | "outcomes"
-  | "recordKey";
+export type NodeClient = ReturnType<typeof createNodeClient>;
 
 interface WaitOptions extends CallOptions {
   /**

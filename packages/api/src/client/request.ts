@@ -49,7 +49,8 @@ export class ApiError extends Error {
   constructor(
     code: string,
     message: string,
-    options: ErrorOptions & Partial<Pick<ApiError, "httpStatus" | "receipt" | "retryable" | "retryAfterMs">> = {},
+    options: ErrorOptions &
+      Partial<Pick<ApiError, "httpStatus" | "receipt" | "retryable" | "retryAfterMs">> = {},
   ) {
     super(message, { cause: options.cause });
     this.code = code;
@@ -58,7 +59,8 @@ export class ApiError extends Error {
     this.retryAfterMs = options.retryAfterMs ?? null;
     const status = this.httpStatus;
     this.retryable =
-      options.retryable ?? (status === null || status === 202 || isTransientAnswer({ status, isOwn: true }));
+      options.retryable ??
+      (status === null || status === 202 || isTransientAnswer({ status, isOwn: true }));
   }
 }
 

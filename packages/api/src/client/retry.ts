@@ -32,7 +32,11 @@ export const pauseAfter = (error: unknown): number =>
  * @param retryAtMs when the next attempt would start, counted from the start of `retryMs`
  * @throws the error, if it is permanent or the time for retries is over
  */
-export function announceRetryOrThrow(error: unknown, retryAtMs: number, options: RetryOptions): void {
+export function announceRetryOrThrow(
+  error: unknown,
+  retryAtMs: number,
+  options: RetryOptions,
+): void {
   const { retryMs = RETRY_MS, onRetry } = options;
   const isTransient = error instanceof ApiError && error.retryable;
   if (!isTransient || retryAtMs > retryMs) throw error;

@@ -254,9 +254,10 @@ function takeBatch(due: Vote[]): Vote[] {
 }
 
 function pending(txId: string, kind: "parked" | "pending"): ApiError {
-  const why = kind === "parked"
-    ? `the node is overloaded, and has parked the vote on ${txId}. It ${MAY_BE_CAST}`
-    : `the vote on ${txId} is signed, but it is not recorded yet; repeat it`;
+  const why =
+    kind === "parked"
+      ? `the node is overloaded, and has parked the vote on ${txId}. It ${MAY_BE_CAST}`
+      : `the vote on ${txId} is signed, but it is not recorded yet; repeat it`;
   return new ApiError("PENDING", `${why}. If this continues, "quorate status" says why`, {
     httpStatus: 202,
   });

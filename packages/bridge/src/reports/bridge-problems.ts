@@ -19,7 +19,7 @@ const FAILING_MS = 300_000;
  * others are paid, is not a problem, because any depositor can cause one.
  */
 export function problemsOfBridges(
-  { bridges = [], guards }: Pick<NodeStatus, "bridges" | "guards">,
+  { bridges, guards }: Pick<NodeStatus, "bridges" | "guards">,
   nowMs: number,
 ): Problem[] {
   // Skip silent observers, because the checks of routes already report them.

@@ -29,7 +29,7 @@ const MEANINGS: Partial<Record<Statement["kind"], Meaning>> = {
  * Reports thefts, pauses, announcements, unhealthy watches, and guards that lack watches, approvals
  * or funds. A guard that only one other trustee names causes at most warnings.
  */
-export function problemsOfGuards({ guards = [], trustees, nodeId: self }: Status): Problem[] {
+export function problemsOfGuards({ guards, trustees, nodeId: self }: Status): Problem[] {
   // Skip offline and banned trustees, which other checks already report.
   const present = trustees.filter(({ online, banned }) => online && !banned);
   const known = guards.filter((guard) => isKnownGuard(guard, self));

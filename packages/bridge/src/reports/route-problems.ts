@@ -21,7 +21,7 @@ const observersOf = ({ trustees }: ObservedRoute): readonly string[] =>
  * different routes from the majority.
  */
 export function problemsOfRoutes({
-  routes = [],
+  routes,
   trustees,
   threshold,
 }: Pick<NodeStatus, "routes" | "trustees" | "threshold">): Problem[] {

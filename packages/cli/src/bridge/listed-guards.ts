@@ -35,7 +35,7 @@ export async function readListedGuards(
   const endpoints = { rpcUrls, chainId, timeoutMs: TIMEOUT_MS };
   const agreed = new AgreedChain(endpoints, toolDependencies(), "majority");
   const read = agreed.contractReader({ signal: AbortSignal.timeout(TIMEOUT_MS) });
-  const guards = (status.guards ?? []).filter((guard) => guard.chainId === chainId);
+  const guards = status.guards.filter((guard) => guard.chainId === chainId);
   return await Promise.all(
     guards.map(async (guard) => {
       const reader = new GuardReader(guard.address, (_method, params) =>

@@ -3,7 +3,7 @@ import {
   type ApiAccess,
   createNodeClient,
   createSubmitterClient,
-  type ExactNodeClient,
+  type NodeClient,
   type SubmitterClient,
 } from "@quorate/api";
 import type { LedgerAccess } from "@quorate/ledger/io";
@@ -30,7 +30,7 @@ const ROLES = { node: "vote", submitter: "operate" } as const;
  * token.
  * @throws CliError if the token file is unusable
  */
-export function nodeClientFrom(flag: string | undefined): ExactNodeClient {
+export function nodeClientFrom(flag: string | undefined): NodeClient {
   return createNodeClient(accessTo("node", flag ?? configuredUrl("node"), environment()));
 }
 

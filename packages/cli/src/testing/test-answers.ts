@@ -10,5 +10,6 @@ export const SUBMITTER_STATUS: SubmitterStatusView = {
   schema: "quorate",
   counts: null,
   projectorRevision: null,
+  balanceWei: null,
   checks: [],
 };

@@ -28,9 +28,16 @@ test.each([408, 500, 521])("a proxy's %i is retried", async (status) => {
 });
 
 test("a gateway's JSON error is not taken for the server's own", async () => {
-  const gateway = (status: number, code: string) => says(status, JSON.stringify({ error: { code, message: "no upstream" } }));
+  const gateway = (status: number, code: string) =>
+    says(status, JSON.stringify({ error: { code, message: "no upstream" } }));
   const [checkpoint, tile] = [says(200, "checkpoint"), says(200, "tile")];
-  const ledger = await ledgerAnswering(gateway(500, "INTERNAL"), checkpoint, gateway(404, "NOT_FOUND"), checkpoint, tile);
+  const ledger = await ledgerAnswering(
+    gateway(500, "INTERNAL"),
+    checkpoint,
+    gateway(404, "NOT_FOUND"),
+    checkpoint,
+    tile,
+  );
   await ledger.read("checkpoint");
   expect(String(await ledger.read(TILE))).toBe("tile");
 });

@@ -113,7 +113,12 @@ interface Answer {
 }
 
 /** Asks for a file once. @throws if no answer comes, or if it is too long for that file */
-async function request(name: string, path: string, access: LedgerAccess, signal: AbortSignal): Promise<Answer> {
+async function request(
+  name: string,
+  path: string,
+  access: LedgerAccess,
+  signal: AbortSignal,
+): Promise<Answer> {
   const authorization = authorizationFor(name, path, access);
   const response = await httpGet(`${name}/${path}`, {
     ...access.tls,
@@ -135,7 +140,12 @@ async function request(name: string, path: string, access: LedgerAccess, signal:
 }
 
 /** @throws LedgerOffError or LedgerPrivateError if this reader gets no file from the server */
-function refuseIfClosed(name: string, path: string, access: LedgerAccess, { status, refusal }: Answer): void {
+function refuseIfClosed(
+  name: string,
+  path: string,
+  access: LedgerAccess,
+  { status, refusal }: Answer,
+): void {
   // The checkpoint needs no token, so a server asks for one only if it lacks that route.
   const lacksRoute = refusal?.code === "NOT_FOUND" || (status === 401 && path === "checkpoint");
   if (refusal !== null && (refusal.code === "LEDGER_OFF" || lacksRoute))
@@ -159,7 +169,11 @@ function kindOf(
   if (status === 200) return "file";
   // Object stores answer 403 for a missing file.
   if (status === 403 && tileIn(path)?.tile !== undefined) return "missing";
-  const isTransient = isTransientAnswer({ status, isOwn: refusal !== null, hasAnswered: mayBeDown });
+  const isTransient = isTransientAnswer({
+    status,
+    isOwn: refusal !== null,
+    hasAnswered: mayBeDown,
+  });
   if (status !== 404) return isTransient ? "transient" : "permanent";
   if (!isTransient) return "missing";
   return path === "checkpoint" ? "transient" : "missing or down";

@@ -1,9 +1,8 @@
-import type { NodeClient } from "@quorate/api";
+import type { Answer, NODE_API, NodeClient } from "@quorate/api";
 import type { Hex, MetricsFactory } from "@quorate/core/ports";
 import type { Task } from "@quorate/core/runtime";
 import { AgreedChain } from "@quorate/evm";
 import type { ObserverSettings } from "@quorate/platform/settings";
-import type { Finding } from "../../chain/adapters/installation/findings.ts";
 import { Installation, isAdapterTopic } from "../../chain/adapters/installation/installation.ts";
 import { JOB_TOPIC } from "../../chain/adapters/open-adapter.ts";
 import type { Route } from "../../chain/consumer/ids.ts";
@@ -45,6 +44,9 @@ export function installationGauges(factory: MetricsFactory, read?: InstallationG
     ...(read && { collect: read.ageSeconds }),
   });
 }
+
+/** A check's result. Its name is any text, because a later node may know more checks. */
+type Finding = Answer<typeof NODE_API.routes.installation>["findings"][number];
 
 type Side = "destination" | "source";
 

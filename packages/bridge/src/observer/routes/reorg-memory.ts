@@ -62,7 +62,7 @@ export class ReorgMemory {
    * Stores a reorged block from the node's status, if two trustees report one, or this observer
    * reported one earlier.
    */
-  storeReported({ nodeId, routes = [] }: Pick<NodeStatus, "nodeId" | "routes">): void {
+  storeReported({ nodeId, routes }: Pick<NodeStatus, "nodeId" | "routes">): void {
     const reports = routes
       .filter((route) => nameOfRoute(route, route.topic as Hex) === routeKeyOf(this.#route))
       .flatMap(({ trustees }) => trustees);

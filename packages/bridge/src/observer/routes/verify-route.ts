@@ -85,7 +85,7 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   const topic = eventTopicOf(source.event);
   const event = topic.ok ? topic.value : source.event;
   const differences = [
-    ["recorder", look.views.recorder, "the cluster's", status.contractAddress?.toLowerCase()],
+    ["recorder", look.views.recorder, "the cluster's", status.contractAddress.toLowerCase()],
     ["clusterId", look.views.clusterId, "the cluster's", status.clusterId],
   ]
     .filter(([, found, , expected]) => found !== expected)

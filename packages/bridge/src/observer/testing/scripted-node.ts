@@ -1,26 +1,10 @@
 import { text } from "node:stream/consumers";
 import { type NodeClient, Refusal, refuse, type TransactionView } from "@quorate/api";
-import { loopbackServer } from "@quorate/testkit";
+import { NODE_STATUS, loopbackServer } from "@quorate/testkit";
 
 export const DEADLINE_MS = 30_000;
 
-const STATUS = {
-  clusterId: "test",
-  nodeId: "self",
-  peerId: "",
-  version: "",
-  epoch: 1,
-  charter: "",
-  rules: { version: 1, policy: "strict-abort", settleMs: 0, deadlineMs: DEADLINE_MS },
-  threshold: 4,
-  totalNodes: 5,
-  faultBounds: { specified: 1, safety: 1, liveness: 1, warnings: [] },
-  ready: true,
-  checks: [],
-  trustees: [],
-  openTransactions: 0,
-  pendingVotes: 0,
-};
+const STATUS = { ...NODE_STATUS, rules: { ...NODE_STATUS.rules, deadlineMs: DEADLINE_MS } };
 
 const COLLECTING = {
   status: "COLLECTING",

@@ -1,10 +1,11 @@
-import type { Finding } from "@quorate/bridge/chain";
 import { type Connections, InstallationMonitor } from "@quorate/bridge/observer";
 import type { ObserverSettings } from "@quorate/platform/settings";
 import { check, type DoctorCheck, notChecked, probe } from "../../doctor/check.ts";
 
 /** Timeout in ms. It is long, because the application's events may have to be searched first. */
 const TIMEOUT_MS = 30_000;
+
+type Finding = InstallationMonitor["findings"][number];
 
 export const checkOfFinding = ({ name, level, detail, advice }: Finding): DoctorCheck =>
   level === "unknown" ? notChecked(name, detail) : check(name, level, detail, advice);

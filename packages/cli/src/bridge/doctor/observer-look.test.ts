@@ -1,6 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { NODE_STATUS } from "@quorate/testkit";
 import { expect, it, onTestFinished } from "vitest";
 // Loaded here, so that the first test does not spend its time on it.
 import "../../doctor-command.ts";
@@ -32,22 +33,9 @@ const chain = (id, change = (_method, _first) => undefined) =>
   });
 
 const STATUS = {
-  clusterId: "test",
-  nodeId: "self",
-  peerId: "",
-  version: "",
-  epoch: 1,
-  charter: "",
-  rules: { version: 1, policy: "strict-abort", settleMs: 0, deadlineMs: 86_400_000 },
-  threshold: 4,
-  totalNodes: 5,
+  ...NODE_STATUS,
+  rules: { ...NODE_STATUS.rules, deadlineMs: 86_400_000 },
   valueBits: 256,
-  faultBounds: { specified: 1, safety: 1, liveness: 1, warnings: [] },
-  ready: true,
-  checks: [],
-  trustees: [],
-  openTransactions: 0,
-  pendingVotes: 0,
 };
 
 async function saveConfig(hosts, observerUrl) {

@@ -7,8 +7,8 @@ import { table } from "../../shell/table.ts";
  * @param aborts undefined for a node before release 0.6.0
  * @param max how many of them to name
  */
-export function renderAborts(aborts: RecentAborts | undefined, max: number, style: Style): string {
-  if (aborts === undefined || aborts.count === 0) return "";
+export function renderAborts(aborts: RecentAborts, max: number, style: Style): string {
+  if (aborts.count === 0) return "";
   const rows = aborts.newest.slice(0, max).map((abort) => {
     const paint = abort.final ? style.good : style.warn;
     return [abort.txId, abort.openedAt, abort.reason ?? "-", paint(describeAbortFinality(abort))];

@@ -1,4 +1,5 @@
 import { type NodeStatus, problemOf, type TransactionView, type TrusteeView } from "@quorate/api";
+import { NODE_STATUS } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { healthOf, unknownHealth } from "../../shell/submitter-health.ts";
 import { PLAIN } from "../../testing/test-terminal.ts";
@@ -125,6 +126,7 @@ describe("a node's status", () => {
   it("tells banned, online and offline trustees apart, and repeats the warnings", () => {
     const absence = { since: "2026-01-01T00:00:00.000Z" };
     const status: NodeStatus = {
+      ...NODE_STATUS,
       clusterId: "demo",
       nodeId: "trustee-1",
       peerId: "12D3Koo1",

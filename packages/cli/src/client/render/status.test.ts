@@ -1,4 +1,5 @@
 import { problemOf, problemsHeard, problemsOfChecks } from "@quorate/api";
+import { NODE_STATUS } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { healthOf } from "../../shell/submitter-health.ts";
 import { PLAIN } from "../../testing/test-terminal.ts";
@@ -36,6 +37,7 @@ function guardOf(digit, { kind = "unpaused", pausedBy = null, awaitingApproval }
 
 function render(more, submitter = healthOf([])) {
   const status = {
+    ...NODE_STATUS,
     nodeId: "anna",
     clusterId: "prod",
     version: "1.0.0",

@@ -139,7 +139,7 @@ function renderDetails(status: Status, submitter: SubmitterHealth, style: Style)
     ]),
     style.dim,
   );
-  const routes = (status.routes ?? []).map((route) => renderRoute(route, status, style));
-  const guards = (status.guards ?? []).map((guard) => renderGuard(guard, style));
+  const routes = status.routes.map((route) => renderRoute(route, status, style));
+  const guards = status.guards.map((guard) => renderGuard(guard, style));
   return [head, checks, trustees, ...routes, ...guards];
 }

@@ -1,5 +1,5 @@
 import type { NodeClient, NodeStatus } from "@quorate/api";
-import { formatValue, valueBitsOf } from "@quorate/core";
+import { formatValue } from "@quorate/core";
 import { type FileVote, isPipe, readVotes, streamInput } from "@quorate/platform/files/votes";
 import { formatDuration } from "@quorate/platform/settings/duration";
 import { COMMAND } from "../../shell/command-name.ts";
@@ -42,7 +42,7 @@ export async function voteFile(
   const name = nameOfInput(options.file);
   const read = await readVotes(streamInput(options.file), {
     ...options,
-    valueBits: valueBitsOf(status),
+    valueBits: status.valueBits,
     isPipe: isPipe(options.file),
   });
   if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));

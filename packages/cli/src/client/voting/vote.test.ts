@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { json } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
+import { NODE_STATUS } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import {
   failure,
@@ -58,25 +59,9 @@ it("an overloaded node parks the vote, and a timeout says that it may still be c
   expect(said).toEqual(failure(1, "may still be cast"));
 });
 
-const STATUS = {
-  clusterId: "c",
-  nodeId: "n",
-  peerId: "p",
-  version: "0.1.0",
-  epoch: 1,
-  charter: "x",
-  rules: { version: 1, policy: "strict-abort", settleMs: 1, deadlineMs: 30_000 },
-  threshold: 1,
-  totalNodes: 1,
-  faultBounds: { specified: 0, safety: 0, liveness: 0, warnings: [] },
-  ready: true,
-  checks: [],
-  trustees: [],
-  openTransactions: 0,
-  pendingVotes: 0,
-};
+const STATUS = { ...NODE_STATUS, clusterId: "c", nodeId: "n", threshold: 1, totalNodes: 1 };
 
-it("no wide value is sent to a node of release 0.1.0, which tells no valueBits", async () => {
+it("no wide value is sent to a node with 64-bit values", async () => {
   const paths = new Set();
   const url = await serve((request, response) => {
     paths.add(request.url);
@@ -173,7 +158,7 @@ it("vote --file casts an ambiguous row only with --as-written", async () => {
   const url = await serve(async (request, response) => {
     if (request.method === "POST") posted.push(await json(request));
     if (request.url === "/v1/status") response.end(JSON.stringify(STATUS));
-    else response.writeHead(404).end('{"error":{"code":"NOT_FOUND"}}');
+    else response.writeHead(404, { "quorate-answer": "1" }).end('{"error":{"code":"NOT_FOUND"}}');
   });
   const file = scratch("votes.csv");
   writeFileSync(file, "id,value,currency\na,2,500\n");

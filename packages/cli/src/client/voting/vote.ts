@@ -7,7 +7,6 @@ import {
   parseValueInput,
   TX_STATUSES,
   type TxStatus,
-  valueBitsOf,
 } from "@quorate/core";
 import { HASH_ALGORITHMS, hashFile, InputError, streamInput } from "@quorate/platform/files/votes";
 import { configuredKind, localNodeUrls, nodeClientFrom } from "../../shell/clients.ts";
@@ -141,7 +140,7 @@ async function voteOnce(given: Given, out: Output): Promise<number> {
   const clients = clientsOf(given);
   if (!fitsValueBits(value, 64)) {
     const { status } = await firstAnswering(clients);
-    const fitting = parseValueInput(text, valueBitsOf(status));
+    const fitting = parseValueInput(text, status.valueBits);
     if (!fitting.ok)
       throw usageError(
         given.hash === undefined
@@ -165,12 +164,7 @@ async function voteOnce(given: Given, out: Output): Promise<number> {
       out,
     );
   }
-  return await castAndFollow(
-    clients,
-    { ...ballot, timeout: given.timeout },
-    given,
-    out,
-  );
+  return await castAndFollow(clients, { ...ballot, timeout: given.timeout }, given, out);
 }
 
 async function valueTextOf(

@@ -1,25 +1,10 @@
 import { PassThrough } from "node:stream";
+import { NODE_STATUS } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { quorate, serve } from "../../testing/fixtures.ts";
 import { openScreen } from "./screen.ts";
 
-const STATUS = {
-  clusterId: "demo",
-  nodeId: "a",
-  peerId: "p",
-  version: "0.1.0",
-  epoch: 1,
-  charter: "0x",
-  rules: { version: 1, policy: "strict-abort", settleMs: 0, deadlineMs: 100 },
-  threshold: 1,
-  totalNodes: 1,
-  faultBounds: { specified: 0, safety: 0, liveness: 0, warnings: [] },
-  ready: true,
-  checks: [],
-  trustees: [],
-  openTransactions: 0,
-  pendingVotes: 0,
-};
+const STATUS = { ...NODE_STATUS, clusterId: "demo", nodeId: "a", threshold: 1, totalNodes: 1 };
 
 /** Watches a node that gives these statuses in turn. Null, and every other route, is an outage. */
 async function watch(statuses, ...flags) {

@@ -482,7 +482,7 @@ export class Cosigner implements BatchListener {
 
   /**
    * The journal gets an abort before it is signed, and keeps it for ever, so a missing abort proves
-   * that the journal is stale. Results are not checked, because the journal drops old ones.
+   * that the journal is stale. Results are not checked, because they are removed once final.
    */
   #checkJournalHas(signedAborts: readonly TxId[]): void {
     const { journal, staleMark } = this.#deps;
