@@ -35,6 +35,13 @@ describe(`since ${LATEST.version}`, () => {
   });
 });
 
+test("an answer's field may become required, but not optional", () => {
+  const optional = "route node GET /a 200.b?: string";
+  const required = "route node GET /a 200.b: string";
+  expect(breakingChanges([optional], [required])).toEqual([]);
+  expect(breakingChanges([required], [optional])).toEqual([`removed: ${required}`]);
+});
+
 const without = (isGone: (line: string) => boolean) => released.filter((line) => !isGone(line));
 const namesNeeded = (current: readonly string[], named: readonly string[] = []) =>
   Object.keys(unexplainedChanges(released, current, named).withoutStep);

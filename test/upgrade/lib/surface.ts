@@ -21,7 +21,11 @@ const REQUIRES = " requires ";
 export function breakingChanges(released: readonly string[], current: readonly string[]): string[] {
   const before = new Set(released);
   const now = new Set(current);
-  const removed = [...before.difference(now)].filter((line) => !line.includes(REQUIRES));
+  // An answer's optional field that is now always sent, with the same type, breaks no reader.
+  const isAlwaysSent = (line: string): boolean => now.has(line.replace("?: ", ": "));
+  const removed = [...before.difference(now)].filter(
+    (line) => !line.includes(REQUIRES) && !isAlwaysSent(line),
+  );
   const demanded = [...now.difference(before)].filter(
     (line) => line.includes(REQUIRES) && before.has(line.split(REQUIRES)[0]),
   );
