@@ -594,6 +594,12 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@quorate/etcd-mode':
+        specifier: workspace:*
+        version: link:../etcd-mode
       fast-check:
         specifier: 4.10.2
         version: 4.10.2

@@ -10,7 +10,7 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import type { FeedReader } from "./feed-reader.ts";
+import type { FeedReader } from "@quorate/testkit/cluster";
 import { pick } from "./pick.ts";
 
 // Troubles of the chain and its endpoints, with their laws. Both simulators run them.

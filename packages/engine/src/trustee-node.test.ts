@@ -1,46 +1,34 @@
 import { batchIdOf, encodeFrame, LIMITS, makeCharter, unwrap } from "@quorate/core";
 import { noTracer, type Tracer } from "@quorate/core/ports";
-import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import { createMemoryLedgerStore } from "@quorate/ledger";
 import {
-  MemoryChain,
   MemoryGossip,
-  MemoryNetwork,
-  memoryAccusationJournal,
-  memoryLogger,
   memoryMetrics,
-  memoryOutcomeJournal,
   memorySpentIndex,
   memoryVoteJournal,
   minorityOffence,
   nodeAt,
-  nodeVerify,
   signedCharter,
   signedFrame,
 } from "@quorate/testkit";
+import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import {
-  CLUSTER,
-  chartersOf,
-  FINALIZED,
-  names,
-  nextOf,
-  peek,
-  SEVEN,
-  tx,
-} from "./testing/fixtures.ts";
+import { CLUSTER, names, nextOf, peek, SEVEN, tx } from "./testing/fixtures.ts";
 import { Tally } from "./testing/tally.ts";
 import { Announcer } from "./trustee/voting/announcer.ts";
-import { TrusteeNode } from "./trustee-node.ts";
 
 function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, morePorts } = {}) {
   const tally = new Tally(cluster);
   const { clock } = tally;
-  const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
   const etcd = { isAway: false, delayMs: undefined as number | undefined };
   const store = tally.client(() => ({ failBefore: etcd.isAway, delayMs: etcd.delayMs }));
-  const chain = new MemoryChain({ cluster, finalizedDepth: 1 }, tally);
-  const network = new MemoryNetwork({ clock });
+  const simulated = new SimCluster({
+    mode: etcdMode,
+    keys: cluster,
+    clock,
+    chain: { finalizedDepth: 1 },
+  });
+  const { chain, gossipNetwork: network } = simulated;
   const gossip = new MemoryGossip(nodeAt(CLUSTER, 0), network);
   const { calls: banned } = vi.spyOn(gossip, "ban").mock;
   const { calls: authors } = vi.spyOn(gossip, "setAuthors").mock;
@@ -55,38 +43,11 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, morePorts } = {
     return open();
   };
   const [journal, metrics] = [memoryVoteJournal(), memoryMetrics()];
-  const more = morePorts?.(store);
-  const node = new TrusteeNode(
-    {
-      clusterId: CLUSTER.set.clusterId,
-      nodeId,
-      chain: { finality: FINALIZED, endpoints: 1 },
-      publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
-      presenceTtlSeconds: 10,
-      apiUrl: null,
-      version: "0",
-    },
-    {
-      wireOrdering: wireEtcd({ store, ...more }),
-      chain,
-      charters: chartersOf(cluster, { clock, store, chain }),
-      recover: CLUSTER.recover,
-      outcomes: memoryOutcomeJournal(),
-      gossip,
-      signer,
-      certifier,
-      verify: nodeVerify,
-      journal,
-      accusations: memoryAccusationJournal(),
-      bans: memoryAccusationJournal(),
-      clock,
-      logger: memoryLogger(),
-      metrics,
-      onFatal: () => {},
-      tracer,
-      openOldIds,
-      ...more,
-    },
+  const { spent, ledger, ...more } = morePorts?.(store) ?? {};
+  const { node } = simulated.assemble(
+    nodeAt(CLUSTER, 0),
+    { store, spent, ledger },
+    { gossip, journal, metrics, tracer, openOldIds, ...more },
   );
   onTestFinished(async () => {
     await Promise.all([node.stop({ signal: AbortSignal.abort() }), tally.pass(20_000)]);

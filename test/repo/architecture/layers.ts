@@ -60,6 +60,7 @@ export const LAYERS: Rules<readonly string[]> = {
   "cli/bridge/payments": [...CLI, "bridge/chain", "bridge/deposits"],
   "cli/local": [...CLI, "bridge/*", "dev/*"],
   testkit: [...CORE, "api/*", "bft-mode/consensus", "bft-mode/ordering"],
+  "testkit/cluster": [...CORE, "engine", "etcd-mode/ordering", "bft-mode/*"],
 };
 
 export interface Purity {
@@ -232,6 +233,7 @@ export const OUTER_FOLDERS: Rules<readonly string[]> = {
   "core/runtime": [],
   "ledger/io": [],
   "node/network": ["node/compose.ts"],
+  "testkit/cluster": [],
 };
 
 /** Folders that import nothing from the rest of their package. */

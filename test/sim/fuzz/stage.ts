@@ -17,24 +17,19 @@ import type {
   SignatureExchange,
   TallyStore,
 } from "@quorate/core/ports";
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { wireEtcd } from "@quorate/etcd-mode/ordering";
+import type { TrusteeNode } from "@quorate/engine";
 import { verifyEd25519 } from "@quorate/platform/crypto";
 import {
-  MemoryChain,
   MemoryTallyStore,
-  memoryAccusationJournal,
-  memoryCharterFile,
   memoryLogger,
   memoryMetrics,
-  memoryOutcomeJournal,
-  memoryVoteJournal,
   quietMetrics,
   SharedTally,
   SimClock,
   testCertifier,
   testRecover,
 } from "@quorate/testkit";
+import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { offlineRouter } from "../../../packages/node/src/network/testing/offline-router.ts";
 import { heldProofOf, rawProofOf } from "../../kit/signed-bytes.ts";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
@@ -42,8 +37,6 @@ import { Broken, must, Oracle } from "./oracle.ts";
 import {
   BYZANTINE,
   byzantine,
-  CLUSTER,
-  charterOf,
   epochOf,
   evmAddressOf,
   HONEST,
@@ -70,7 +63,6 @@ export interface Sabotage {
 /** Whose signatures put each next charter in force: the honest trustees are as many as must. */
 const APPROVERS = Array.from({ length: HONEST }, (_, i) => evmAddressOf(honest(i)));
 const RECOVER = testRecover(APPROVERS);
-const FINALITY = { kind: "finalized" } as const;
 
 /** A gossip that carries nothing: the fuzzer hands the node its messages, directly or through the real router. */
 function offlineNetwork() {
@@ -113,7 +105,7 @@ export class Stage {
   readonly oracle = new Oracle();
   readonly shared: SharedTally;
   readonly #store: MemoryTallyStore;
-  readonly #chain: MemoryChain;
+  readonly #cluster: SimCluster;
   readonly #node: TrusteeNode;
   readonly #network = offlineNetwork();
   readonly #logger = memoryLogger({ recordsMax: 50 });
@@ -130,13 +122,16 @@ export class Stage {
     this.clock = new SimClock({ startMs });
     this.shared = new SharedTally({ clock: this.clock });
     this.#store = new MemoryTallyStore(this.shared, { clock: this.clock });
-    this.#chain = new MemoryChain(
-      { cluster: { set: epochOf(1).set, recover: RECOVER }, finalizedDepth: 0 },
-      { clock: this.clock },
-    );
     this.#sabotage = sabotage;
     const real = verifyEd25519;
     this.#verify = sabotage.verify?.(real) ?? real;
+    this.#cluster = new SimCluster({
+      mode: etcdMode,
+      keys: { set: epochOf(1).set, nodes: [], verify: this.#verify, recover: RECOVER },
+      settings: { endpoints: 2, frameIntervalMs: 25, presenceTtlSeconds: 3_600 },
+      clock: this.clock,
+      chain: { finalizedDepth: 0 },
+    });
     this.#node = this.#makeNode();
   }
 
@@ -162,11 +157,11 @@ export class Stage {
     this.epoch++;
     this.oracle.epochsMade = this.epoch;
     const charter = epochOf(this.epoch).set;
-    const digest = signingDigest(charter.fingerprint, this.#chain.domain);
+    const digest = signingDigest(charter.fingerprint, this.#cluster.chain.domain);
     const signatures = orderSignatures(
       new Map(APPROVERS.map((address) => [address, testCertifier(address).sign(digest)])),
     );
-    this.#chain.putInForce(charter);
+    this.#cluster.chain.putInForce(charter);
     const { epochVersion } = await this.#store.readConfig();
     const changed = await this.#store.advanceCharter({ charter, signatures }, epochVersion);
     must(changed === "changed", "the stage changes its trustees", changed);
@@ -214,39 +209,12 @@ export class Stage {
     const self = honest(0);
     const { nodeId } = epochOf(1).set.trustees.find(({ peerId }) => peerId === self.peerId)!;
     const store = this.#sabotage.store?.(this.#store) ?? this.#store;
-    const chain = this.#chain;
-    const common = { store, chain, recover: RECOVER, clock: this.clock, logger: this.#logger };
-    const charters = new TrustedCharters(
-      { clusterId: CLUSTER, first: charterOf(1), finality: FINALITY },
+    const { node } = this.#cluster.assemble(
+      { ...self, nodeId, certifier: testCertifier(evmAddressOf(self)) },
+      { store },
       {
-        ...common,
-        repairs: store,
-        addressOf: () => chain.contractAddress,
-        file: memoryCharterFile(),
-      },
-    );
-    const node = new TrusteeNode(
-      {
-        clusterId: CLUSTER,
-        nodeId,
-        chain: { finality: FINALITY, endpoints: 2 },
-        publisher: { windowMs: 4, intervalMs: 25, frameVotesMax: 256 },
-        presenceTtlSeconds: 3_600,
-        apiUrl: null,
-        version: "fuzz",
-      },
-      {
-        ...common,
-        wireOrdering: wireEtcd({ store }),
-        charters,
         gossip: this.#network.gossip,
-        signer: self.signer,
-        certifier: testCertifier(evmAddressOf(self)),
-        verify: this.#verify,
-        journal: memoryVoteJournal(),
-        outcomes: memoryOutcomeJournal(),
-        accusations: memoryAccusationJournal(),
-        bans: memoryAccusationJournal(),
+        logger: this.#logger,
         // Counters only: a run of 100,000 frames observes too much to keep.
         metrics: { ...quietMetrics, counter: (options) => this.#metrics.counter(options) },
         onFatal: (error) => this.#fail(error),

@@ -12,7 +12,7 @@ export async function openCharterWorld({
   version = 2,
   chainOf,
   endpoints,
-  feedOf,
+  feedFileOf,
   ...more
 } = {}) {
   const keys = testCluster({
@@ -27,7 +27,7 @@ export async function openCharterWorld({
     cluster,
     chainOf,
     endpoints,
-    feedOf,
+    feedFileOf,
   });
   const { seats, chain, clock } = world;
 

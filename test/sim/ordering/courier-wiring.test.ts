@@ -9,17 +9,17 @@ test("a node wakes its courier for a result, hears its new heads, and shows its 
   const couriers = [];
   const { cast, clock, seats } = await openWorld((clock) => {
     const order = trusteesOrder(clock);
-    const portsOf = (index, shared) => {
-      const own = order.portsOf(index, shared);
+    const mode = (...parts) => {
+      const own = order.mode(...parts);
       const createCourier = (ports) => {
-        const courier = own.createCourier(ports);
+        const courier = own.ports.createCourier(ports);
         vi.spyOn(courier, "checks").mockReturnValue([CHECK]);
-        couriers[index] = { ports, wake: vi.spyOn(courier, "wake") };
+        couriers.push({ ports, wake: vi.spyOn(courier, "wake") });
         return courier;
       };
-      return { ...own, createCourier };
+      return { ...own, ports: { ...own.ports, createCourier } };
     };
-    return { ...order, portsOf };
+    return { ...order, mode };
   });
   const [{ ports, wake }] = couriers;
 

@@ -89,10 +89,8 @@ test("a node's outcome feed learns of an archived abort in a snapshot", async ()
   await opened.open();
   onTestFinished(() => opened.close());
   const file = { ...opened, close: async () => {} };
-  const feedOf = ({ listDecided, listAborted }, index: number) =>
-    index === 3 ? { file, listDecided, listAborted, sources: [] } : undefined;
   const { cast, prune, order, peerOf, seats, until, logged, clock, agreed } = await begin({
-    feedOf,
+    feedFileOf: (index: number) => (index === 3 ? file : undefined),
   });
   const waitingAborts = () => seats[3].metrics.value("outcome_feed_waiting", { kind: "abort" });
   // The search that follows the start ends first.

@@ -1,18 +1,9 @@
 import { LogOrdering } from "@quorate/bft-mode/ordering";
-import { NodeCourier, TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import {
-  MemoryChain,
-  MemoryGossip,
   MemoryLinks,
-  MemoryNetwork,
   MemoryTallyStore,
-  memoryAccusationJournal,
-  memoryChainSigner,
-  memoryCharterFile,
   memoryLogger,
   memoryMetrics,
-  memoryOutcomeJournal,
   memoryVoteJournal,
   prng,
   SharedTally,
@@ -23,10 +14,9 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
+import { bftMode, etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, vi } from "vitest";
-import { openSenderStore } from "../../../packages/bft-mode/src/sender-store/sqlite-sender-store.ts";
-import { FINALIZED } from "../../../packages/engine/src/testing/fixtures.ts";
 import { EtcdOrdering } from "../../../packages/etcd-mode/src/ordering/etcd-ordering.ts";
 
 export const RULES = { settleMs: 3_000, deadlineMs: 6_000 };
@@ -34,74 +24,53 @@ export const CLUSTER = {
   ...testCluster({ trustees: 4, threshold: 3, rules: RULES, signerOf: simVoteSigner }),
   verify: simVerify,
 };
-/** The couriers only have aborts signed. The tests put results into the contract themselves. */
-const COURIER = {
-  delivers: false,
-  finality: FINALIZED,
-  batchMax: 200,
-  batchWindowMs: 100,
-  windowMax: 4,
-  resendMs: 3_000,
-  bumpAfterMs: 8_000,
-  cancelAfterMs: 60_000,
-  feeCapWei: 10n ** 11n,
-  requeuesMax: 50,
-  resetAdvice: "",
-};
 
 export function etcdOrder(clock: SimClock) {
   const shared = new SharedTally({ clock });
   shared.setConfig(CLUSTER.set);
   const away = new Set();
   return {
+    mode: etcdMode,
     implementation: EtcdOrdering,
     cutOff: (index: number) => away.add(index),
     portsOf: (index: number) => {
       away.delete(index);
       const fault = () => ({ failBefore: away.has(index) });
-      const store = new MemoryTallyStore(shared, { clock }, { name: `${index}`, fault });
-      return { store, repairs: store, wireOrdering: wireEtcd({ store }) };
+      return { store: new MemoryTallyStore(shared, { clock }, { name: `${index}`, fault }) };
     },
   };
 }
 
 /** @param more further dependencies of each log */
-export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more = {}) {
+export function trusteesOrder(
+  clock: SimClock,
+  seed = 1,
+  cluster = CLUSTER,
+  { sourcesOf, ...more } = {},
+) {
   const links = new MemoryLinks(clock);
   const disks = cluster.nodes.map(() => memoryStorage(clock));
   const random = prng(seed);
   return {
+    mode: bftMode,
     implementation: LogOrdering,
     links,
     disks,
     cutOff: (index: number) => links.disconnect(cluster.nodes[index].peerId),
-    portsOf: (index: number, shared) => {
-      const { peerId: self, certifier } = cluster.nodes[index];
-      const order = new LogOrdering({
-        ...shared,
-        self,
-        directory: "memory",
-        storage: disks[index],
-        randomBytes: (length) => random.bytes(length),
-        yieldTurn: () => clock.sleep(0),
-        gossip: { link: links.linkOf(self), setAddresses: () => {} },
-        first: cluster.set,
-        peers: new Map(),
-        domain: shared.chain.domain,
-        signerOf: simVoteSigner,
-        turnMs: 1_000,
-        ...more,
-        ...more.sourcesOf?.(index, { ...shared, ...cluster.nodes[index] }),
-      });
-      const options = { ...COURIER, clusterId: cluster.set.clusterId };
-      const delivery = {
-        ...shared,
-        signer: memoryChainSigner(certifier.address),
-        openStore: () => openSenderStore(":memory:", clock),
-      };
-      const createCourier = (ports) => new NodeCourier(options, { ...delivery, ...ports });
-      return { log: order.ports, store: order.store, repairs: null, createCourier };
-    },
+    portsOf: (index: number, chain) => ({
+      link: links.linkOf(cluster.nodes[index].peerId),
+      peers: [],
+      random,
+      directory: "memory",
+      storage: disks[index],
+      senderFile: ":memory:",
+      turnMs: 1_000,
+      // The tests put results into the contract themselves.
+      delivers: false,
+      batchMax: 200,
+      ...more,
+      ...sourcesOf?.(index, { chain, ...cluster.nodes[index] }),
+    }),
   };
 }
 
@@ -116,7 +85,7 @@ function newVoteJournal(hasRunBefore: boolean) {
  * Real nodes over one ordering, under a simulated clock. They stop with the test.
  * @param cluster may have further nodes after the founders, which `start` starts
  * @param chainOf what a node's endpoint shows of the chain
- * @param feedOf the ports of a node's outcome feed, if it keeps one
+ * @param feedFileOf the file of a node's outcome feed, if it keeps one
  */
 export async function openWorld(
   makeOrder,
@@ -124,14 +93,20 @@ export async function openWorld(
     cluster = CLUSTER,
     endpoints = 1,
     chainOf = (chain, _index) => chain,
-    feedOf = (_store, _index) => undefined,
+    feedFileOf = (_index) => undefined,
   } = {},
 ) {
   const founders = [...cluster.set.trustees.keys()];
   const clock = new SimClock();
   const order = makeOrder(clock);
-  const network = new MemoryNetwork({ clock });
-  const chain = new MemoryChain({ cluster, finalizedDepth: 1 }, { clock });
+  const simulated = new SimCluster({
+    mode: order.mode,
+    keys: cluster,
+    settings: { endpoints },
+    clock,
+    chain: { finalizedDepth: 1 },
+  });
+  const { chain } = simulated;
   // All nodes share this client, so one that stops must leave it open.
   chain.stop = async () => {};
   const seats = [];
@@ -151,48 +126,17 @@ export async function openWorld(
   }
 
   async function start(index: number) {
-    const { nodeId, signer, certifier } = cluster.nodes[index];
-    const { verify, recover, set } = cluster;
-    const { clusterId } = set;
-    const shared = {
-      clock,
+    const parts = {
       chain: chainOf(chain, index),
-      signer,
-      verify,
-      recover,
       logger: memoryLogger(),
       metrics: memoryMetrics(),
+      feedFile: feedFileOf(index),
+      journal: newVoteJournal(seats[index] !== undefined),
+      staleMark: { read: () => null, set: (proof) => staleProofs.push(proof) },
+      onFatal: (error) => fatal.push(error),
     };
-    const ports = order.portsOf(index, shared);
-    const charters = new TrustedCharters(
-      { clusterId, first: set.fingerprint, finality: FINALIZED },
-      { ...shared, ...ports, addressOf: () => chain.contractAddress, file: memoryCharterFile() },
-    );
-    const node = new TrusteeNode(
-      {
-        clusterId,
-        nodeId,
-        chain: { finality: FINALIZED, endpoints },
-        publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
-        presenceTtlSeconds: 10,
-        apiUrl: null,
-        version: "0",
-      },
-      {
-        ...shared,
-        ...ports,
-        charters,
-        certifier,
-        feed: feedOf(ports.store, index),
-        gossip: new MemoryGossip(cluster.nodes[index], network),
-        journal: newVoteJournal(seats[index] !== undefined),
-        outcomes: memoryOutcomeJournal(),
-        accusations: memoryAccusationJournal(),
-        bans: memoryAccusationJournal(),
-        staleMark: { read: () => null, set: (proof) => staleProofs.push(proof) },
-        onFatal: (error) => fatal.push(error),
-      },
-    );
+    const ports = order.portsOf(index, parts.chain);
+    const { node, order: own } = simulated.assemble(cluster.nodes[index], ports, parts);
     const changes = [];
     node.committed.subscribe((one) => changes.push(...one.changes));
     // A node keeps its ordering and its vote queue to itself.
@@ -202,9 +146,9 @@ export async function openWorld(
     seats[index] = {
       node,
       changes,
-      logger: shared.logger,
-      metrics: shared.metrics,
-      store: ports.store,
+      logger: parts.logger,
+      metrics: parts.metrics,
+      store: own.store,
       ordering: contexts[0],
       recorder: results[0].value,
     };

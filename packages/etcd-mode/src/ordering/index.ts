@@ -1,2 +1,2 @@
 export { RollbackDetector } from "./rollback-detector.ts";
-export { BATCHING, type NodeStore, wireEtcd } from "./wire-etcd.ts";
+export { BATCHING, type EtcdPorts, type NodeStore, wireEtcd } from "./wire-etcd.ts";

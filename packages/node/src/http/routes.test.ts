@@ -1,10 +1,9 @@
 import { NODE_API } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import { createApiToken, createOpsServer } from "@quorate/platform/http";
 import { createMetrics } from "@quorate/platform/telemetry";
 import * as kit from "@quorate/testkit";
+import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testTally } from "../testing/test-server.ts";
 import { addRoutes } from "./routes.ts";
@@ -16,57 +15,20 @@ const OVERLOADED = { error: { code: "OVERLOADED", receipt: { reason: "overloaded
 async function startNode() {
   const { clock, store, etcd, epochVersion } = await testTally(cluster.set);
   const own = kit.nodeAt(cluster, 0);
-  const { clusterId, fingerprint: first } = cluster.set;
-  const finality = { kind: "finalized" } as const;
-  const chain = new kit.MemoryChain({ cluster, finalizedDepth: 1 }, { clock });
-  const logger = kit.memoryLogger();
-  const shared = {
-    clock,
+  const chain = { finalizedDepth: 1 };
+  const { node } = new SimCluster({ mode: etcdMode, keys: cluster, clock, chain }).assemble(own, {
     store,
-    chain,
-    logger,
-    recover: cluster.recover,
-    verify: kit.nodeVerify,
-  };
-  const self = { ...own, clusterId, version: "0" };
-  const node = new TrusteeNode(
-    {
-      ...self,
-      chain: { finality, endpoints: 1 },
-      publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
-      presenceTtlSeconds: 10,
-      apiUrl: null,
-    },
-    {
-      ...shared,
-      ...own,
-      wireOrdering: wireEtcd({ store }),
-      charters: new TrustedCharters(
-        { clusterId, first, finality },
-        {
-          ...shared,
-          repairs: shared.store,
-          addressOf: () => chain.contractAddress,
-          file: kit.memoryCharterFile(),
-        },
-      ),
-      gossip: new kit.MemoryGossip(own, new kit.MemoryNetwork({ clock })),
-      journal: kit.memoryVoteJournal(),
-      outcomes: kit.memoryOutcomeJournal(),
-      accusations: kit.memoryAccusationJournal(),
-      bans: kit.memoryAccusationJournal(),
-      metrics: kit.memoryMetrics(),
-      onFatal: () => {},
-    },
-  );
+  });
   await node.start();
   onTestFinished(async () => {
     await Promise.all([node.stop({ signal: AbortSignal.abort() }), clock.advance(20_000)]);
   });
   const { token, entry } = createApiToken("test", "vote");
+  const logger = kit.memoryLogger();
   const listen = { host: "127.0.0.1", port: 0, version: "0", metrics: createMetrics(), logger };
   const { app } = createOpsServer({ ...listen, checks: () => [], tokens: () => [entry] });
-  addRoutes(app, { ...shared, ...self, node });
+  const self = { ...own, clusterId: cluster.set.clusterId, version: "0" };
+  addRoutes(app, { ...self, node, store, clock, verify: cluster.verify });
   await app.ready();
   const ask = async (url: string, payload?: object, more = {}) => {
     const headers = { authorization: `Bearer ${token}`, ...more };

@@ -49,7 +49,7 @@ export interface ChainFault {
   readonly delayMs?: number;
 }
 
-interface MemoryChainOptions {
+export interface MemoryChainOptions {
   /** Whose first charter the contract was deployed with. `recover` must know the signers of later ones too. */
   readonly cluster: { readonly set: Charter; readonly recover: Recover };
   /** Asked at each call; null for no fault. */

@@ -1,23 +1,15 @@
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { wireEtcd } from "@quorate/etcd-mode/ordering";
 import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
 import { createLogger } from "@quorate/platform/telemetry";
 import {
-  MemoryChain,
-  MemoryGossip,
   MemoryNetwork,
   MemoryTallyStore,
-  memoryAccusationJournal,
-  memoryCharterFile,
-  memoryOutcomeJournal,
-  memoryVoteJournal,
-  quietMetrics,
   SharedTally,
   SimClock,
   testCluster,
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
+import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { type Part, rounded, table, thresholdOf } from "./part.ts";
 
 const SIZES = [5, 10, 20, 40];
@@ -113,54 +105,25 @@ async function costWith(size: number, perSecond: number, seconds: number, signal
 /** The engine's own nodes, started, on the adapters in memory. */
 async function clusterInMemory(trustees: number) {
   const threshold = thresholdOf(trustees);
-  const cluster = testCluster({ trustees, threshold, signerOf: createVoteSigner });
-  const { clusterId, fingerprint } = cluster.set;
+  const keys = testCluster({ trustees, threshold, signerOf: createVoteSigner });
   const clock = new SimClock();
   const counts = { frames: 0, revisions: 0 };
   const tally = new SharedTally({ clock });
   tally.observe(() => void counts.revisions++);
-  await new MemoryTallyStore(tally, { clock }).initCluster(cluster.set);
-  const chain = new MemoryChain({ cluster }, { clock });
-  const network = new MemoryNetwork({ clock }, { onVerdict: () => void counts.frames++ });
+  await new MemoryTallyStore(tally, { clock }).initCluster(keys.set);
+  const cluster = new SimCluster({
+    mode: etcdMode,
+    keys: { ...keys, verify: verifyEd25519 },
+    // The interval is that of `packages/node/src/compose.ts`.
+    settings: { finality: FINALITY, frameIntervalMs: 50 },
+    clock,
+    gossipNetwork: new MemoryNetwork({ clock }, { onVerdict: () => void counts.frames++ }),
+  });
   const logger = createLogger({ level: "error", pretty: false, destination: "stderr" });
-  const nodes = cluster.nodes.map((identity) => {
+  const onFatal = (error: unknown) => logger.error("A node of the bench failed", { error });
+  const nodes = keys.nodes.map((identity) => {
     const store = new MemoryTallyStore(tally, { clock });
-    const common = { store, chain, recover: cluster.recover, clock, logger };
-    return new TrusteeNode(
-      {
-        clusterId,
-        nodeId: identity.nodeId,
-        chain: { finality: FINALITY, endpoints: 1 },
-        // As in `packages/node/src/compose.ts`.
-        publisher: { windowMs: 4, intervalMs: 50, frameVotesMax: 256 },
-        presenceTtlSeconds: 10,
-        apiUrl: null,
-        version: "bench",
-      },
-      {
-        ...common,
-        wireOrdering: wireEtcd({ store }),
-        charters: new TrustedCharters(
-          { clusterId, first: fingerprint, finality: FINALITY },
-          {
-            ...common,
-            repairs: common.store,
-            addressOf: () => chain.contractAddress,
-            file: memoryCharterFile(),
-          },
-        ),
-        gossip: new MemoryGossip(identity, network),
-        signer: identity.signer,
-        certifier: identity.certifier,
-        verify: verifyEd25519,
-        journal: memoryVoteJournal(),
-        outcomes: memoryOutcomeJournal(),
-        accusations: memoryAccusationJournal(),
-        bans: memoryAccusationJournal(),
-        metrics: quietMetrics,
-        onFatal: (error) => logger.error("A node of the bench failed", { error }),
-      },
-    );
+    return cluster.assemble(identity, { store }, { logger, onFatal }).node;
   });
   await Promise.all([...nodes.map((node) => node.start()), clock.advance(SETTLE_MS)]);
   return { clock, nodes, counts };

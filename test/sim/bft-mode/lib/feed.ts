@@ -1,10 +1,8 @@
+import { FeedReader, whyFeedsDiffer } from "@quorate/testkit/cluster";
 import { createFeedFile } from "../../../../packages/platform/src/journals/feed-file.ts";
 import { createReviewFile } from "../../../../packages/platform/src/journals/review-file.ts";
-import { FeedReader } from "../../../kit/feed-reader.ts";
 
 const READ_EVERY_MS = 200;
-/** Enough for two searches for an id, and for three requests for a missed abort. */
-const PATIENCE_MS = 120_000;
 
 /** A seat's outcome feed, and an application that follows it. */
 export class SeatFeed {
@@ -23,21 +21,14 @@ export class SeatFeed {
     this.#read();
   }
 
-  /** The node's dependencies, as `composeLog` gives them. The review's reader supplies the records. */
-  portsOf(log, journal) {
+  /** The files of a new process. The review's reader supplies the records. */
+  filesOf(journal) {
     const { disk } = this.#seat;
     const owner = { cluster: this.#world.first.fingerprint };
-    const tally = { listDecided: log.store.listDecided, isBehind: () => log.isBehind };
     this.journal = journal;
     return {
-      review: { ...tally, file: createReviewFile(disk.path("records"), owner) },
-      feed: {
-        ...tally,
-        listAborted: log.store.listAborted,
-        file: createFeedFile(disk.path("feed"), owner),
-        sources: [],
-      },
-      requestAborts: (txIds, options) => log.deliverer.certifyAborts(txIds, options),
+      reviewFile: createReviewFile(disk.path("records"), owner),
+      feedFile: createFeedFile(disk.path("feed"), owner),
     };
   }
 
@@ -50,17 +41,17 @@ export class SeatFeed {
 
 /** Once the cluster is at rest, each honest trustee's reader must come to hold every final outcome. */
 export async function checkFeeds(world) {
-  const { chain, clock, laws } = world;
+  const { laws } = world;
   const seats = world.members.filter(({ feed, isHonest, now }) => feed && isHonest && now?.isUp);
-  for (let waitedMs = 0; laws.broken.length === 0; waitedMs += 500) {
-    const records = await chain.recordedEvents(0n, chain.tip.number);
-    const open = seats.flatMap(({ name, feed }) => {
-      const text = feed.reader.difference(records, feed.journal, false);
-      return text === null ? [] : `${name} ${text}`;
-    });
-    if (open.length === 0) break;
-    if (waitedMs >= PATIENCE_MS) for (const text of open) laws.accuse("feed", text);
-    await clock.advance(500);
-  }
+  const open = await whyFeedsDiffer(world, {
+    stepMs: 500,
+    isBroken: () => laws.broken.length > 0,
+    differences: (records) =>
+      seats.flatMap(({ name, feed }) => {
+        const text = feed.reader.difference(records, feed.journal, false);
+        return text === null ? [] : `${name} ${text}`;
+      }),
+  });
+  for (const text of open) laws.accuse("feed", text);
   for (const { feed } of seats) world.count("outcomes read", feed.reader.size);
 }

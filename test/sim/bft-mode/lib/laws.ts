@@ -1,5 +1,5 @@
 import { CHAIN_LAWS } from "../../../kit/chain-troubles.ts";
-import { FEED_LAW } from "../../../kit/feed-reader.ts";
+import { FEED_LAW } from "@quorate/testkit/cluster";
 import { OVERLOAD_LAWS } from "../../../kit/overload.ts";
 import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";

@@ -1,48 +1,19 @@
 import { writeFileSync } from "node:fs";
-import { LogOrdering } from "@quorate/bft-mode/ordering";
-import {
-  NodeCourier,
-  overriding,
-  recoverOnce,
-  TrustedCharters,
-  TrusteeNode,
-  verifyOnce,
-} from "@quorate/engine";
+import { overriding, recoverOnce, verifyOnce } from "@quorate/engine";
 import {
   MemoryEndpoint,
   MemoryGossip,
   MemoryNetwork,
-  memoryChainSigner,
   memoryCharterFile,
-  quietMetrics,
   SimProcess,
-  simVoteSigner,
 } from "@quorate/testkit";
-import { openSenderStore } from "../../../../packages/bft-mode/src/sender-store/sqlite-sender-store.ts";
 import { createAccusationJournal } from "../../../../packages/node/src/journals/accusation-journal.ts";
 import { createOutcomeJournal } from "../../../../packages/node/src/journals/outcome-journal.ts";
 import { createVoteJournal } from "../../../../packages/platform/src/journals/vote-journal.ts";
 import { isRewindMessage } from "../../../kit/chain-troubles.ts";
 import { LossyDisk } from "../../../kit/lossy-disk.ts";
 
-const FINALITY = { kind: "confirmations", blocks: 1 };
-const NODE = {
-  publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
-  presenceTtlSeconds: 10,
-  apiUrl: null,
-  version: "sim",
-};
-const COURIER = {
-  finality: FINALITY,
-  batchWindowMs: 100,
-  windowMax: 4,
-  resendMs: 3_000,
-  bumpAfterMs: 8_000,
-  cancelAfterMs: 60_000,
-  feeCapWei: 10n ** 11n,
-  requeuesMax: 50,
-  resetAdvice: "",
-};
+export const FINALITY = { kind: "confirmations", blocks: 1 };
 /** The folder of the log's files. The journals lie beside it. */
 export const BLOCKS = "blocks/";
 
@@ -171,8 +142,6 @@ export class Seat {
   #build(process) {
     const world = this.#world;
     const { disk, identity } = this;
-    const { nodeId, signer, certifier } = identity;
-    const { clusterId, fingerprint: first } = world.first;
     const { clock } = process;
     disk.syncDelay = () => clock.sleep(this.syncMs);
     const chain = overriding(this.endpoint.client, {
@@ -181,86 +150,46 @@ export class Seat {
       // The chain goes on without this client.
       stop: async () => {},
     });
-    const shared = {
-      clock,
-      chain,
-      signer,
-      // One function for node and log, as in the product. Only then do blocks reuse heard votes.
-      verify: verifyOnce(world.keys.verify),
-      recover: recoverOnce(world.keys.recover),
-      logger: this.#logger(),
-      metrics: quietMetrics,
-    };
     // A twin hears no gossip, so its blocks differ from those of the other process with its key.
-    const network = this.isTwin ? new MemoryNetwork(world) : world.network.gossip;
+    const network = this.isTwin ? new MemoryNetwork(world) : world.gossipNetwork;
     const gossip = new MemoryGossip(identity, network, { enter: (work) => process.enter(work) });
     process.onEnd(() => gossip.crash());
     const link = world.network.linkOf(this, process, gossip);
-    const delivery = {
-      ...shared,
-      signer: memoryChainSigner(certifier.address),
-      openStore: () => openSenderStore(disk.path(`${BLOCKS}sender.db`), clock),
-    };
-    const options = { ...COURIER, batchMax: world.batchMax, clusterId, delivers: this.isHonest };
-    const createCourier = (ports) => new NodeCourier(options, { ...delivery, ...ports });
-    const log = new LogOrdering({
-      ...shared,
-      self: this.peerId,
-      directory: disk.path(BLOCKS),
-      randomBytes: (length) => world.random.bytes(length),
-      yieldTurn: () => clock.sleep(0),
-      gossip: { link, setAddresses: () => {} },
-      first: world.first,
-      peers: new Map(world.charter.trustees.map(({ peerId }) => [peerId, []])),
-      domain: chain.domain,
-      signerOf: simVoteSigner,
-      turnMs: 2_000,
-      ...(world.anchorMs && this.#reportSources(chain)),
-    });
-    const { store } = log;
-    const charters = new TrustedCharters(
-      { clusterId, first, finality: FINALITY },
-      {
-        ...shared,
-        store,
-        repairs: null,
-        addressOf: () => chain.contractAddress,
-        file: this.#charterFile,
-      },
-    );
-    const owner = { cluster: first };
+    const owner = { cluster: world.first.fingerprint };
     const journal = createVoteJournal(disk.path("votes"), owner, this.#hasRun);
     const outcomes = createOutcomeJournal(disk.path("outcomes"), owner);
-    const node = new TrusteeNode(
-      { ...NODE, clusterId, nodeId, chain: { finality: FINALITY, endpoints: world.endpoints } },
+    const { node, order } = world.assemble(
+      identity,
       {
-        ...shared,
-        log: log.ports,
-        store,
-        createCourier,
-        charters,
-        certifier,
+        link,
+        peers: world.charter.trustees.map(({ peerId }) => peerId),
+        random: world.random,
+        directory: disk.path(BLOCKS),
+        senderFile: disk.path(`${BLOCKS}sender.db`),
+        turnMs: 2_000,
+        delivers: this.isHonest,
+        batchMax: world.batchMax,
+        ...(world.anchorMs && this.#reportSources(chain)),
+      },
+      {
+        clock,
+        chain,
         gossip,
+        // Blocks reuse the verification of heard votes, as in the product.
+        verify: verifyOnce(world.keys.verify),
+        recover: recoverOnce(world.keys.recover),
+        logger: this.#logger(),
+        charterFile: this.#charterFile,
         journal,
         outcomes,
-        ...this.feed?.portsOf(log, outcomes),
+        ...this.feed?.filesOf(outcomes),
         accusations: createAccusationJournal(disk.path("accusations"), () => {}),
         bans: createAccusationJournal(disk.path("bans"), () => {}),
         onFatal: (error) => world.laws.threw(this, error),
       },
     );
-    return {
-      process,
-      node,
-      log,
-      charters,
-      link,
-      gossip,
-      journal,
-      mempool: null,
-      onWire: [],
-      isUp: false,
-    };
+    const { log } = order;
+    return { process, node, log, link, gossip, journal, mempool: null, onWire: [], isUp: false };
   }
 
   #reportSources(chain) {

@@ -1,7 +1,5 @@
-import { createHash } from "node:crypto";
 import { LIMITS, makeCharter, unwrap } from "@quorate/core";
 import {
-  MemoryChain,
   MemoryReports,
   prng,
   SimClock,
@@ -12,15 +10,15 @@ import {
   testCluster,
   vote,
 } from "@quorate/testkit";
+import { bftMode, guardRun, SimCluster, withLimits } from "@quorate/testkit/cluster";
 import { COST_MS, SHARES } from "../../../../packages/node/src/network/options.ts";
 import { WorkBudget } from "../../../../packages/node/src/network/work-budget.ts";
 import { PAYLOAD_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
 import { TALLY_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/tally-state.ts";
 import { SNAPSHOT_LIMITS } from "../../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
-import { usePlainSignals } from "../../etcd-mode/lib/plain-signals.ts";
 import { checkFeeds } from "./feed.ts";
 import { Laws } from "./laws.ts";
-import { Seat } from "./seat.ts";
+import { FINALITY, Seat } from "./seat.ts";
 
 export const KEYS = {
   ...testCluster({ trustees: 16, threshold: 5, signerOf: simVoteSigner }),
@@ -60,25 +58,15 @@ export interface WorldOptions {
 
 /** Builds a world whose seats have yet to start, and cleans up after `play`. One at a time. */
 export async function inWorld(options: WorldOptions, play: (world: World) => Promise<void>) {
-  const before = structuredClone(TABLES);
-  const setLimits = (tables) => {
-    for (const [name, limits] of Object.entries(tables)) Object.assign(TABLES[name], limits);
-  };
   const world = new World(options);
-  const stray = (error) => world.laws.threw({ name: "a task", isHonest: true }, error);
-  const restoreSignals = usePlainSignals();
-  process.on("unhandledRejection", stray);
-  setLimits(SMALL_CACHES);
-  setLimits(options.limits ?? {});
+  using _guard = guardRun((error) => world.laws.threw({ name: "a task", isHonest: true }, error));
+  using _limits = withLimits(TABLES, SMALL_CACHES, options.limits ?? {});
   try {
     await play(world);
     // What is under way must reach its next wait while its files are open.
     await world.clock.advance(0);
     return world;
   } finally {
-    setLimits(before);
-    process.off("unhandledRejection", stray);
-    restoreSignals();
     for (const { disk } of world.seats) disk[Symbol.dispose]();
   }
 }
@@ -98,17 +86,14 @@ export async function playRun(options: WorldOptions, play: (world: World) => Pro
     if (world.laws.broken.length === 0) await world.laws.checkProofs();
     if (world.laws.broken.length === 0) await world.laws.checkPresence();
   });
-  return { seed: options.seed, broken: laws.broken, counts, digest: trace.digest("hex") };
+  return { seed: options.seed, broken: laws.broken, counts, digest: trace.digest };
 }
 
-/** A cluster in the trustees' order with its chain, in one thread under virtual time. */
-export class World {
-  keys;
+/** The simulated cluster in BFT mode, with its seats, faults and laws. */
+export class World extends SimCluster {
   readonly seats: Seat[] = [];
   /** What has happened how often. */
   readonly counts = {};
-  /** Of all that was noted. */
-  readonly trace = createHash("sha256");
   /** While set, no endpoint answers. */
   isChainAway = false;
   readonly #options;
@@ -116,34 +101,42 @@ export class World {
 
   constructor(options: WorldOptions) {
     const { seed = 1, trustees = 4, threshold = trustees - 1, startMs } = options;
-    this.#options = options;
-    this.keys = options.keys ?? KEYS;
-    this.batchMax = options.batchMax ?? 5;
-    this.endpoints = options.endpoints ?? 1;
-    this.anchorMs = options.anchorMs;
-    this.random = prng(seed);
-    this.clock = new SimClock({ startMs });
-    const founders = this.keys.nodes.slice(0, trustees);
-    const rules = { ...this.keys.set.rules, deadlineMs: 3_000, ...options.rules };
+    const { keys = KEYS, endpoints = 1 } = options;
+    const founders = keys.nodes.slice(0, trustees);
+    const rules = { ...keys.set.rules, deadlineMs: 3_000, ...options.rules };
     const members = founders.map(({ trustee }) => trustee);
-    this.first = unwrap(makeCharter({ ...this.keys.set, trustees: members, threshold, rules }));
+    const random = prng(seed);
+    const clock = new SimClock({ startMs });
+    const network = new SimNetwork({
+      clock,
+      random,
+      seatOf: (peer) => this.seatOf(peer),
+      budgetOn: (own) => new WorkBudget(SHARES.gossip, own),
+      receivingMs: (data) => COST_MS.rpc + COST_MS.chunk + data.length * COST_MS.byte,
+    });
+    super({
+      mode: bftMode,
+      keys,
+      first: unwrap(makeCharter({ ...keys.set, trustees: members, threshold, rules })),
+      settings: { finality: FINALITY, endpoints },
+      clock,
+      chain: { fault: () => (this.isChainAway ? { fail: true } : null) },
+      gossipNetwork: network.gossip,
+      onLine: options.say,
+    });
+    this.#options = options;
+    this.batchMax = options.batchMax ?? 5;
+    this.anchorMs = options.anchorMs;
+    this.random = random;
+    this.network = network;
     /** The one that the contract has in force. */
     this.charter = this.first;
-    const fault = () => (this.isChainAway ? { fail: true } : null);
-    this.chain = new MemoryChain({ cluster: { ...this.keys, set: this.first }, fault }, this);
     this.reports = new MemoryReports({
       chain: this.chain,
       recover: this.keys.recover,
       charterInForce: () => this.charter,
       onTooFewSignatures: (count) =>
         this.laws.accuse("contract", `an anchor is sent with ${count} signatures`),
-    });
-    this.network = new SimNetwork({
-      clock: this.clock,
-      random: this.random,
-      seatOf: (peer) => this.seatOf(peer),
-      budgetOn: (clock) => new WorkBudget(SHARES.gossip, clock),
-      receivingMs: (data) => COST_MS.rpc + COST_MS.chunk + data.length * COST_MS.byte,
     });
     this.laws = new Laws(this);
     for (const identity of founders) this.addSeat(identity);
@@ -267,9 +260,7 @@ export class World {
   }
 
   note(text: string) {
-    const line = `${this.clock.monotonicMs().toFixed().padStart(6)} ${text}`;
-    this.trace.update(line);
-    this.#options.say?.(line);
+    this.trace.note(text);
   }
 
   count(what: string, times = 1) {

@@ -23,7 +23,7 @@ export async function playTroubledChain(world: World): Promise<void> {
     clock,
     chain,
     random: world.stream("chain trouble"),
-    clusterId: world.cluster.set.clusterId,
+    clusterId: world.first.clusterId,
     trustees: nodes.map((seat) => ({
       name: seat.name,
       endpoint: seat.endpoint,

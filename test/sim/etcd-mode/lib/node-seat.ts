@@ -1,5 +1,5 @@
-import { overriding, type TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { wireEtcd } from "@quorate/etcd-mode/ordering";
+import type { Logger } from "@quorate/core/ports";
+import { overriding, type TrustedCharters, type TrusteeNode } from "@quorate/engine";
 import { createMemoryLedgerStore } from "@quorate/ledger";
 import {
   MemoryGossip,
@@ -20,7 +20,7 @@ import { withNodeFaultPoints } from "../../../kit/hooks/faults/faulty-ports.ts";
 import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
 import { SeatFeed } from "./laws/feed-law.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
-import { FINALITY, Seat } from "./seat.ts";
+import { Seat } from "./seat.ts";
 import type { World } from "./world.ts";
 
 /** The trustee's own ports, as a mutant may spoil them. */
@@ -58,7 +58,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
 
   constructor(world: World, identity: TestNode, index: number) {
     super(world, index);
-    this.#network = world.network;
+    this.#network = world.gossipNetwork;
     this.identity = identity;
     this.name = identity.nodeId;
     this.skewMs = world.plan.clocks[index]?.skewMs ?? 0;
@@ -92,43 +92,22 @@ export class NodeSeat extends Seat<TrusteeNode> {
     const ports = world.mutant?.node?.(honest, world) ?? honest;
     const common = this.common(process, ports);
     world.witness.receipts.begins(this.name, process.clock.nowMs(), process.name);
-    const faulty = {
-      ...ports,
-      ...withNodeFaultPoints(ports, (point) => this.atPoint(process, point)),
-    };
+    const faults = withNodeFaultPoints(ports, (point) => this.atPoint(process, point));
+    const { store: faultyStore, spent, ...faulty } = { ...ports, ...faults };
     const ledger = world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process));
-    return new TrusteeNode(
-      {
-        clusterId: world.cluster.set.clusterId,
-        nodeId: this.identity.nodeId,
-        chain: { finality: FINALITY, endpoints: 3 },
-        publisher: { windowMs: 4, intervalMs: 50, frameVotesMax: 256 },
-        presenceTtlSeconds: 5,
-        apiUrl: null,
-        version: "sim",
-      },
+    const { node } = world.assemble(
+      this.identity,
+      { store: faultyStore, spent, ledger },
       {
         ...faulty,
         ...common,
-        wireOrdering: wireEtcd({ store: faulty.store, spent: faulty.spent, ledger }),
-        logger: overriding(common.logger, {
-          warn: (message, fields) => {
-            if (process.isAlive && message.startsWith("etcd went back")) this.rollbacksNoticed++;
-            common.logger.warn(message, fields);
-          },
-          error: (message, fields) => {
-            if (process.isAlive && isRewindMessage(message)) this.rewinds++;
-            common.logger.error(message, fields);
-          },
-        }),
+        ...this.feed?.filesOf(process),
+        logger: this.#watchedLogger(common.logger, process),
         recover: ports.recover ?? common.recover,
         charters: ports.charters(common.charters),
-        feed: this.feed?.portsOf(process, ports.store),
-        review: world.plan.chainTrouble && this.feed?.reviewOf(ports.store),
-        signer: this.identity.signer,
-        certifier: this.identity.certifier,
       },
     );
+    return node;
   }
 
   keepFeed(): void {
@@ -166,6 +145,19 @@ export class NodeSeat extends Seat<TrusteeNode> {
         return null;
       },
     };
+  }
+
+  #watchedLogger(logger: Logger, process: SimProcess): Logger {
+    return overriding(logger, {
+      warn: (message, fields) => {
+        if (process.isAlive && message.startsWith("etcd went back")) this.rollbacksNoticed++;
+        logger.warn(message, fields);
+      },
+      error: (message, fields) => {
+        if (process.isAlive && isRewindMessage(message)) this.rewinds++;
+        logger.error(message, fields);
+      },
+    });
   }
 
   /** A crash right after a frame must leave its votes on the disk. */

@@ -1,4 +1,4 @@
-import { LIMITS, unwrap } from "@quorate/core";
+import { unwrap } from "@quorate/core";
 import { type Overload, OVERLOADS, overloadOf, playOverload } from "../../../kit/overload.ts";
 import { until } from "./bad-day.ts";
 import { enact, successorOf } from "./faults/epoch-change.ts";
@@ -9,13 +9,6 @@ import type { World } from "./world.ts";
 export function overloadPlan(seed: number, overload: Overload = overloadOf(seed)): Plan {
   const { rules } = OVERLOADS[overload];
   return calmPlan({ seed, trustees: 4, threshold: 3, stormMs: 0, overload, ...rules });
-}
-
-/** Changes the product's limits for one run. */
-export function withLimits(limits: object): Disposable {
-  const before = { ...LIMITS };
-  Object.assign(LIMITS, limits);
-  return { [Symbol.dispose]: () => void Object.assign(LIMITS, before) };
 }
 
 export async function playOverloaded(world: World): Promise<void> {

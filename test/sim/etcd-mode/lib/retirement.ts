@@ -189,7 +189,7 @@ async function until({ clock, witness }: World, what: string, holds: () => boole
 /** Puts a charter of the first so many trustees in force. */
 async function seatTrustees(world: World, count: number): Promise<void> {
   const { set } = await world.etcdServer.readConfig();
-  const trustees = world.cluster.set.trustees.slice(0, count);
+  const trustees = world.keys.set.trustees.slice(0, count);
   await enact(world, unwrap(successorOf(set, { trustees })));
 }
 

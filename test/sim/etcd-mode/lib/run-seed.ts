@@ -1,3 +1,5 @@
+import { LIMITS } from "@quorate/core";
+import { guardRun, withLimits } from "@quorate/testkit/cluster";
 import { SMALL_WINDOWS } from "../../../kit/overload.ts";
 import { playBadDay } from "./bad-day.ts";
 import { playTroubledChain } from "./chain-trouble.ts";
@@ -7,8 +9,7 @@ import { startClient } from "./client.ts";
 import { checkFeeds } from "./laws/feed-law.ts";
 import { checkProofs } from "./laws/proofs-law.ts";
 import { NodeSeat } from "./node-seat.ts";
-import { playOverloaded, withLimits } from "./overload.ts";
-import { usePlainSignals } from "./plain-signals.ts";
+import { playOverloaded } from "./overload.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
 import { playRetirement } from "./retirement.ts";
 import { playRollbacks } from "./rollback.ts";
@@ -35,13 +36,11 @@ export async function inWorld(
   play: (world: World) => Promise<void>,
 ): Promise<World> {
   const world = new World(plan, options);
-  // What nobody catches would end a real process: it is a finding, not the end of the simulator.
-  const stray = (error: unknown): void =>
-    world.witness.accuse("bug", `nobody caught: ${textOf(error)}`);
-  process.on("unhandledRejection", stray);
-  const restoreSignals = usePlainSignals();
+  using _guard = guardRun((error) =>
+    world.witness.accuse("bug", `nobody caught: ${textOf(error)}`),
+  );
   try {
-    await world.etcdServer.initCluster(world.cluster.set);
+    await world.etcdServer.initCluster(world.keys.set);
     await takeSeats(world);
     for (const fault of plan.faults) world.clock.schedule(fault.atMs, () => act(world, fault));
     world.mine();
@@ -49,8 +48,6 @@ export async function inWorld(
     await play(world);
     world.witness.atEnd();
   } finally {
-    process.off("unhandledRejection", stray);
-    restoreSignals();
     for (const { feed } of world.nodes) feed?.disk[Symbol.dispose]();
   }
   return world;
@@ -97,7 +94,8 @@ function playOf({
 
 /** Runs one plan from beginning to end. */
 export async function runPlan(plan: Plan, options: WorldOptions = {}) {
-  using _limits = withLimits({ ...(plan.overload && SMALL_WINDOWS), ...options.mutant?.limits });
+  const limits = { ...(plan.overload && SMALL_WINDOWS), ...options.mutant?.limits };
+  using _limits = withLimits({ LIMITS }, { LIMITS: limits });
   // An etcd that lies may stop the ledger, as it may stop everything.
   const hasLedger = !plan.storeLies && (!options.mutant || plan.rollbacks !== undefined);
   const readsFeeds = !options.mutant && [stormAndCalm, playRetirement].includes(playOf(plan));
@@ -122,13 +120,13 @@ export async function runPlan(plan: Plan, options: WorldOptions = {}) {
       aborted: folds.filter(({ status }) => status === "ABORTED_BYZANTINE").length,
     },
     proofs,
-    digest: trace.hash.digest("hex"),
+    digest: trace.digest,
   };
 }
 
 async function takeSeats(world: World): Promise<void> {
-  const { plan, cluster } = world;
-  world.nodes = cluster.nodes
+  const { plan, keys } = world;
+  world.nodes = keys.nodes
     .map((identity, index) => new NodeSeat(world, identity, index))
     .filter(({ index }) => !world.isByzantine(index));
   world.submitters = Array.from(

@@ -1,5 +1,4 @@
 import { type Chain, CompactedError, type LogFields, type Logger } from "@quorate/core/ports";
-import { TrustedCharters } from "@quorate/engine";
 import {
   chainError,
   databaseError,
@@ -16,9 +15,7 @@ import {
 } from "@quorate/testkit";
 import { lieOf } from "./faults/rpc-lies.ts";
 import type { Place } from "./faults/weather.ts";
-import { FINAL_DEPTH, type World } from "./world.ts";
-
-export const FINALITY = { kind: "confirmations", blocks: FINAL_DEPTH } as const;
+import type { World } from "./world.ts";
 
 const LINKS = {
   etcd: { timeoutMs: 2_000, errorOf: tallyError, cut: "etcd-cut" },
@@ -168,8 +165,8 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
   }
 
   /** The dependencies that both kinds of process have. */
-  protected common(process: SimProcess, { store, chain }: Pick<Ports, "store" | "chain">) {
-    const { cluster, witness } = this.world;
+  protected common(process: SimProcess, { store, chain }: { store: TallyClient; chain: Chain }) {
+    const { keys, witness } = this.world;
     const log =
       (level: string) =>
       (message: string, fields: LogFields = {}): void => {
@@ -178,14 +175,11 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
       };
     const quiet = { info: () => {}, debug: () => {}, child: () => logger };
     const logger: Logger = { ...quiet, error: log("error"), warn: log("warn") };
-    const common = { recover: cluster.recover, clock: process.clock, logger };
-    const addressOf = () => this.world.chain.contractAddress;
+    const common = { recover: keys.recover, clock: process.clock, logger };
+    const file = this.#charterFile;
     return {
       ...common,
-      charters: new TrustedCharters(
-        { clusterId: cluster.set.clusterId, first: cluster.set.fingerprint, finality: FINALITY },
-        { ...common, store, repairs: store, chain, addressOf, file: this.#charterFile },
-      ),
+      charters: this.world.chartersOf({ ...common, store, repairs: store, chain, file }),
       metrics: quietMetrics,
       onFatal: (error: unknown) => {
         if (error instanceof CompactedError && process.isAlive)
@@ -195,5 +189,3 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
     };
   }
 }
-
-type Ports = ConstructorParameters<typeof TrustedCharters>[1];

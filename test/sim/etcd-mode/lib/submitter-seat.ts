@@ -14,8 +14,8 @@ import {
   withFaultPoints,
   withProjectorFaultPoints,
 } from "../../../kit/hooks/faults/faulty-ports.ts";
-import { FINALITY, Seat } from "./seat.ts";
-import { SENDER_ADDRESS } from "./world.ts";
+import { Seat } from "./seat.ts";
+import { FINALITY, SENDER_ADDRESS } from "./world.ts";
 
 export const LEASE_TTL_SECONDS = 4;
 const GWEI = 10n ** 9n;
@@ -71,7 +71,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
     );
     return new SubmitterService(
       {
-        clusterId: world.cluster.set.clusterId,
+        clusterId: world.first.clusterId,
         candidate: process.name,
         leaseTtlSeconds: LEASE_TTL_SECONDS,
         claims: { windowMs: 10, batchMax: 100 },

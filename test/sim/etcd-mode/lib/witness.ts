@@ -43,11 +43,11 @@ export class Witness {
 
   constructor(world: World) {
     this.#world = world;
-    const { cluster, plan } = world;
-    const members = cluster.nodes.map((node, i) => ({ ...node, isHonest: !world.isByzantine(i) }));
+    const { keys, plan } = world;
+    const members = keys.nodes.map((node, i) => ({ ...node, isHonest: !world.isByzantine(i) }));
     const roll = new Roll(members, plan.policy === "strict-abort");
     this.#roll = roll;
-    this.epochBegins(cluster.set);
+    this.epochBegins(keys.set);
     const accuse: Accuse = (law, text) => this.accuse(law, text);
     this.tally = new TallyLaw(roll, accuse);
     this.conflicts = new ConflictLaw(roll, this.tally);
@@ -201,14 +201,14 @@ export class Witness {
 
   /** All canonical events of the contract, whenever there is a new block. */
   async lookAtChain(): Promise<void> {
-    const { chain, plan, cluster } = this.#world;
+    const { chain, plan, keys } = this.#world;
     const recorded = await chain.recordedEvents(0n, chain.tip.number);
     const txIds = [...plan.transactions.map(({ txId }) => txId), ...this.tally.transactions.keys()];
-    const keyOf = (txId: string): string => recordKeyOf(cluster.set.clusterId, txIdOf(txId));
+    const keyOf = (txId: string): string => recordKeyOf(keys.set.clusterId, txIdOf(txId));
     const named = new Map(txIds.map((txId) => [keyOf(txId), txId]));
     const all = recorded.map(({ key, value }) => ({ txId: named.get(key) ?? null, value }));
     this.onChain = new Map(all.flatMap(({ txId, value }) => (txId ? [[txId, value]] : [])));
-    const byzantine = cluster.nodes.filter((_, i) => this.#world.isByzantine(i));
+    const byzantine = keys.nodes.filter((_, i) => this.#world.isByzantine(i));
     this.trust.onChain(this.onChain, (txId, value) => {
       const honest = this.#seats.filter(
         ({ disk }) => disk.votes.get(txIdOf(txId))?.value === value,

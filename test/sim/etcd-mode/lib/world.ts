@@ -1,10 +1,8 @@
-import { createHash } from "node:crypto";
 import { parseEvmAddress, unwrap } from "@quorate/core";
 import {
   createMemoryAuditLog,
   createMemorySubmissionStore,
   type MemoryAuditLog,
-  MemoryChain,
   type MemoryGossip,
   MemoryNetwork,
   MemoryRetentionStore,
@@ -15,10 +13,11 @@ import {
   SharedTally,
   SimClock,
   SimServer,
+  simVerify,
   simVoteSigner,
-  type TestCluster,
   testCluster,
 } from "@quorate/testkit";
+import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import type { Client } from "./client.ts";
 import { Liar } from "./faults/liar.ts";
 import { LedgerServers } from "./ledger.ts";
@@ -33,6 +32,7 @@ const ETHER = 10n ** 18n;
 export const SENDER_ADDRESS = unwrap(parseEvmAddress(`0x${"aa".repeat(20)}`));
 /** Blocks after which the submitters take one for final. Reorgs are shallower. */
 export const FINAL_DEPTH = 4;
+export const FINALITY = { kind: "confirmations", blocks: FINAL_DEPTH } as const;
 
 export interface WorldOptions {
   readonly onLine?: ((line: string) => void) | null;
@@ -45,15 +45,12 @@ export interface WorldOptions {
   readonly hasFeeds?: boolean;
 }
 
-/** The servers, the network and the time of one run. Processes are seated around it. */
-export class World {
+/** The simulated cluster in etcd mode, with its servers, seats, faults and laws. */
+export class World extends SimCluster {
   readonly plan: Plan;
-  readonly clock = new SimClock();
   readonly mutant: Mutant | null;
-  readonly trace: ReturnType<typeof traceOf>;
   readonly weather = new Weather();
   readonly witness: Witness;
-  readonly cluster: TestCluster;
   readonly tally: SharedTally;
   readonly etcd = new SimServer("etcd");
   /** A client without faults, which carries out what arrives at the server. */
@@ -70,8 +67,6 @@ export class World {
   /** Clients ask nothing before this time of the monotonic clock. */
   clientsRestUntilMs = 0;
   readonly rpc = new SimServer("rpc");
-  readonly chain: MemoryChain;
-  readonly network: MemoryNetwork;
   /** Who sits where; filled when the run begins. */
   nodes: readonly NodeSeat[] = [];
   submitters: readonly SubmitterSeat[] = [];
@@ -86,13 +81,9 @@ export class World {
   readonly hasFeeds: boolean;
 
   constructor(plan: Plan, options: WorldOptions = {}) {
-    const { onLine = null, mutant = null, forwards = true, hasLedger = false } = options;
-    this.plan = plan;
-    this.hasFeeds = options.hasFeeds ?? false;
-    const { clock } = this;
-    this.mutant = mutant;
-    this.trace = traceOf(clock, onLine);
-    this.cluster = testCluster({
+    const { onLine, mutant = null, forwards = true, hasLedger = false } = options;
+    const clock = new SimClock();
+    const keys = testCluster({
       trustees: plan.trustees,
       threshold: plan.threshold,
       clusterId: "sim",
@@ -103,6 +94,29 @@ export class World {
         ...(plan.settleMs && { settleMs: plan.settleMs }),
       },
     });
+    const gossipNetwork = new MemoryNetwork(
+      { clock },
+      {
+        forwards,
+        fault: ({ from, to }) => {
+          const random = this.stream(`gossip/${from}/${to}`);
+          return this.weather.gossip(random, this.placeOf(from), this.placeOf(to), plan.trustees);
+        },
+        onVerdict: (delivery, message) => this.witness.judged(delivery, message),
+      },
+    );
+    super({
+      mode: etcdMode,
+      keys: { ...keys, verify: simVerify },
+      settings: { finality: FINALITY, endpoints: 3, frameIntervalMs: 50, presenceTtlSeconds: 5 },
+      clock,
+      chain: { onSend: (raw) => this.witness.sent(raw), finalizedDepth: 64 },
+      gossipNetwork,
+      onLine: onLine ?? undefined,
+    });
+    this.plan = plan;
+    this.mutant = mutant;
+    this.hasFeeds = options.hasFeeds ?? false;
     this.witness = new Witness(this);
     const { witness } = this;
     this.tally = new SharedTally({ clock });
@@ -118,22 +132,7 @@ export class World {
     this.ledger = hasLedger ? new LedgerServers(this) : null;
     const history = createMemoryAuditLog();
     this.audit = witness.watchingAudit(this.ledger?.beside(history) ?? history);
-    this.chain = new MemoryChain(
-      { cluster: this.cluster, onSend: (raw) => witness.sent(raw), finalizedDepth: 64 },
-      { clock },
-    );
     this.chain.fund(SENDER_ADDRESS, 1_000n * ETHER);
-    this.network = new MemoryNetwork(
-      { clock },
-      {
-        forwards,
-        fault: ({ from, to }) => {
-          const random = this.stream(`gossip/${from}/${to}`);
-          return this.weather.gossip(random, this.placeOf(from), this.placeOf(to), plan.trustees);
-        },
-        onVerdict: (delivery, message) => witness.judged(delivery, message),
-      },
-    );
     this.liar = plan.storeLies ? new Liar(this) : null;
   }
 
@@ -157,11 +156,11 @@ export class World {
   }
 
   placeOf(peer: string): number {
-    return this.cluster.nodes.findIndex(({ peerId }) => peerId === peer);
+    return this.keys.nodes.findIndex(({ peerId }) => peerId === peer);
   }
 
   nameOf(peer: string): string {
-    return this.cluster.nodes[this.placeOf(peer)]?.nodeId ?? peer;
+    return this.keys.nodes[this.placeOf(peer)]?.nodeId ?? peer;
   }
 
   /** The process that sits at a trustee's place now. */
@@ -172,21 +171,6 @@ export class World {
   isByzantine(index: number): boolean {
     return this.plan.byzantine.some((bad) => bad.index === index);
   }
-}
-
-/** What happened, each line at a virtual time. Two runs of one seed have the same lines to the byte. */
-function traceOf(clock: SimClock, onLine: ((line: string) => void) | null) {
-  const trace = {
-    lines: 0,
-    hash: createHash("sha256"),
-    note(text: string): void {
-      const line = `${clock.monotonicMs().toFixed(3).padStart(11)} ${text}`;
-      trace.lines++;
-      trace.hash.update(`${line}\n`);
-      onLine?.(line);
-    },
-  };
-  return trace;
 }
 
 /** FNV-1a over the name, mixed with the seed. */

@@ -11,17 +11,17 @@ const BANNED_FOR = ["double-voter", "equivocator", "minority-voter", "bad-signat
 
 /** A trustee that has left the protocol. It has a good key, a place in the mesh and a presence, and signs what it likes. */
 export async function startByzantine(world: World, { index, kind }: Byzantine): Promise<void> {
-  const { tally, cluster, clock, plan } = world;
-  const identity = nodeAt(cluster, index);
-  const others = cluster.nodes.filter((node) => node !== identity);
+  const { tally, keys, clock, plan } = world;
+  const identity = nodeAt(keys, index);
+  const others = keys.nodes.filter((node) => node !== identity);
   const random = world.stream(`byzantine/${index}`);
   const patience = random.next() < 0.4 ? 0 : random.next();
-  const gossip = new MemoryGossip(identity, world.network);
+  const gossip = new MemoryGossip(identity, world.gossipNetwork);
   world.gossips[index] = gossip;
 
   /** With a name, the frame is in that name, and its signature is noise. */
   function frame(txId: string, value: bigint, name?: typeof identity): Uint8Array {
-    const { fingerprint: charter, epoch } = tally.config?.set ?? cluster.set;
+    const { fingerprint: charter, epoch } = tally.config?.set ?? keys.set;
     const [{ nodeId }, issuedAtMs] = [name ?? identity, Math.floor(clock.nowMs())];
     const vote = { charter, epoch, txId: txIdOf(txId), value: valueOf(value), nodeId, issuedAtMs };
     const sign = (bytes: Uint8Array) => (name ? random.bytes(64) : identity.signer.sign(bytes));

@@ -22,12 +22,12 @@ export async function changeEpoch(world: World, random: SeededRandom): Promise<v
 
 /** The trustees approve this charter, and the contract takes it. @param by default: all */
 export async function enact(world: World, next: Charter, by?: readonly number[]): Promise<void> {
-  const { etcdServer, chain, cluster, witness, weather } = world;
-  const { charter, signatures } = signedCharter(cluster, next, chain.domain, by);
+  const { etcdServer, chain, keys, witness, weather } = world;
+  const { charter, signatures } = signedCharter(keys, next, chain.domain, by);
   const digest = signingDigest(charter.fingerprint, chain.domain);
   await etcdServer.propose(charter);
   for (const signature of signatures) {
-    const signer = cluster.recover(digest, signature);
+    const signer = keys.recover(digest, signature);
     if (signer !== null) await etcdServer.approve(charter.fingerprint, signer, signature);
   }
   witness.epochBegins(charter);
@@ -36,7 +36,7 @@ export async function enact(world: World, next: Charter, by?: readonly number[])
 }
 
 function nextCharter(world: World, set: Charter, random: SeededRandom): Charter | null {
-  const all = world.cluster.nodes.map(({ trustee }) => trustee);
+  const all = world.keys.nodes.map(({ trustee }) => trustee);
   const out = all.filter(({ nodeId }) => !set.byNodeId.has(nodeId));
   const draw = random.next();
   let trustees = [...set.trustees];

@@ -5,8 +5,8 @@ import type { World } from "../world.ts";
 
 /** Somebody with write access to etcd makes up a proven ban of an honest trustee, with evidence that proves nothing. */
 export function forgeBan(world: World, fault: Fault): boolean {
-  const { tally, cluster, witness } = world;
-  const honest = cluster.nodes.filter((_, i) => !world.isByzantine(i));
+  const { tally, keys, witness } = world;
+  const honest = keys.nodes.filter((_, i) => !world.isByzantine(i));
   const victim = honest[fault.target % honest.length];
   if (victim === undefined || tally.bans.has(victim.peerId)) return false;
   const { peerId, nodeId } = victim;
@@ -27,10 +27,10 @@ export function forgeBan(world: World, fault: Fault): boolean {
 
 /** Somebody with write access to etcd says of a transaction that nobody has voted on that its threshold is reached. */
 export function forgeStatus(world: World, fault: Fault): boolean {
-  const { tally, witness, plan, clock, cluster } = world;
+  const { tally, witness, plan, clock, keys } = world;
   const txId = txIdOf(`forged-${plan.seed}-${fault.id}`);
   const record: TxRecord = {
-    epoch: cluster.set.epoch,
+    epoch: keys.set.epoch,
     excluded: [],
     openedAtMs: Math.floor(clock.nowMs()),
     deadlineAtMs: Math.floor(clock.nowMs()) + plan.deadlineMs,

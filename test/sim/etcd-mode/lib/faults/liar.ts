@@ -64,7 +64,7 @@ export class Liar {
   constructor(world: World) {
     this.#world = world;
     this.#random = world.stream("liar");
-    this.#forgedCharter = unwrap(successorOf(world.cluster.set, { threshold: 1 }));
+    this.#forgedCharter = unwrap(successorOf(world.keys.set, { threshold: 1 }));
     world.chain.fund(ACCOUNT, 1_000n * ETHER);
   }
 
@@ -117,7 +117,7 @@ export class Liar {
   /** Has the processes see different things of one transaction, and asks all of them to sign. */
   #scheme(tx: { readonly txId: string; readonly value: bigint }): void {
     if (this.#isOver) return;
-    const { plan, tally, cluster, trace } = this.#world;
+    const { plan, tally, keys, trace } = this.#world;
     const txId = txIdOf(tx.txId);
     const invented = this.#random.next() < 0.4;
     const value = valueOf(invented ? (tx.value + 11n) % 2n ** 64n : tx.value);
@@ -125,13 +125,13 @@ export class Liar {
       pick<Outlook>(this.#random, ["claimed", "claimed", "aborted", "as it is"]),
     );
     this.#schemes.set(txId, { value, outlooks });
-    const charters = [cluster.set, this.#forgedCharter];
+    const charters = [keys.set, this.#forgedCharter];
     const asked = charters.flatMap(({ fingerprint: charter }): readonly Batch[] => [
       { kind: "results", charter, items: [{ txId, value }] },
       { kind: "aborts", charter, txIds: [txId] },
     ]);
     const requests = asked.map((batch): Change => {
-      const id = batchIdOf(batch, cluster.set.clusterId);
+      const id = batchIdOf(batch, keys.set.clusterId);
       this.#world.witness.trust.asked(id, batch);
       this.#collected.set(id, { batch, signatures: new Map() });
       return { kind: "batch", id, batch };
@@ -157,7 +157,7 @@ export class Liar {
         { kind: "status", txId, status: "CONFIRMED", created },
         { kind: "claim", txId, value },
         ...this.#votesFor(txId, value).map((vote): Change => {
-          const { peerId } = this.#world.cluster.set.byNodeId.get(vote.vote.nodeId)!;
+          const { peerId } = this.#world.keys.set.byNodeId.get(vote.vote.nodeId)!;
           return { kind: "vote", txId, vote, peerId };
         }),
       ];
@@ -170,8 +170,8 @@ export class Liar {
 
   /** Everybody's votes for this value: the genuine ones, and where there is none one with a signature that is not its own. */
   #votesFor(txId: TxId, value: Value): readonly SignedVote[] {
-    const { tally, cluster } = this.#world;
-    const { fingerprint: charter, epoch, trustees } = cluster.set;
+    const { tally, keys } = this.#world;
+    const { fingerprint: charter, epoch, trustees } = keys.set;
     const votes = tally.transactions.get(txId)?.votes;
     return trustees.map(({ nodeId }) => {
       const own = votes?.get(nodeId);
@@ -230,12 +230,12 @@ export class Liar {
 
   /** Brings to the contract what has enough signatures. */
   #collect(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {
-    const { cluster, trace } = this.#world;
+    const { keys, trace } = this.#world;
     const collected = this.#collected.get(batchId);
     if (collected === undefined) return;
     collected.signatures.set(signer, signature);
     const { batch, signatures } = collected;
-    const charter = batch.charter === cluster.set.fingerprint ? cluster.set : this.#forgedCharter;
+    const charter = batch.charter === keys.set.fingerprint ? keys.set : this.#forgedCharter;
     if (batch.kind !== "results") return;
     if (signatures.size !== signaturesNeeded("results", charter)) return;
     const named = batch.items.map(({ txId, value }) => `${txId}=${value}`);

@@ -1,6 +1,6 @@
 import { simVerify } from "@quorate/testkit";
 import { CHAIN_LAWS } from "../../../../kit/chain-troubles.ts";
-import { FEED_LAW } from "../../../../kit/feed-reader.ts";
+import { FEED_LAW } from "@quorate/testkit/cluster";
 import { OVERLOAD_LAWS } from "../../../../kit/overload.ts";
 import type { RawVote } from "../../../../kit/signed-bytes.ts";
 import { Verifier } from "../../../../kit/verifier.ts";

@@ -7,7 +7,7 @@ const PATIENCE_SECONDS = 120;
 
 /** At the end of a run: a trustee's copy of the ledger passes the audit, and it exports each violation. */
 export async function checkProofs(world: World): Promise<void> {
-  const { clock, witness, cluster, tally } = world;
+  const { clock, witness, keys, tally } = world;
   const isMember = ({ identity, service }: NodeSeat) =>
     service !== null && tally.config.set.byPeerId.has(identity.peerId);
   const [seat] = world.stream("audit").shuffled(world.nodes.filter(isMember));
@@ -16,7 +16,7 @@ export async function checkProofs(world: World): Promise<void> {
       return witness.accuse("audit", `${seat.name}: ${seat.service?.witness.check().detail}`);
     await clock.advance(1_000);
   }
-  const problem = await auditProblem(seat.ledger, cluster.set, { ...cluster, verify: simVerify });
+  const problem = await auditProblem(seat.ledger, keys.set, keys);
   if (problem !== null) witness.accuse("audit", `${seat.name}: ${problem}`);
   world.proofs.audits++;
   await exportAll(world, seat);

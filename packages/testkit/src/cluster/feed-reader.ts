@@ -1,11 +1,20 @@
 import { type ClusterId, recordKeyOf, type TxId } from "@quorate/core";
 import type { FeedEntry, FeedPlace, OutcomeJournal } from "@quorate/core/ports";
 import type { OutcomeFeed } from "@quorate/engine";
+import type { MemoryChain } from "../chain/memory-chain.ts";
+import type { SimClock } from "../clocks.ts";
 
 export const FEED_LAW = "a feed lists each final outcome once";
 
 /** Small, so that a crash often falls between two pages. */
 const PAGE = 2;
+/** Enough for two searches for an id, and for three requests for a missed abort. */
+const PATIENCE_MS = 120_000;
+
+interface ChainRecord {
+  readonly key: string;
+  readonly value: bigint;
+}
 
 /** An application that follows one node's outcome feed in a simulator. It outlives the node's processes. */
 export class FeedReader {
@@ -62,7 +71,7 @@ export class FeedReader {
    * @returns the first difference, or null if there is none and the feed has caught up
    */
   difference(
-    records: readonly { readonly key: string; readonly value: bigint }[],
+    records: readonly ChainRecord[],
     journal: Pick<OutcomeJournal, "all">,
     mayLackIds: boolean,
   ): string | null {
@@ -78,6 +87,30 @@ export class FeedReader {
     }
     return this.#isCaughtUp ? null : "has not caught up";
   }
+}
+
+interface FeedCheck {
+  readonly stepMs: number;
+  /** Names each reader that differs from these records of the contract. */
+  readonly differences: (records: readonly ChainRecord[]) => readonly string[];
+  /** Ends the wait, because another law is broken. */
+  readonly isBroken: () => boolean;
+}
+
+/**
+ * Lets time pass in a calm cluster until each reader holds every final outcome.
+ * @returns the differences that remain after the timeout
+ */
+export async function whyFeedsDiffer(
+  { chain, clock }: { readonly chain: MemoryChain; readonly clock: SimClock },
+  { stepMs, differences, isBroken }: FeedCheck,
+): Promise<readonly string[]> {
+  for (let waitedMs = 0; !isBroken(); waitedMs += stepMs) {
+    const open = differences(await chain.recordedEvents(0n, chain.tip.number));
+    if (open.length === 0 || waitedMs >= PATIENCE_MS) return open;
+    await clock.advance(stepMs);
+  }
+  return [];
 }
 
 function isFinalAbort(journal: Pick<OutcomeJournal, "get">, txId: TxId | null): boolean {
