@@ -37,6 +37,8 @@ export interface RowFailure {
 export interface CasterOptions {
   /** Give up after this many ms without progress. */
   readonly timeoutMs: number;
+  /** If false, an overloaded node refuses the votes, instead of queueing ("parking") them. */
+  readonly park?: boolean | undefined;
   /** If true, a vote counts as confirmed only once `awaitResults` has seen its value win. */
   readonly wait?: boolean | undefined;
   readonly onProgress: (text: string) => void;
@@ -200,13 +202,13 @@ export class FileCaster {
    * transient refusal, a vote stays in its stage.
    */
   async #send(batch: readonly FileVote[]): Promise<void> {
-    const { signal, onProgress } = this.#options;
+    const { signal, park = true, onProgress } = this.#options;
     const before = this.#describeCounts();
     try {
       const results = await castBatch(
         batch,
         ({ txId, value }) => ({ txId, value: value.toString() }),
-        (votes) => this.#client.voteBatch(votes, { signal, park: true }),
+        (votes) => this.#client.voteBatch(votes, { signal, park }),
       );
       for (const [vote, result] of results) {
         if (result.kind === "recorded") this.#onRecorded(vote, result.vote.status);

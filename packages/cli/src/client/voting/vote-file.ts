@@ -18,6 +18,7 @@ export interface FileOptions {
   readonly asWritten: true | undefined;
   readonly dryRun: true | undefined;
   readonly wait: true | undefined;
+  readonly park: boolean | undefined;
   readonly yes: true | undefined;
   readonly timeoutMs: number;
 }
@@ -91,14 +92,14 @@ export async function voteFile(
 async function castThrough(
   client: NodeClient,
   votes: readonly FileVote[],
-  { wait, timeoutMs, signal }: FileOptions & { readonly signal: AbortSignal },
+  { wait, park, timeoutMs, signal }: FileOptions & { readonly signal: AbortSignal },
   out: Output,
 ): Promise<NodeReport> {
   let nodeId: string | null = null;
   let stopped: string | null = null;
   const progress = progressOf(out);
   const onProgress = (text: string): void => progress(`${nodeId}: ${text}`);
-  const caster = new FileCaster(client, votes, { timeoutMs, wait, signal, onProgress });
+  const caster = new FileCaster(client, votes, { timeoutMs, park, wait, signal, onProgress });
   try {
     const status = await readPatiently(() => client.status({ signal }));
     nodeId = status.nodeId;

@@ -59,6 +59,21 @@ it("an overloaded node parks the vote, and a timeout says that it may still be c
   expect(said).toEqual(failure(1, "may still be cast"));
 });
 
+it.each([
+  [[], "respond-async"],
+  [["--park"], "respond-async"],
+  [["--no-park"], undefined],
+])("with the flags %j, the header Prefer is %s", async (flags, expected) => {
+  const taken = { httpStatus: 200, txId: "tx", value: "7", outcome: "RECORDED", status: null };
+  const preferences: unknown[] = [];
+  const url = await serve(({ headers }, response) => {
+    preferences.push(headers.prefer);
+    response.end(JSON.stringify({ nodeId: "n", results: [taken] }));
+  });
+  await quorate("vote", "tx", "7", "--yes", ...flags, "--node", url);
+  expect(preferences).toEqual([expected]);
+});
+
 const STATUS = { ...NODE_STATUS, clusterId: "c", nodeId: "n", threshold: 1, totalNodes: 1 };
 
 it("no wide value is sent to a node with 64-bit values", async () => {

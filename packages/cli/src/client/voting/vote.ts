@@ -9,6 +9,7 @@ import {
   type TxStatus,
 } from "@quorate/core";
 import { HASH_ALGORITHMS, hashFile, InputError, streamInput } from "@quorate/platform/files/votes";
+import { Option } from "commander";
 import { configuredKind, localNodeUrls, nodeClientFrom } from "../../shell/clients.ts";
 import {
   argument,
@@ -16,6 +17,7 @@ import {
   command,
   flag,
   flagOr,
+  option,
   toggle,
   type ValuesOf,
 } from "../../shell/command.ts";
@@ -71,6 +73,11 @@ const INPUTS = {
   yes: toggle("-y, --yes", "vote against other trustees without being asked or refused"),
   node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
   all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
+  // Commander gives both flags one value, which is undefined if neither is given.
+  turnParkingOn: toggle("--park", "let an overloaded node keep the vote (default)"),
+  park: option<boolean | undefined>(
+    new Option("--no-park", "have an overloaded node refuse the vote instead"),
+  ),
   wait: toggle(
     "-w, --wait",
     "follow each transaction to its end; exit code 1 if it is aborted, or another value wins",
@@ -84,7 +91,7 @@ const INPUTS = {
 };
 type Given = ValuesOf<typeof INPUTS>;
 
-interface Ballot extends Pick<Given, "timeout"> {
+interface Ballot extends Pick<Given, "timeout" | "park"> {
   readonly txId: string;
   readonly value: string;
 }
@@ -164,7 +171,8 @@ async function voteOnce(given: Given, out: Output): Promise<number> {
       out,
     );
   }
-  return await castAndFollow(clients, { ...ballot, timeout: given.timeout }, given, out);
+  const { timeout, park } = given;
+  return await castAndFollow(clients, { ...ballot, timeout, park }, given, out);
 }
 
 async function valueTextOf(
@@ -214,14 +222,14 @@ async function castAndFollow(
   return exitCodeIf(end.status === "CONFIRMED");
 }
 
-async function cast(client: NodeClient, { txId, value, timeout }: Ballot, out: Output) {
+async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, out: Output) {
   let retries = 0;
   const onRetry = (error: ApiError): void => {
     // A mistyped URL should fail at once. After an earlier answer, the node may be restarting.
     if (error.code === "UNREACHABLE" && retries === 0) throw error;
     if (retries++ === 0) out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
   };
-  const options = { retryMs: timeout * 1_000, onRetry };
+  const options = { retryMs: timeout * 1_000, onRetry, park };
   const receipt = await client.vote(txId, value, options).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
