@@ -20,8 +20,11 @@ export async function readPast(drill: OldCluster, node: LocalNode) {
   const transactions = [];
   for (const txId of [RESULT.txId, LATER_RESULT.txId, ABORTED]) {
     const wait = { until: ["CONFIRMED", "ABORTED_BYZANTINE"], timeoutMs: 30_000 };
-    // A process works out these three anew after each start.
     const {
+      // The changelog has an upgrade step for these two.
+      policy: _policy,
+      profile: _profile,
+      // A process works out these three anew after each start.
       final: _final,
       settled: _settled,
       deadlineAt: _deadline,

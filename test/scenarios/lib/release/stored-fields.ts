@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { deserialize } from "node:v8";
 import type { LocalNode } from "@quorate/dev/cluster";
+import { decodeJournal } from "../../../../packages/bft-mode/src/ordering/storage/journal-codec.ts";
 import { readFile } from "../check/log-files.ts";
 import { isRecord } from "../json-rpc.ts";
 import type { OldCluster } from "./old-cluster.ts";
@@ -15,7 +16,10 @@ export function readUnparsedRecords({ order, path }: OldCluster, { name }: Local
   }
   const notes = readFile(path(name, "blocks"), "log", (rows) => rows("SELECT * FROM note"));
   return Object.fromEntries(
-    notes.map(({ kind, source, value }) => [`${kind}/${source}`, deserialize(value)]),
+    notes.map(({ kind, source, value }) => {
+      const decode = kind === "journal" ? decodeJournal : deserialize;
+      return [`${kind}/${source}`, decode(value)];
+    }),
   );
 }
 
