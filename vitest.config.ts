@@ -63,6 +63,17 @@ const SERVERS = [
   "packages/*/src/**/*.contract.integration.test.ts",
   "packages/dev/src/cluster/local-cluster.integration.test.ts",
 ];
+/**
+ * These mostly wait for the timeouts of servers that are away or slow. Among the others each would
+ * block a worker and leave a core idle, so `test:all` gives them one of their own.
+ */
+const WAITING = [
+  "packages/cli/src/cluster/deploy/{deploy,recipes,submitter-tls}.integration.test.ts",
+  "packages/cli/src/{doctor/doctor,operator-view}.integration.test.ts",
+  "packages/etcd-mode/src/**/{given-servers,ranges,waits}.integration.test.ts",
+  "packages/node/src/network/libp2p-gossip.integration.test.ts",
+  "test/e2e/integration/{failing-jobs,late-servers,stalled-log}.test.ts",
+];
 /** Each starts `dev up`, and the package on the usual ports, which other tests expect to be free. */
 const DEV = ["test/e2e/integration/{clients,dev-keep,package}.test.ts"];
 /** They run when their inputs have changed. */
@@ -111,11 +122,12 @@ export default defineConfig({
       {
         name: "long",
         include: [INTEGRATION, ...WORLDS],
-        exclude: [...SERVERS, ...DEV, ...GATED, ...ALONE, ...NEVER],
+        exclude: [...SERVERS, ...WAITING, ...DEV, ...GATED, ...ALONE, ...NEVER],
         ...REAL,
       },
       { name: "dev", include: DEV, ...CLEANING, maxWorkers: 2, sequence: { groupOrder: 2 } },
       { name: "gated", include: GATED, ...REAL, ...COMPUTING, sequence: { groupOrder: 3 } },
+      { name: "waiting", include: WAITING, ...REAL, maxWorkers: 1, sequence: { groupOrder: 5 } },
       { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 4 } },
     ].map((test) => ({ test: { ...NATIVE, ...test } })),
   },

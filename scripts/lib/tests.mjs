@@ -119,11 +119,9 @@ async function runQuick({ check, vitest }) {
 
 /** `npm run test:all`. The last steps leave a core idle at times, so what only computes runs beside them. */
 async function runAll({ check, bundle, vitest, projects, program, gate }) {
-  await check(FORMAT);
-  await check(TYPES);
-  await bundle();
+  await Promise.all([check(FORMAT), check(TYPES), bundle()]);
   await vitest("unit", ["--project", "unit", "--project", "sweeps", UNIT_WORKERS, NOT_SLOW]);
-  await projects(["servers", "long"]);
+  await Promise.all([projects(["servers", "long"]), projects(["waiting"], printAtEnd(capture))]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
     await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
@@ -134,7 +132,9 @@ async function runAll({ check, bundle, vitest, projects, program, gate }) {
   };
   await Promise.all([compute(), runOthers()]);
   for (const name of dueGates()) {
-    say(`The inputs of ${name} have changed. Run npm run check -- gated, and commit ${PASSED_FILE}.`);
+    say(
+      `The inputs of ${name} have changed. Run npm run check -- gated, and commit ${PASSED_FILE}.`,
+    );
     await gate(name);
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { fixturesOf, readFixture, readGzipped } from "./lib/fixtures.ts";
 import { fileReadersOf } from "./lib/readers.ts";
-import { CURRENT, RELEASED } from "./lib/releases.ts";
+import { CURRENT, LATEST, RELEASED } from "./lib/releases.ts";
 
 // Readings of settings include each release's defaults. These keys have lost theirs, and no
 // fixture's file states them. `surface.test.ts` asks for the upgrade step of a changed default.
@@ -21,8 +21,12 @@ function withHoles(_key, value) {
 describe.each(RELEASED)("data of $version opens whole", (tag) => {
   const released = JSON.parse(JSON.stringify(readGzipped(fixturesOf(tag).readings)), withHoles);
 
-  test.each(Object.entries(fileReadersOf(tag)))("%s", async (name, reader) => {
-    const expected = withoutFormerDefaults(released[name]);
-    expect(await readFixture(tag, CURRENT, reader)).toMatchObject(expected);
-  });
+  for (const [name, reader] of Object.entries(fileReadersOf(tag))) {
+    // Each release has the same commands fail, and they start ten processes.
+    const isRepeat = name === "exit codes" && tag !== LATEST;
+    test(name, { tags: isRepeat ? ["slow"] : [] }, async () => {
+      const expected = withoutFormerDefaults(released[name]);
+      expect(await readFixture(tag, CURRENT, reader)).toMatchObject(expected);
+    });
+  }
 });
