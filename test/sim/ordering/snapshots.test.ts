@@ -201,13 +201,11 @@ test("a snapshot with forged or too few signatures is not fetched", async () => 
     to === peerOf(3) && kind === "snapshots" && !isPlanted;
   await start(3);
   await clock.advance(1_000);
+  const planted = { kind: "snapshots", wantsFull: false, isPlanted: true };
   const offer = (index, snapshot) =>
     order.links
       .linkOf(peerOf(index))
-      .send(
-        peerOf(3),
-        utf8(JSON.stringify({ kind: "snapshots", snapshots: [snapshot], isPlanted: true })),
-      );
+      .send(peerOf(3), utf8(JSON.stringify({ ...planted, snapshots: [snapshot] })));
   offer(0, { root: root.replace("top/0", "top/1"), block, signatures });
   offer(1, { root, block, signatures: [signatures[0], signatures[1], signatures[1]] });
   await clock.advance(3_000);
