@@ -1,6 +1,6 @@
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from "node:stream";
 import { setImmediate } from "node:timers/promises";
-import { LogPace } from "@quorate/core";
+import { backoffMs, LogPace } from "@quorate/core";
 import { CompactedError, StoreError } from "@quorate/core/ports";
 import type { Etcd3, ICallable, IWatchCreateRequest } from "etcd3";
 import type { Bookmarks } from "./client/bookmarks.ts";
@@ -65,7 +65,7 @@ export async function watchRevisions(
   const { hosts, clock, logger } = etcd;
   const { target, signal } = request;
   const pace = new LogPace();
-  const progress = { last: request.after, backoffMs: BACKOFF_MS_MIN };
+  const progress = { last: request.after, failures: 0 };
   const pauseAfter = async (end: Error): Promise<void> => {
     if (signal.aborted) return;
     if (pace.isDue(end instanceof StoreError ? end.code : end.message, clock.monotonicMs()))
@@ -74,9 +74,9 @@ export async function watchRevisions(
         after: progress.last,
         error: end.message,
       });
+    const retryMs = backoffMs(progress.failures++, BACKOFF_MS_MIN, BACKOFF_MS_MAX);
     // An abort ends the sleep early, and then the loop.
-    await clock.sleep(progress.backoffMs, { signal }).catch(() => {});
-    progress.backoffMs = Math.min(progress.backoffMs * 2, BACKOFF_MS_MAX);
+    await clock.sleep(retryMs, { signal }).catch(() => {});
   };
   let fragment = false;
   while (!signal.aborted) {
@@ -105,7 +105,7 @@ export async function watchRevisions(
  */
 async function follow(
   revisions: AsyncGenerator<Revision, void, void>,
-  progress: { last: bigint; backoffMs: number },
+  progress: { last: bigint; failures: number },
   onRevision: (revision: Revision) => Promise<"go on" | "stop">,
 ): Promise<Error | "stopped"> {
   try {
@@ -117,7 +117,7 @@ async function follow(
         return storeErrorOf(error, "watch");
       }
       if (item.done === true) return ENDED;
-      progress.backoffMs = BACKOFF_MS_MIN;
+      progress.failures = 0;
       const { revision, events } = item.value;
       if (revision <= progress.last) continue;
       if (events.length > 0 && (await onRevision(item.value)) === "stop") return "stopped";

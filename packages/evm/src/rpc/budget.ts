@@ -1,3 +1,4 @@
+import { backoffMs } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/core/ports";
 import { DeadlineError, withDeadline } from "./deadline.ts";
 
@@ -239,7 +240,7 @@ export class RequestBudget {
     // Consecutive errors lower the rate only once, so that an outage does not leave it at the
     // minimum.
     if (limit.streak === 0) limit.rate = Math.max(RATE.min, limit.rate * RATE_CHANGE.share);
-    const holdMs = Math.min(HOLD_MS_MAX, (2 ** limit.streak++ * 1_000) / limit.rate);
+    const holdMs = backoffMs(limit.streak++, 1_000 / limit.rate, HOLD_MS_MAX);
     limit.nextTurnMs = Math.max(limit.nextTurnMs, nowMs + holdMs);
     return limit;
   }

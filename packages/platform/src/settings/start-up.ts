@@ -1,4 +1,4 @@
-import { LogPace } from "@quorate/core";
+import { backoffMs, LogPace } from "@quorate/core";
 import {
   type AbortOptions,
   type Clock,
@@ -53,7 +53,7 @@ export class StartUp {
    */
   async reach(step: () => Promise<unknown>, { signal }: AbortOptions): Promise<void> {
     const pace = new LogPace();
-    for (let waitMs = WAIT_MS_MIN; ; waitMs = Math.min(2 * waitMs, WAIT_MS_MAX)) {
+    for (let failures = 0; ; failures++) {
       try {
         await step();
         this.#waitsFor &&= "still starting";
@@ -65,7 +65,7 @@ export class StartUp {
         if (pace.isDue(error.message, this.#clock.monotonicMs()))
           this.#logger.warn("waiting for a server", { error: error.message });
       }
-      await this.#clock.sleep(waitMs, { signal });
+      await this.#clock.sleep(backoffMs(failures, WAIT_MS_MIN, WAIT_MS_MAX), { signal });
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { PeerId } from "@quorate/core";
+import { backoffMs, type PeerId } from "@quorate/core";
 import type { Clock } from "@quorate/core/ports";
 import type { NoteOf, Tell } from "../peers/notes.ts";
 import { type ChunkName, openChunk } from "../storage/snapshot-format.ts";
@@ -124,7 +124,8 @@ export class ChunkRequests {
     source.tookMs = nowMs - asked.atMs;
     if (failure !== "silent") source.overdue = [];
     if (failure === null) return;
-    source.passedOverUntilMs = nowMs + PASSED_OVER_MS[failure] * 2 ** source.overdue.length;
+    const skippedMs = backoffMs(source.overdue.length, PASSED_OVER_MS[failure], Infinity);
+    source.passedOverUntilMs = nowMs + skippedMs;
     if (failure === "silent") source.overdue = [...source.overdue, asked.name].slice(-OVERDUE_MAX);
     this.#deps.onFailure(peer, failure, asked.name);
   }

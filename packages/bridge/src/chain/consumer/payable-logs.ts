@@ -1,3 +1,4 @@
+import { backoffMs } from "@quorate/core";
 import type { ReadContract } from "@quorate/evm";
 import { isRevert } from "@quorate/evm/rpc-errors";
 import { type Client, createClient, custom } from "viem";
@@ -211,7 +212,7 @@ class Follower {
     const ids = { key, logHash: logHashOf(this.#facts.route, log) };
     const attempt = await consumer.findAttempt(ids, attemptsToSearch(waitedMs, looks));
     if (attempt === null) return null;
-    open.dueMs = Date.now() + Math.min(repeatMs * 2 ** offers, REPEAT_MS_MAX);
+    open.dueMs = Date.now() + backoffMs(offers, repeatMs, REPEAT_MS_MAX);
     open.offers += 1;
     const [oldest = open] = this.#open.values();
     return { log, attempt, key, resumeBlock: Math.min(oldest.block, this.#nextBlock) };

@@ -1,3 +1,4 @@
+import { backoffMs } from "@quorate/core";
 import { type Clock, type ClusterConfig, type Logger, StoreError } from "@quorate/core/ports";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
@@ -13,14 +14,14 @@ export async function readChangedConfig(
   options: { readonly signal: AbortSignal },
 ): Promise<ClusterConfig> {
   const { charters, clock, logger } = dependencies;
-  for (let waitMs = WAIT_MS_MIN; ; waitMs = Math.min(2 * waitMs, WAIT_MS_MAX)) {
+  for (let failures = 0; ; failures++) {
     try {
       return await charters.readChanged(options);
     } catch (error) {
       options.signal.throwIfAborted();
       if (!(error instanceof StoreError) || !error.retryable) throw error;
       logger.warn("the cluster's changed configuration can't be read yet; retrying", { error });
-      await clock.sleep(waitMs, options);
+      await clock.sleep(backoffMs(failures, WAIT_MS_MIN, WAIT_MS_MAX), options);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { type Verify, valueBitsOf } from "@quorate/core";
+import { backoffMs, valueBitsOf, type Verify } from "@quorate/core";
 import {
   type ChangeSet,
   type Clock,
@@ -63,10 +63,10 @@ export class ClaimFeed {
   readonly #config: FeedDependencies["config"];
   readonly #news = new News();
   /**
-   * The timeout of one read. It doubles after a read without progress, because etcd sends up to
-   * 1,000 past revisions in one answer.
+   * Consecutive reads without progress. Each doubles the timeout of the next, because etcd sends up
+   * to 1,000 past revisions in one answer.
    */
-  #readMs = READ_MS;
+  #fruitlessReads = 0;
   /**
    * Candidate ledger entries buffered from the process's shared etcd watch. They cover the
    * revisions after `from`, up to and including `through`.
@@ -203,7 +203,8 @@ export class ClaimFeed {
   async #after(after: number, through: number, options: Options) {
     const stop = new AbortController();
     const signal = AbortSignal.any([options.signal, stop.signal]);
-    const cancel = this.#clock.schedule(this.#readMs, () => stop.abort());
+    const timeoutMs = backoffMs(this.#fruitlessReads, READ_MS, 16 * READ_MS);
+    const cancel = this.#clock.schedule(timeoutMs, () => stop.abort());
     let read = { through: after, claims: [] as OwnClaim[], weight: 0 };
     try {
       while (after >= this.#live.from && this.#live.through <= after && !signal.aborted)
@@ -230,7 +231,7 @@ export class ClaimFeed {
       cancel();
     }
     options.signal.throwIfAborted();
-    this.#readMs = read.through === after ? Math.min(2 * this.#readMs, 16 * READ_MS) : READ_MS;
+    this.#fruitlessReads = read.through === after ? this.#fruitlessReads + 1 : 0;
     if (read.through === after) throw new Error(`etcd shows no revision after ${after}`);
     return read;
   }

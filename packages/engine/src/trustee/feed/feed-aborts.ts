@@ -1,4 +1,4 @@
-import { type AbortReason, LIMITS, type TxId, type TxSnapshot } from "@quorate/core";
+import { type AbortReason, backoffMs, LIMITS, type TxId, type TxSnapshot } from "@quorate/core";
 import {
   ABORT_REQUEST_IDS_MAX,
   type ChangeSet,
@@ -242,7 +242,7 @@ export class FeedAborts implements Running {
     const due = [...this.#pending].filter(([, { dueMs }]) => dueMs <= nowMs);
     due.sort(([, a], [, b]) => a.count - b.count);
     for (const [txId, request] of due.slice(0, ASKED_MAX)) {
-      request.dueMs = nowMs + Math.min(ASK_MS.first * 2 ** request.count++, ASK_MS.max);
+      request.dueMs = nowMs + backoffMs(request.count++, ASK_MS.first, ASK_MS.max);
       // The journal announces no abort whose first write has failed.
       this.onAborted(txId);
       requestCertificate(txId);

@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type Charters,
   LIMITS,
   LogPace,
@@ -127,12 +128,10 @@ export class Confirmations {
   readonly #looked = new News();
   #isReading = false;
   readonly #job: Job;
-  /**
-   * When the contract is read next, by the monotonic clock. `#waitMs` is the back-off after that
-   * read.
-   */
+  /** When the contract is read next, by the monotonic clock. */
   #dueMs = 0;
-  #waitMs = WAIT_MS_MIN;
+  /** The reads since an id was last added to the awaited ones. Each doubles the back-off. */
+  #readsSinceAdded = 0;
   #readAgainMs = 0;
   #readAllMs = 0;
   /** The earliest time at which a reported confirmation or a new block may trigger a read. */
@@ -228,7 +227,7 @@ export class Confirmations {
     if (this.#confirmed.has(txId)) return;
     this.#awaited.add(txId);
     forgetOldest(this.#awaited);
-    this.#waitMs = WAIT_MS_MIN;
+    this.#readsSinceAdded = 0;
     // Delay the read, so that ids that arrive together share it.
     const dueMs = this.#deps.clock.monotonicMs() + (this.#isBusy() ? BUSY_WAIT_MS : WAIT_MS_MIN);
     if (dueMs < this.#dueMs || this.#awaited.size === 1) this.#job.wake();
@@ -255,8 +254,8 @@ export class Confirmations {
     const { clock, problems } = this.#deps;
     if (this.#isIdle()) return problems.advise(READING, null);
     if (clock.monotonicMs() < this.#dueMs) return;
-    this.#dueMs = clock.monotonicMs() + Math.max(this.#waitMs, this.#isBusy() ? BUSY_WAIT_MS : 0);
-    this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
+    const waitMs = backoffMs(this.#readsSinceAdded++, WAIT_MS_MIN, WAIT_MS_MAX);
+    this.#dueMs = clock.monotonicMs() + Math.max(waitMs, this.#isBusy() ? BUSY_WAIT_MS : 0);
     if (this.#hasNews)
       this.#newsDueMs = clock.monotonicMs() + (this.#isBusy() ? BUSY_WAIT_MS : NEWS_MS);
     this.#hasNews = false;

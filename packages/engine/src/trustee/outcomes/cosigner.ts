@@ -1,11 +1,12 @@
 import {
+  backoffMs,
   type Batch,
-  type Bytes32,
   batchDocument,
   batchIdOf,
+  type Bytes32,
   type Charter,
-  type EvmAddress,
   err,
+  type EvmAddress,
   LIMITS,
   ok,
   parseEpoch,
@@ -15,8 +16,8 @@ import {
   signaturesNeeded,
   signingDigest,
   type TxId,
-  type TxSnapshot,
   txIdsOf,
+  type TxSnapshot,
   unwrap,
   type Value,
   votedUnder,
@@ -112,12 +113,9 @@ interface Asked {
   answered: boolean;
   /** The error of the last attempt to sign the batch. */
   failure?: unknown;
-  /**
-   * When signing is tried next, by the monotonic clock. `waitMs` is the back-off after that
-   * attempt.
-   */
+  /** When signing is tried next, by the monotonic clock. */
   dueMs: number;
-  waitMs: number;
+  attempts: number;
 }
 
 type Call = { readonly signal: AbortSignal };
@@ -259,7 +257,7 @@ export class Cosigner implements BatchListener {
       signers: new Set(),
       answered: signatures.has(this.#deps.signer.address),
       dueMs: 0,
-      waitMs: WAIT_MS_MIN,
+      attempts: 0,
     });
     for (const [signer, signature] of signatures) this.onSignature(id, signer, signature);
   }
@@ -287,8 +285,7 @@ export class Cosigner implements BatchListener {
       const { id, batch } = asked;
       // Set the retry time before signing, so that a change during the attempt can make the batch
       // due again.
-      asked.dueMs = clock.monotonicMs() + asked.waitMs;
-      asked.waitMs = Math.min(2 * asked.waitMs, WAIT_MS_MAX);
+      asked.dueMs = clock.monotonicMs() + backoffMs(asked.attempts++, WAIT_MS_MIN, WAIT_MS_MAX);
       try {
         const why = await this.#sign(asked, options);
         asked.answered = why === null;

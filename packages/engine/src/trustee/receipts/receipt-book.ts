@@ -1,9 +1,10 @@
 import {
+  backoffMs,
   isAuthorVerified,
   LIMITS,
   type PeerId,
-  REFUSAL_REASONS,
   type Receipt,
+  REFUSAL_REASONS,
   refusedMessageHash,
   signReceipt,
 } from "@quorate/core";
@@ -176,26 +177,26 @@ export class ReceiptBook implements RefusalSink {
     const { clock, logger, problems } = this.#deps;
     const { flushMs, retryMsMax, windowMs } = RECEIPT_BOUNDS;
     let windowEndsMs = clock.monotonicMs() + windowMs;
-    for (let pauseMs: number = flushMs; ; ) {
+    for (let failures = 0; ; ) {
       try {
-        await clock.sleep(pauseMs, { signal });
+        await clock.sleep(backoffMs(failures, flushMs, retryMsMax), { signal });
         if (clock.monotonicMs() >= windowEndsMs && this.#hasRoom()) {
           windowEndsMs = clock.monotonicMs() + windowMs;
           this.#signCounted();
         }
         await this.#writeAll(signal);
         problems?.advise(TASK, null);
-        if (pauseMs > flushMs) logger.info("receipts are written again", {});
-        pauseMs = flushMs;
+        if (failures > 0) logger.info("receipts are written again", {});
+        failures = 0;
       } catch (error) {
         if (signal.aborted) return;
         problems?.advise(TASK, error);
         // Log once per outage, not once per attempt.
-        if (pauseMs === flushMs)
+        if (failures === 0)
           logger.warn("receipts can't be written; they are kept in memory and tried again", {
             error,
           });
-        pauseMs = Math.min(2 * pauseMs, retryMsMax);
+        failures++;
       }
     }
   }

@@ -1,4 +1,4 @@
-import { LogPace } from "@quorate/core";
+import { backoffMs, LogPace } from "@quorate/core";
 import type { Presence } from "@quorate/core/ports";
 import { grantLease, keepLease, revokeLease } from "../client/lease.ts";
 import { put } from "../client/ops.ts";
@@ -22,14 +22,14 @@ export async function announcePresence(
   const { peerId } = presence;
   const value = writePresence(presence);
   const pace = new LogPace();
-  let retryMs = RETRY_MS_MIN;
+  let failures = 0;
   while (!signal.aborted) {
     try {
       const lease = await grantLease(hosts, clock, ttlSeconds, { signal });
       try {
         const success = [put(keys.presence(peerId), value, lease.id)];
         await hosts.txn("presence", { success }, { signal });
-        retryMs = RETRY_MS_MIN;
+        failures = 0;
         await keepLease(hosts, clock, lease, signal);
         logger.warn(
           "the etcd lease that shows this process as online was lost; announcing its presence again",
@@ -47,9 +47,9 @@ export async function announcePresence(
         logger.warn("this process could not announce in etcd that it is online; trying again", {
           error: message,
         });
+      const retryMs = backoffMs(failures++, RETRY_MS_MIN, RETRY_MS_MAX);
       // An abort ends the sleep early, and then the loop.
       await clock.sleep(retryMs, { signal }).catch(() => {});
-      retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { LogPace } from "@quorate/core";
+import { backoffMs, LogPace } from "@quorate/core";
 import { type AbortOptions, abortReasonOf, CompactedError, StoreError } from "@quorate/core/ports";
 import { grantLease, keepLease, type Lease, revokeLease } from "../client/lease.ts";
 import { absent, below, put, textOf } from "../client/ops.ts";
@@ -47,7 +47,7 @@ export async function campaign<T>(
   const { name, signal } = parameters;
   const { clock, logger } = etcd;
   const pace = new LogPace();
-  for (let waitMs = RETRY_MS_MIN; ; waitMs = Math.min(2 * waitMs, RETRY_MS_MAX)) {
+  for (let failures = 0; ; failures++) {
     let candidacy: Candidacy;
     try {
       candidacy = await becomeFirst(etcd, parameters);
@@ -59,7 +59,7 @@ export async function campaign<T>(
           name,
           error: error.message,
         });
-      await clock.sleep(waitMs, { signal });
+      await clock.sleep(backoffMs(failures, RETRY_MS_MIN, RETRY_MS_MAX), { signal });
       continue;
     }
     try {
