@@ -41,7 +41,7 @@ export async function runRelay(settings: RelaySettings, options: RelayOptions): 
   };
   const server = createOpsServer({
     ...settings.api,
-    metrics: { contentType: metrics.contentType, text },
+    metrics: { contentType: metrics.contentType, text, vitals: () => metrics.vitals() },
     logger,
     version: VERSION,
     checks: () => health.checks(),

@@ -109,7 +109,7 @@ export async function withRpcChecks(
 ): Promise<readonly DoctorCheck[]> {
   const { rpcHeadersFile, api } = settings;
   const headers = checkRpcHeaders(rpcHeadersFile, rpcUrls, clock);
-  const looks = [checkPlainText(allRoutes), askRpcCalls(api, clock.nowMs()), lookAt()];
+  const looks = [checkPlainText(allRoutes), askRpcCalls(api), lookAt()];
   return [...checkNodeVersion(), ...headers, ...(await Promise.all(looks)).flat()];
 }
 

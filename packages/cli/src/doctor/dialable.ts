@@ -1,6 +1,6 @@
-import { localOrigin } from "@quorate/core/ports";
 import type { NodeSettings } from "@quorate/platform/settings";
-import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
+import { checkVitals } from "./ask-vitals.ts";
+import { type DoctorCheck, verdicts } from "./check.ts";
 
 const MANUAL = "see docs/operate/hosting.md#behind-nat";
 
@@ -8,19 +8,18 @@ const MANUAL = "see docs/operate/hosting.md#behind-nat";
  * Asks the running node whether other trustees can dial it. Dialling from the node's own machine
  * would prove nothing.
  */
-export async function askDialable({ api, network }: NodeSettings): Promise<DoctorCheck[]> {
-  const url = `${localOrigin(api.host, api.port)}/metrics`;
-  const metrics = await probe(async (signal) => (await fetch(url, { signal })).text());
-  if (!metrics.ok) return [notChecked("dialable", metrics.problem)];
+export function askDialable({ api, network }: NodeSettings): Promise<DoctorCheck[]> {
   const addresses = network.announce.length > 0 ? network.announce : network.listen;
-  return [checkDialable(metrics.value, addresses), ...checkRelayed(metrics.value)];
+  return checkVitals(api, "dialable", ({ isDialable, relayed }) => [
+    checkDialable(isDialable, addresses),
+    ...checkRelayed(relayed),
+  ]);
 }
 
-function checkDialable(metrics: string, addresses: readonly string[]): DoctorCheck {
+function checkDialable(isDialable: boolean | null, addresses: readonly string[]): DoctorCheck {
   const { ok, warn } = verdicts("dialable");
-  const value = /^gossip_dialable (\S+)$/m.exec(metrics)?.[1];
-  if (value === "1") return ok("another trustee has dialled this node");
-  if (value === "0")
+  if (isDialable === true) return ok("another trustee has dialled this node");
+  if (isDialable === false)
     return warn(
       `other trustees can't dial this node at ${addresses.join(" ")}, so it only dials out`,
       `open or forward that port, and set network.announce to the address from outside: ${MANUAL}`,
@@ -28,9 +27,8 @@ function checkDialable(metrics: string, addresses: readonly string[]): DoctorChe
   return ok("unknown until another trustee has tried");
 }
 
-function checkRelayed(metrics: string): DoctorCheck[] {
-  const names = metrics.match(/(?<=^trustee_relayed\{node=")[\w.-]+(?="\} 1$)/gm);
-  if (names === null) return [];
+function checkRelayed(names: readonly string[]): DoctorCheck[] {
+  if (names.length === 0) return [];
   const detail = `connected only through another trustee: ${names.join(", ")}`;
   return [verdicts("relayed").warn(detail, `one side must open its port to the other: ${MANUAL}`)];
 }

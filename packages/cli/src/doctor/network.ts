@@ -123,8 +123,8 @@ export async function lookAtPorts(
 }
 
 /** Asks the running process for its storage growth and its current problems. */
-export async function askProcess(api: OwnApi, nowMs: number): Promise<DoctorCheck[]> {
-  return (await Promise.all([askStorage(api, nowMs), askProblems(api)])).flat();
+export async function askProcess(api: OwnApi): Promise<DoctorCheck[]> {
+  return (await Promise.all([askStorage(api), askProblems(api)])).flat();
 }
 
 /** The problems that the running process reports at `/ready`, one check each. */

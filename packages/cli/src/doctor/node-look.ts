@@ -63,7 +63,7 @@ export async function lookAtNode(
       ...local,
       ...checkSqliteVersion(),
       ...(await checkLog(settings, peerId, clock)),
-      ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
+      ...(runsHere ? await askProcess(api) : []),
     ];
   return [
     ...local,
@@ -78,7 +78,7 @@ export async function lookAtNode(
       ? checkPeers(await Promise.all(look.others.value.map(reach)))
       : notChecked("peers", look.others.problem),
     look.versions,
-    ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
+    ...(runsHere ? await askProcess(api) : []),
   ];
 }
 

@@ -25,7 +25,7 @@ async function saidAfter(
   const clock = { sleep, monotonicMs: () => nowMs };
   watchStorageGrowth({ postgres }, { clock, metrics, signal: new AbortController().signal });
   await ended.promise;
-  const checks = checkStorage(await metrics.text(), Date.now() + days * DAY_MS);
+  const checks = checkStorage({ ...(await metrics.vitals()), uptimeSeconds: days * 86_400 });
   return checks.map(({ level, detail }) => `${level} ${detail}`).join();
 }
 

@@ -114,7 +114,7 @@ export async function lookAtSubmitter(
         : notChecked("projector", missing),
       look.clock,
       look.versions,
-      ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
+      ...(runsHere ? await askProcess(api) : []),
     ];
   } finally {
     await Promise.allSettled([pool.end(), ...[chain, ...endpoints].map((one) => one.stop())]);

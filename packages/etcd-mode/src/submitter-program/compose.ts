@@ -314,6 +314,7 @@ async function compose(
     port: api.port,
     metrics: {
       contentType: registry.contentType,
+      vitals: () => registry.vitals(),
       text: async () => {
         await thread?.refresh();
         return await registry.text();

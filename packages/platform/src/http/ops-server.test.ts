@@ -92,6 +92,13 @@ test("a summary of health that throws is a problem, and is logged", async () => 
   expect(logger.records).toHaveLength(1);
 });
 
+test("health adds the vitals only if it is asked for them, and needs no token", async () => {
+  const { app } = makeServer();
+  expect((await app.inject("/health")).json()).not.toHaveProperty("vitals");
+  const { vitals } = (await app.inject("/health?vitals")).json();
+  expect(vitals).toEqual({ stores: [], rpcCalls: [], isDialable: null, relayed: [] });
+});
+
 test("metrics answers in Prometheus' format", async () => {
   const metrics = createMetrics();
   metrics.counter({ name: "votes_total", help: "Votes." }).inc({}, 3);

@@ -131,7 +131,12 @@ function tokenChecks({ tokens }: OpsServerOptions): Check[] {
 function addRoutes(app: FastifyInstance, options: OpsServerOptions, problems: Summary) {
   const { api, version } = options;
   const open = { config: { access: "open", rateLimit: false } } as const;
-  app.get("/health", open, () => ({ status: "ok", uptimeSeconds: process.uptime(), version }));
+  app.get<{ Querystring: { vitals?: string } }>("/health", open, async ({ query }) => ({
+    status: "ok",
+    uptimeSeconds: process.uptime(),
+    version,
+    ...(query.vitals !== undefined && { vitals: await options.metrics.vitals() }),
+  }));
   app.get("/ready", open, async (request, reply) => {
     const heard = (await options.heard?.()) ?? [];
     const isPublic = api !== undefined && !maySeeDetails(request, options);

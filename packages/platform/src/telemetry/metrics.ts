@@ -3,6 +3,7 @@ import { assert } from "@quorate/core";
 import type { MetricOptions, MetricsFactory } from "@quorate/core/ports";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import type { MetricsText } from "../http/metrics-text.ts";
+import { readVitals } from "./read-vitals.ts";
 
 /**
  * Creates a metrics registry that includes Node's process metrics. Unlabelled metrics, and each
@@ -21,6 +22,7 @@ export function createMetrics(): MetricsFactory & MetricsText {
   return {
     contentType: registry.contentType,
     text: () => registry.metrics(),
+    vitals: () => readVitals(registry),
     counter: (options) => {
       const counter = new Counter(configured(options));
       for (const labels of options.initial ?? []) counter.inc(labels, 0);

@@ -1,5 +1,6 @@
 import type { Gauge, Labels, MetricOptions, MetricsFactory } from "@quorate/core/ports";
 import type { MetricsText } from "@quorate/platform/http";
+import type { Vitals } from "@quorate/platform/http/vitals";
 
 /**
  * Lets several routes register the same metrics, each with its own `route` label. A restarted route
@@ -22,6 +23,10 @@ export class RouteMetrics implements MetricsText {
   text(): Promise<string> {
     for (const collect of this.#collectors.values()) collect();
     return this.#metrics.text();
+  }
+
+  vitals(): Promise<Vitals> {
+    return this.#metrics.vitals();
   }
 
   /** @param route null for the only route, whose metrics have no such label */
