@@ -56,14 +56,14 @@ if [ ! -e "$directory/outcomes.journal" ] && [ ! -e "$directory/blocks/new" ] &&
     "state here. With etcd, a key that has never run needs --new. $LOST"
 fi
 # `trustee join` records the marker's inode and birth time in it. A copy, such as the Secret's, has
-# another inode. A restored file may get the same inode, but is born later.
+# another inode. A restored file may get the same inode, so a birth time is needed too.
 if [ -e "$directory/journals.unused" ] && [ ! -e "$directory/votes.journal" ]; then
   read -r inode _ < <(ls -i -- "$directory/journals.unused")
   born=$(stat -c %W -- "$directory/journals.unused" 2>/dev/null || stat -f %B -- "$directory/journals.unused") || true
-  [[ $born =~ ^[1-9][0-9]*$ ]] || born=
+  [[ $born =~ ^[1-9][0-9]*$ ]] || born=unknown
   grep -Eq "^[^ ]+ [^ ]+ $inode:$born" "$directory/journals.unused" ||
-    fail "$directory was copied before the node's first start, and another copy may have signed:" \
-      "see docs/operate/trustee.md#copies-of-the-directory"
+    fail "$directory was copied before the node's first start, or its file system has no birth times." \
+      "Another copy may have signed: see docs/operate/trustee.md#copies-of-the-directory"
 fi
 
 key=$(tr -cd '[:alnum:]' <"$directory/node.key" | tr '[:upper:]' '[:lower:]' | sed 's/^0x//' |

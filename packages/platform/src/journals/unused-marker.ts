@@ -19,8 +19,6 @@ import { hasRunBefore, hasStarted, type NodeFiles } from "./outcome-check.ts";
 const FORMAT = "quorate-unused/1";
 const EXPLANATION = "Nothing has been signed with these keys yet. Never copy or restore this file.";
 const NEW_KEYS = "create new keys (docs/operate/trustee.md#replace-the-keys)";
-/** How long after its creation a marker's content may reach the disk: ten seconds. */
-const WRITE_NS_MAX = 10_000_000_000n;
 
 export interface UnusedMarker {
   readonly path: string;
@@ -32,7 +30,7 @@ export type MarkerState =
   /** There is no marker for this subject. */
   | "absent"
   | "original"
-  /** The marker was copied, so the original directory may have signed since. */
+  /** The marker was copied, or can't be told from a copy. Another directory may have signed. */
   | "copy";
 
 export const keysMarkerPath = (keyFile: string): string => join(dirname(keyFile), "keys.unused");
@@ -49,23 +47,16 @@ export const journalsMarker = ({ outcomesFile, charter }: Journals): UnusedMarke
   subject: charter,
 });
 
-type Status = Pick<BigIntStats, "ino" | "birthtimeNs" | "ctimeNs">;
+type Status = Pick<BigIntStats, "ino" | "birthtimeNs">;
+
+export const identityOf = ({ ino, birthtimeNs }: Status): string => `${ino}:${birthtimeNs}`;
 
 /**
- * A file system without birth times reports either zero or the last change. The inode alone would
- * not do there, because a restored file often gets the inode of the deleted one.
+ * Whether a file is the one that had this identity when it was created. Without a birth time that
+ * can't be known, because a restored file often gets the inode of the deleted one.
  */
-const birthOf = ({ birthtimeNs, ctimeNs }: Status): bigint => birthtimeNs || ctimeNs;
-
-export const identityOf = (status: Status): string => `${status.ino}:${birthOf(status)}`;
-
-/** Whether a file is the one that had this identity when it was created. */
 export function hasIdentity(status: Status, identity: string): boolean {
-  const [, inode, birth] = /^(\d+):(\d+)$/.exec(identity) ?? [];
-  if (inode !== `${status.ino}` || birth === undefined) return false;
-  const laterNs = birthOf(status) - BigInt(birth);
-  const isLastChange = birthOf(status) === status.ctimeNs;
-  return laterNs === 0n || (isLastChange && laterNs > 0n && laterNs <= WRITE_NS_MAX);
+  return status.birthtimeNs !== 0n && identityOf(status) === identity;
 }
 
 export async function writeMarker({ path, subject }: UnusedMarker): Promise<void> {
@@ -121,7 +112,7 @@ export function refuseCopiedJournals(journals: Journals): void {
       `${copied}, and a node has started in another copy since. Use that node's directory, or ${NEW_KEYS}`,
     );
   throw new Error(
-    `${copied}, or its files look so after a move or a new mount. Its journals lack whatever another copy has signed. If a node has ever run with these keys, use that node's directory, or ${NEW_KEYS}. If none has, delete every other copy, and then remove ${path}`,
+    `${copied}, or looks so after a move, after a new mount, or on a file system without birth times. Its journals lack whatever another copy has signed. If a node has ever run with these keys, use that node's directory, or ${NEW_KEYS}. If none has, delete every other copy, and then remove ${path}`,
   );
 }
 

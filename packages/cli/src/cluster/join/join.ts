@@ -80,7 +80,7 @@ const INPUTS = {
   ),
   isMoved: toggle(
     "--moved",
-    "the directory was copied here, no node has ever run with its keys, and no other copy has keys.unused",
+    "the directory was copied here or looks so, no node has ever run with its keys, and no other copy has keys.unused",
   ),
   ...SIGNER,
 };

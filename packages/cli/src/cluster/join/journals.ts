@@ -56,7 +56,7 @@ export async function findKeyUse(
   const directory = dirname(marker.path);
   if (state === "copy")
     throw refusal(
-      `${directory} is a copy of the directory that \`trustee create\` made, or its files look so after a move or a new mount. These keys may have signed in another copy. If a node has ever run with them, use that node's directory, or ${NEW_KEYS}. If none has, delete every other ${basename(marker.path)} of these keys, and repeat this with --moved`,
+      `${directory} is a copy of the directory that \`trustee create\` made, or looks so after a move, after a new mount, or on a file system without birth times. These keys may have signed in another copy. If a node has ever run with them, use that node's directory, or ${NEW_KEYS}. If none has, delete every other ${basename(marker.path)} of these keys, and repeat this with --moved`,
     );
   throw refusal(
     `${directory} has neither journals nor the file ${basename(marker.path)} that \`trustee create\` wrote for this node key. These keys may have signed, and without their journals a node could sign a second outcome for an id. Use the node's own directory, or ${NEW_KEYS}`,
