@@ -25,8 +25,11 @@ export interface SweepPlan {
     txIds: readonly TxId[],
     options: Options,
   ) => Promise<ReadonlySet<TxId>>;
-  /** The pause between two passes that remove finished ids from the index of open ids, in ms. */
-  readonly pruneEveryMs: number;
+  /**
+   * The pause between two passes that remove finished ids from the index of open ids, in ms. Null
+   * on a node, which leaves those passes to the submitter.
+   */
+  readonly pruneEveryMs: number | null;
   /**
    * The delay before the scan of all stored ids begins, in ms. It applies only if the index of open
    * ids is complete.
@@ -80,7 +83,7 @@ export class Sweep implements Running {
   }
 
   run(options: Options): Promise<void> {
-    const everyMs = (): number => this.#plan.pruneEveryMs;
+    const everyMs = (): number | null => this.#plan.pruneEveryMs;
     const work = (): Promise<void> => this.#work(options);
     return new Job({ name: "sweeping stored ids", everyMs, work }, this.#deps).run(options);
   }

@@ -39,11 +39,6 @@ interface Dependencies
 }
 
 /**
- * How often a node removes finished ids from the index of open ids, in ms. Nodes do this too,
- * because a submitter of release 0.1.0 does not.
- */
-const PRUNE_EVERY_MS = 600_000;
-/**
  * How long start-up waits for the background scan of all stored ids, in ms. That is enough for a
  * small store.
  */
@@ -175,7 +170,7 @@ export class EarlierIds {
         this.#swept.resolve();
         await absences.restore(options);
       },
-      pruneEveryMs: PRUNE_EVERY_MS,
+      pruneEveryMs: null,
       isIndexFilled: () => isOwnTally || isIndexFilled(config()),
     };
     await new Sweep(plan, this.#deps).run(options);
