@@ -9,7 +9,7 @@ const WAIT_RANGE = `must be a whole number from 0 to ${WAIT_MS_MAX}`;
 const digits = (input: unknown): unknown =>
   /^(0|[1-9][0-9]*)$/.test(String(input)) ? Number(input) : input;
 
-export const outcomeQuery = z.object({
+const outcomeQuery = z.object({
   // The node checks the cursor's form, so that a malformed one gets its own error code.
   after: text
     .optional()

@@ -41,7 +41,8 @@ export const ENDED_ROUTE_READERS: Readonly<Record<string, Reader>> = {
 
 /** The stored end must outlast its setting, or a route and its successor would pay the same deposits. */
 async function restartWithoutEnd({ load }: Release, scope, configFile: string) {
-  const { filterOf, nameOfRoute, routeOf } = await load("bridge/src/deposits/index.ts");
+  const { filterOf } = await load("bridge/src/deposits/source/compose-source.ts");
+  const { nameOfRoute, routeOf } = await load("bridge/src/deposits/rules/route.ts");
   const config = JSON.parse(readFileSync(configFile, "utf8"));
   const settings = config.routes?.[0] ?? config;
   const route = nameOfRoute(routeOf(settings), toEventSelector(settings.source.event));

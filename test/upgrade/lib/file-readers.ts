@@ -151,7 +151,7 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
 
   "log.db and state.db": async ({ load }, path) => {
     const LogFiles = await logFilesOf(load);
-    const { readPacket } = await load("bft-mode/src/consensus/index.ts");
+    const { readPacket } = await load("bft-mode/src/consensus/messages.ts");
     const log = new LogFiles(path(`${LOG_NODE}/blocks`), true);
     const finals = log.blocks.from(1).map((json: string) => JSON.parse(json));
     const reading = {

@@ -57,7 +57,7 @@ const trusteeJson = objectOf({
 });
 
 /** Checks only the structure of the rules. `rulesProblems` validates their values. */
-export const rulesJson: Reader<Rules> = objectOf<Rules>({
+const rulesJson: Reader<Rules> = objectOf<Rules>({
   // Accept any version here. A version that is too new is refused later, with a clear message.
   version: wholeNumber as Reader<Rules["version"]>,
   policy: wordOf(["strict-abort", "quarantine-and-continue"]),

@@ -77,7 +77,7 @@ export const MARKET_FEES: FeeRule = {
  * Like `MARKET_FEES`, but also raises the fees to meet an unconfigured minimum tip, or when one
  * endpoint has quoted too low a price.
  */
-export const URGENT_FEES: FeeRule = {
+const URGENT_FEES: FeeRule = {
   ...MARKET_FEES,
   async next(account, { slot, isHead, isPassedOver }, options) {
     const { offered } = slot;

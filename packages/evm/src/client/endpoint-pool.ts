@@ -26,7 +26,7 @@ import { ChainEndpoint, type Work } from "./chain-endpoint.ts";
 import { noQuorumError, summarize, USELESS } from "./chain-errors.ts";
 import { TipMemory } from "./tip-memory.ts";
 
-export { answersOf, type EndpointIndex, failuresOf, nameOf, type Reply } from "../rpc/replies.ts";
+export { answersOf, type EndpointIndex, failuresOf, type Reply } from "../rpc/replies.ts";
 export type { Work } from "./chain-endpoint.ts";
 export { lasting, passing, summarize } from "./chain-errors.ts";
 

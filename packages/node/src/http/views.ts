@@ -21,7 +21,7 @@ import { abortsJson, pendingAbortJson } from "./abort-views.ts";
  * How many of the newest decided ids in the in-memory tally cache are used to compute
  * participation.
  */
-export const PARTICIPATION_WINDOW = 100;
+const PARTICIPATION_WINDOW = 100;
 
 /** The parts of a node that the status response needs. */
 export interface StatusContext {

@@ -7,7 +7,7 @@ const PREFIX = "QUORATE_";
  * QUORATE_ variables that are not settings. The command line, tools, tests, start scripts and the
  * compose file use them.
  */
-export const OTHER_VARIABLES: readonly string[] = [
+const OTHER_VARIABLES: readonly string[] = [
   "QUORATE_ANVIL",
   "QUORATE_CLUSTER_DIR",
   "QUORATE_CONFIG",

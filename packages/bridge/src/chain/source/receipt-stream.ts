@@ -15,7 +15,7 @@ import {
 
 const MIB = 1_048_576;
 
-export const RECEIPT_LIMITS = {
+const RECEIPT_LIMITS = {
   /**
    * Maximum size of a response. A unit of gas buys about one byte, so this covers 500 million gas.
    */

@@ -7,14 +7,4 @@ export {
   postTo,
   Provider,
 } from "./provider-model.ts";
-export {
-  EVENT,
-  type RawLog,
-  rawLog,
-  type RawReceipt,
-  type ScriptedChain,
-  ScriptedEndpoint,
-  TOPIC,
-  VAULT,
-  word,
-} from "./scripted-source.ts";
+export { EVENT, type RawLog, rawLog, type ScriptedChain, ScriptedEndpoint, TOPIC, VAULT, word } from "./scripted-source.ts";

@@ -26,7 +26,7 @@ export const nameFrom = (directory: string, file: string): string =>
   isInside(directory, file) ? relative(directory, file) : resolve(file);
 
 /** The node's directory that contains the file at any depth, or null. */
-export function nodeDirectoryAround(file: string): string | null {
+function nodeDirectoryAround(file: string): string | null {
   for (let at = dirname(resolve(file)); at !== dirname(at); at = dirname(at))
     if (existsSync(join(at, "node.key"))) return at;
   return null;

@@ -64,7 +64,7 @@ export interface TrustDependencies {
  * This process does not match the cluster. An operator must check its settings, or who writes to
  * etcd.
  */
-export class CharterError extends Error {
+class CharterError extends Error {
   override readonly name = "CharterError";
   readonly code = "CHARTER";
   readonly retryable = false;

@@ -23,7 +23,7 @@ import { toolDependencies } from "@quorate/founding";
 import { accountOf, type GuardedStage } from "./guarded-stage.ts";
 
 /** Encodes a number or an address as a 32-byte word of an event log. */
-export const wordOf = (value: bigint | number | string): Hex =>
+const wordOf = (value: bigint | number | string): Hex =>
   `0x${BigInt(value).toString(16).padStart(64, "0")}`;
 
 /** Simulates attackers who hold the EVM keys of t trustees of a local cluster. */
