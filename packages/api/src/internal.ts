@@ -36,6 +36,5 @@ export type {
   TrackedDeposit,
 } from "./bridge/tracked-deposits.ts";
 export { namedOpenApiDocument } from "./openapi.ts";
-export { OUTCOME_PAGE } from "./outcomes.ts";
 export { DETAILS_WITHHELD, publicCheck, publicProblem } from "./public-readiness.ts";
-export { describeTrustees, type Verdict, verdictOf } from "./verdict.ts";
+export { describeTrustees, verdictOf } from "./verdict.ts";

@@ -16,12 +16,7 @@ import {
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
 import { fundsReport, watchReport } from "./bridge/observed-guards.ts";
-import {
-  address,
-  consumerLook,
-  installationLook,
-  routesReport,
-} from "./bridge/observed-routes.ts";
+import { address, consumerLook, installationLook, routesReport } from "./bridge/observed-routes.ts";
 import { OUTCOMES_ROUTE, RECORD_KEY_ROUTE } from "./outcomes.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";

@@ -165,7 +165,11 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["engine/src/shared/tally", 'import "../../trustee/uses.ts";', "layer"],
   ["engine/src/a.test.ts", 'import "../../etcd-mode/src/ordering/index.ts";', "not a dependency"],
   ["engine/src/testing", 'import "../../../bft-mode/src/ordering/index.ts";', "not a dependency"],
-  ["engine/src/testing", 'import "@quorate/etcd-mode/ordering"; import "../../../core/a.ts";', null],
+  [
+    "engine/src/testing",
+    'import "@quorate/etcd-mode/ordering"; import "../../../core/a.ts";',
+    null,
+  ],
   ["engine/src/new", 'import "../shared/a.ts";', "layer"],
   ["etcd-mode/src/ordering/pipeline", 'import "@quorate/engine";', null],
   ["etcd-mode/src/ordering", 'import "../submitter/claims/a.ts";', "layer"],

@@ -55,7 +55,7 @@ const REQUESTS_MAX = 32;
  * Only this many of the oldest votes are sent. A node parks up to 20,000, and should know as many as
  * possible, because it casts a parked vote as soon as another trustee opens its id.
  */
-export const WINDOW = 16_384;
+const WINDOW = 16_384;
 /** Bytes reserved for the JSON that wraps a batch's votes. */
 const ENVELOPE_BYTES = 16;
 

@@ -1,4 +1,5 @@
-// That module also adds `access` and `caller` to Fastify's types.
+/** @public That module also adds `access` and `caller` to Fastify's types. */
+export type { RouteAccess } from "./access/api-access.ts";
 export { type TokenFileDependencies, tokensOf, type TokenSource } from "./access/token-file.ts";
 export { createApiToken, parseTokenList, roleOfToken } from "./api-tokens.ts";
 export { expiresSoon } from "./certificate-expiry.ts";

@@ -7,4 +7,13 @@ export {
   postTo,
   Provider,
 } from "./provider-model.ts";
-export { EVENT, type RawLog, rawLog, type ScriptedChain, ScriptedEndpoint, TOPIC, VAULT, word } from "./scripted-source.ts";
+export {
+  EVENT,
+  type RawLog,
+  rawLog,
+  type ScriptedChain,
+  ScriptedEndpoint,
+  TOPIC,
+  VAULT,
+  word,
+} from "./scripted-source.ts";
