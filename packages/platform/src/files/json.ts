@@ -43,7 +43,7 @@ export function parseSavedJson(text: string): Result<unknown, string> {
     return err(`repeats the key ${showKey(key)} at ${placeOf(text, offset)}: keep one of them`);
   } catch (error) {
     if (error instanceof RangeError) return err("is nested too deeply");
-    const offset = offsetOf(error, text);
+    const offset = offsetOfMistake(text);
     return err(`is not valid JSON at ${placeOf(text, offset)}: ${causeAt(text, offset)}`);
   }
 }
@@ -92,26 +92,23 @@ function findRepeatedKey(node: ValueNode): { key: string; offset: number } | nul
 }
 
 /**
- * The offset of a syntax error. Prefers V8's, because V8 is stricter and finds the first mistake,
- * but falls back to the tree parser's when V8 gives no position.
+ * The offset of the first syntax error. For a text that ends too early the parser blames an earlier
+ * token, so it gets an invalid character to find at the end.
  */
-function offsetOf(treeError: unknown, text: string): number {
+function offsetOfMistake(text: string): number {
   try {
-    JSON.parse(text);
+    parse(`${text}\0`);
   } catch (error) {
-    if (String(error).endsWith("Unexpected end of JSON input")) return text.length;
-    const position = / at position (\d+) \(line \d+ column \d+\)$/.exec(String(error))?.[1];
-    if (position !== undefined) return Number(position);
+    if (isRecord(error) && typeof error["offset"] === "number") return error["offset"];
   }
-  const offset = isRecord(treeError) ? treeError["offset"] : null;
-  return typeof offset === "number" ? offset : 0;
+  return text.length;
 }
 
 function causeAt(text: string, offset: number): string {
   const before = text.slice(0, offset).trimEnd();
   const rest = text.slice(offset);
   if (rest.trim() === "") return "it ends too early, so it may have been truncated";
-  if (/^,?\s*[\]}]/.test(rest) && (before.endsWith(",") || rest.startsWith(",")))
+  if (before.endsWith(",") && /^[\]}]/.test(rest))
     return "remove the comma before the closing bracket";
   if (/^(?:\/[/*]|#)/.test(rest)) return "JSON has no comments";
   if (/^['‘’“”„]/.test(rest)) return "use straight double quotes";
@@ -120,7 +117,7 @@ function causeAt(text: string, offset: number): string {
     return "JSON has no NaN or Infinity: write a number";
   if (/^(?:True|False|None|TRUE|FALSE|NULL|undefined)\b/.test(rest))
     return "write true, false or null, in lower case";
-  if (before.endsWith("\\")) return "write a backslash twice";
+  if (before.endsWith("\\") || rest.startsWith("\\")) return "write a backslash twice";
   if (/^[\r\n\t]/.test(rest)) return "a text lacks its closing quote, or holds a tab";
   if (/^\s/.test(rest)) return "replace this invisible character by a space";
   return "look for a missing comma, colon, quote or bracket";
