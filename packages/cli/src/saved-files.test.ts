@@ -84,6 +84,12 @@ describe.each(KINDS)("%s", (name, reader, format) => {
     expect(await refusal(original(), 2 ** 30)).toContain("is larger than");
   });
 
+  test("is refused as UTF-16 without a byte order mark, and the message says so", async () => {
+    const unmarked = Buffer.from(original(), "utf16le");
+    expect(await refusal(unmarked)).toContain("UTF-16 without a byte order mark");
+    expect(await refusal(unmarked.swap16())).toContain("UTF-16 without a byte order mark");
+  });
+
   if (format === null) return;
 
   test("is refused with an unknown or a repeated key", async () => {
@@ -121,7 +127,10 @@ test.each([
   ['{"a": s3cret}', "column 7: look for a missing"],
   ['{"a": "C:\\s3cret"}', "write a backslash twice"],
   ['{"a": "s3cret,\n"b": 1}', "line 1, column 15: a text lacks its closing quote"],
+  ['{"a": "C:\\users"}', "write a backslash twice"],
   ['{"a": "s3cret', "ends too early"],
+  ['{"a": "s3cret",\n"b":', "line 2, column 5: it ends too early"],
+  ['["s3cret"', "column 10: it ends too early"],
   ['{"a": "s3cret\uFFFD"}', "save it as UTF-8"],
   ['[{"a": 1, "\\u0061": 2}]', 'repeats the key "a"'],
   ['{"s3cret": 1, "s3cret": 2}', "repeats the key (not shown)"],

@@ -7,7 +7,6 @@ export const TEXT_SAVINGS: Savings = {
   "byte order mark": (text) => `\uFEFF${text}`,
   "UTF-16": (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
   "UTF-16, big-endian": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
-  "UTF-16, unmarked": (text) => Buffer.from(text, "utf16le"),
   CRLF: (text) => text.replaceAll("\n", "\r\n"),
   "no final line end": (text) => text.trimEnd(),
   "blank lines at the end": (text) => `${text} \n\n`,

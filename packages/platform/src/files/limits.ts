@@ -20,6 +20,11 @@ export const FILE_BYTES_MAX = {
    * trustees fit.
    */
   kept: 64 * MIB,
+  /**
+   * The limit for a file of votes. A string of V8 holds less than 512 MiB, and a million votes take
+   * about 200.
+   */
+  votes: 500 * MIB,
 } as const;
 
 /**

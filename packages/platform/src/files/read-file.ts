@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 import { err, isExposed, isRecord, ok, type Result, whyUnreadable } from "@quorate/core";
 
 export interface FileProblem {
@@ -59,37 +60,28 @@ function readOpenFile(
   return err({ kind: "too-large", why });
 }
 
-/**
- * Reads a text file in UTF-8 or UTF-16, with or without a byte order mark. Line endings are not
- * changed.
- */
+/** Reads a text file with `decodeText`. Line endings are not changed. */
 export function readText(path: string, options: ReadOptions): Result<string, FileProblem> {
   const bytes = readBytes(path, options);
   return bytes.ok ? decodeText(bytes.value) : bytes;
 }
 
-/** Decodes UTF-8 or UTF-16, with or without a byte order mark. */
+/**
+ * Decodes UTF-8, or UTF-16 with a byte order mark. Invalid bytes become U+FFFD, so that another
+ * encoding in an ignored column does no harm.
+ */
 export function decodeText(bytes: Uint8Array): Result<string, FileProblem> {
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+  // The `decode` algorithm of the WHATWG Encoding Standard.
+  const text = legacyHookDecode(bytes, "utf-8");
   if (!text.includes("\0")) return ok(text);
   const why = bytes.every((byte) => byte === 0)
     ? "holds only zero bytes, as after a crash or a failed copy"
-    : `is not text in UTF-8 or UTF-16: it has a zero byte at ${placeOf(text, text.indexOf("\0"))}`;
+    : `has a zero byte at ${placeOf(text, text.indexOf("\0"))}, so it is UTF-16 without a byte order mark, damaged, or not text: save it as UTF-8 text`;
   return err({ kind: "malformed", why });
 }
 
-/**
- * Detects the encoding from the first two bytes. Without a byte order mark, it relies on the first
- * character being ASCII, which in UTF-16 has one zero byte.
- */
-export function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
-  return "utf-8";
-}
-
 /** Formats an offset as the line and column that an editor shows. */
-export function placeOf(text: string, offset: number, firstLine = 1): string {
+export function placeOf(text: string, offset: number): string {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
-  return `line ${firstLine + lines.length - 1}, column ${(lines.at(-1) ?? "").length + 1}`;
+  return `line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
 }

@@ -12,6 +12,8 @@ export interface CsvOptions extends ColumnNames {
    * end without a line end. All other checks still apply.
    */
   readonly asWritten?: boolean | undefined;
+  /** If true, the text comes from a program, so a last row without a line end may be cut off. */
+  readonly isPipe?: boolean;
 }
 
 export interface Columns {
@@ -23,14 +25,15 @@ export interface Columns {
 export interface Row {
   readonly line: number;
   readonly cells: Result<{ readonly id: string; readonly value: string }, string>;
-  /** True if the row ends in its id or value, without a closing quote that proves it complete. */
-  readonly endsBare?: boolean;
 }
 
 /**
  * Maximum problems to print: about a screenful. A wrongly formatted column would give one per row.
  */
 export const PROBLEMS_SHOWN_MAX = 20;
+
+/** The header, or the first object of JSON Lines, must be within this many lines of the top. */
+export const HEAD_LINES = 100;
 
 const ID_NAMES = ["id", "txid", "tx", "transaction", "transactionid"];
 

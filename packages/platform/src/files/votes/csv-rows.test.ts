@@ -69,6 +69,10 @@ it.each([
   expect(await read(content)).toBe("a=1");
 });
 
+it("ignores a further column of any length", async () => {
+  expect(await read(`id,value,note\na,1,${"x".repeat(300_000)}\n`)).toBe("a=1");
+});
+
 it.each([
   "id,value,invoice\na,25,1001\nb,40,1002\n",
   "value,id,year\n25,a,2026\n40,b,2026\n",
@@ -161,8 +165,6 @@ it("names a comment above JSON Lines, and asks for no header", async () => {
 });
 
 it.each([
-  [`id,value,note\na,1,${"x".repeat(262_145)}\n`, /^line 2: it is longer than 262144 bytes/],
-  [`id,value,note\na,1,n\nb,2,"${"x".repeat(262_145)}"\n`, /^line 3: it is longer than/],
   [`id,value,note\na,1,"${`${"x".repeat(999)}\n`.repeat(300)}`, /^line 2: a quote is misplaced/],
   ['```json\n{"id":"a","value":1}\n```\n', /^line 1: it is a Markdown code fence/],
   ["```csv\nid,value\na,1\n```\n", /^line 4: it is a Markdown code fence/],

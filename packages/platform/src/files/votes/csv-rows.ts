@@ -1,98 +1,96 @@
-import { pipeline } from "node:stream";
 import { err, ok, parseTxId, parseValueInput } from "@quorate/core";
-import { CsvError, parse as createParser, type Info } from "csv-parse";
-import { parse } from "csv-parse/sync";
+import { CsvError, type Info, parse } from "csv-parse/sync";
 import {
   type ColumnNames,
   type CsvOptions,
   findColumns,
+  HEAD_LINES,
   type Row,
   wantedColumns,
 } from "./columns.ts";
 import { type Header, ShiftedCells } from "./shifted-cells.ts";
-import { InputError, ROW_CHARS_MAX } from "./stream.ts";
+import { InputError } from "./stream.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 /** Matches the label of a spreadsheet's totals row, which would otherwise be read as a vote. */
 const TOTAL = /^(?:(?:sub|grand)?totals?|sum|summe|gesamt):?$/i;
 const FENCE = /^\s*(?:```|~~~)\w*\s*$/;
 const FENCE_PROBLEM = "it is a Markdown code fence: remove the fences above and below the votes";
+const CUT_OFF =
+  "the pipe ends without a line end, so its writer may have died inside this row, and 250 may be the start of 250000. End the last row with a line end. If the row is complete, give --as-written";
 
 /**
- * Reads the rows below the header. The delimiter is detected from the header, never from the data.
- * @param head the file's first lines, which must contain the header
+ * Passes each row below the header to `take`. The delimiter is detected from the header, never from
+ * the data.
  * @throws InputError
  */
-export async function* csvRows(
-  head: readonly string[],
-  tail: AsyncIterable<string>,
-  options: CsvOptions,
-): AsyncGenerator<Row> {
+export function readCsvRows(text: string, options: CsvOptions, take: (row: Row) => void): void {
+  const head = text.split("\n", HEAD_LINES);
   const header = findHeader(head, options);
   for (const [at, title] of head.slice(0, header.line - 1).entries())
     if (looksLikeVote(title, header))
-      yield {
+      take({
         line: at + 1,
         cells: err("this row looks like a vote, but is above the header: move or remove it"),
-      };
+      });
 
-  async function* body(): AsyncGenerator<string> {
-    for (const text of head.slice(header.line)) yield `${text}\n`;
-    for await (const text of tail) yield `${text}\n`;
-  }
-  // Counted inside the parser's callback, because on an error the parser drops records that were
-  // not consumed yet.
-  let parsedLines = 0;
   const shifted = new ShiftedCells(header);
-  const parser = createParser({
-    delimiter: header.delimiter,
-    record_delimiter: "\n",
-    max_record_size: ROW_CHARS_MAX,
-    relax_column_count: true,
-    // Don't trim tab-separated files, because the parser would remove a tab that delimits an empty
-    // cell.
-    trim: header.delimiter !== "\t",
-    raw: true,
-    on_record: (parsed: unknown, { lines }: Info) => {
-      // The library's types omit the record's shape when `raw` is set.
-      const { record, raw } = parsed as { record: string[]; raw: string };
-      const line = header.line + parsedLines + 1;
-      parsedLines = lines;
-      const cells = record.map((cell) => cell.trim());
-      const problem = findSwallowedVote(record, line, header);
-      if (problem !== null) parser.push({ line, cells: err(problem) });
-      else if (isData(cells, header)) {
-        const picked = pickCells(cells, header);
-        const doubt = picked.ok && !options.asWritten ? shifted.add(line, cells, raw) : null;
-        const endsInVote = cells.length - 1 === Math.max(header.idAt, header.valueAt);
-        const endsBare = endsInVote && !raw.trimEnd().endsWith('"');
-        parser.push({ line, cells: doubt === null ? picked : err(doubt), endsBare });
-      }
-      return null;
-    },
+  const body = text.slice(head.slice(0, header.line).join("\n").length + 1);
+  eachRecord(body, header, (record, raw, line) => {
+    const swallowed = findSwallowedVote(record, line, header);
+    if (swallowed !== null) return take({ line, cells: err(swallowed) });
+    const cells = record.map((cell) => cell.trim());
+    if (!isData(cells, header)) return;
+    const picked = pickCells(cells, header);
+    if (!picked.ok || options.asWritten) return take({ line, cells: picked });
+    const isCutOff = options.isPipe === true && endsInOpenVote(cells, raw, header);
+    const doubt = isCutOff ? CUT_OFF : shifted.add(line, cells, raw);
+    take({ line, cells: doubt === null ? picked : err(doubt) });
   });
+  for (const row of shifted.problems()) take(row);
+}
+
+/**
+ * Calls `visit` with each record's cells, its text as written, and the line on which it begins.
+ * @param body the text below the header
+ * @throws InputError
+ */
+function eachRecord(
+  body: string,
+  header: Header,
+  visit: (record: readonly string[], raw: string, line: number) => void,
+): void {
+  let line = header.line + 1;
   try {
-    // The callback can ignore errors: one from either stream is thrown by this iteration.
-    yield* pipeline(body, parser, () => {});
-    yield* shifted.problems();
+    parse(body, {
+      delimiter: header.delimiter,
+      record_delimiter: "\n",
+      relax_column_count: true,
+      // Don't trim tab-separated files, because the parser would remove a tab that delimits an
+      // empty cell.
+      trim: header.delimiter !== "\t",
+      raw: true,
+      on_record: (parsed: unknown, { lines }: Info) => {
+        // The library's types omit the record's shape when `raw` is set.
+        const { record, raw } = parsed as { record: string[]; raw: string };
+        visit(record, raw, line);
+        line = header.line + lines + 1;
+        return null;
+      },
+    });
   } catch (cause) {
     if (!(cause instanceof CsvError)) throw cause;
-    const line = header.line + parsedLines + 1;
-    // An unclosed quote also makes a record too long, but over several lines.
-    if (cause.code === "CSV_MAX_RECORD_SIZE" && cause["lines"] === parsedLines + 1)
-      throw new InputError(
-        `line ${line}: it is longer than ${ROW_CHARS_MAX} bytes; shorten or remove its other columns`,
-        { cause },
-      );
-    const orLong =
-      cause.code === "CSV_MAX_RECORD_SIZE"
-        ? `, or the row is longer than ${ROW_CHARS_MAX} bytes`
-        : "";
     throw new InputError(
-      `line ${line}: a quote is misplaced or never closed${orLong}; quote the whole cell, and double each quote inside it`,
+      `line ${line}: a quote is misplaced or never closed; quote the whole cell, and double each quote inside it`,
       { cause },
     );
   }
+}
+
+/** Whether a row ends in its id or value, with no line end or closing quote to prove it complete. */
+function endsInOpenVote(cells: readonly string[], raw: string, header: Header): boolean {
+  const endsInVote = cells.length - 1 === Math.max(header.idAt, header.valueAt);
+  return endsInVote && !raw.endsWith("\n") && !raw.trimEnd().endsWith('"');
 }
 
 function findHeader(head: readonly string[], wanted: ColumnNames): Header {

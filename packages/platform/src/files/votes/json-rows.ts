@@ -3,17 +3,12 @@ import { parseSavedJson } from "../json.ts";
 import { type ColumnNames, findColumns, type Row, wantedColumns } from "./columns.ts";
 
 /** Reads JSON Lines: one object on each line. */
-export async function* jsonRows(
-  head: readonly string[],
-  tail: AsyncIterable<string>,
-  names: ColumnNames,
-): AsyncGenerator<Row> {
+export function readJsonRows(text: string, names: ColumnNames, take: (row: Row) => void): void {
   let line = 0;
-  for (const part of [head, tail])
-    for await (const text of part) {
-      line++;
-      if (text.trim() !== "") yield { line, cells: pickCells(text.trim(), names) };
-    }
+  for (const [row] of text.matchAll(/[^\n]*\n?/g)) {
+    line++;
+    if (row.trim() !== "") take({ line, cells: pickCells(row.trim(), names) });
+  }
 }
 
 function pickCells(text: string, names: ColumnNames): Row["cells"] {

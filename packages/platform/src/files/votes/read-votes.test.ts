@@ -20,7 +20,8 @@ it.each(
     "tabs and an empty cell": `note\tid\tvalue\n\ta\t1\nx\tb\t${ODD}`,
     BOM: `\uFEFF${CLEAN}`,
     "UTF-16": Buffer.from(`\uFEFF${CLEAN}`, "utf16le"),
-    "UTF-16BE without a mark": Buffer.from(CLEAN, "utf16le").swap16(),
+    "UTF-16BE": Buffer.from(`\uFEFF${CLEAN}`, "utf16le").swap16(),
+    "Latin-1 in another column": Buffer.from(`id,value,gebühr\na,1,ü\nb,${ODD},é`, "latin1"),
     CRLF: CLEAN.replaceAll("\n", "\r\n"),
     CR: CLEAN.replaceAll("\n", "\r"),
     "empty rows": CLEAN.replaceAll("\n", "\n\n,\n \n"),
@@ -60,9 +61,11 @@ it.each([
   ["id,value\n", /no votes/],
   ["", /no votes/],
   ["PK\u0003\u0004\0\0", /save a workbook as CSV/],
-  [`${CLEAN.repeat(40)}\0`, /not text .* zero byte at line 121, column 1\./],
-  ["id,value,note\r\na,1,x\r\nb,2,y\0z\r\n", /zero byte at line 3, column 6\./],
-  ['{"id":"a","value":1}\n{"id":"\0', /zero byte at line 2, column 8\./],
+  [`${CLEAN.repeat(40)}\0`, /zero byte at line 121, column 1,/],
+  ["id,value,note\r\na,1,x\r\nb,2,y\0z\r\n", /zero byte at line 3, column 6,/],
+  ['{"id":"a","value":1}\n{"id":"\0', /zero byte at line 2, column 8,/],
+  [Buffer.from(CLEAN, "utf16le").toString(), /column 2, so it is UTF-16 without a byte order mark/],
+  [Buffer.from(CLEAN, "utf16le").swap16().toString(), /column 1, .*UTF-16 without .* UTF-8/],
   ['{"id":"a","value":2.5E+19}', /^line 1: .*scientific/],
   ['\n{"id":"a","value":1,"value":2}', /^line 2: it repeats the key "value" at column/],
   ['{"id":"a","value":null}', /^line 1: the value must be/],
@@ -81,6 +84,15 @@ it("takes wide values in a wide cluster, and columns of other names", async () =
 it("lists the first problems and counts the rest", async () => {
   const { error } = await read(`id,value\n${"a,x\n".repeat(150)}`);
   expect(error.slice(19)).toEqual([expect.stringMatching(/^line 21/), "and 130 more"]);
+});
+
+it("stops reading a pipe that never ends", async () => {
+  const chunk = Buffer.alloc(2 ** 20, "a,1\n");
+  async function* endless() {
+    for (;;) yield chunk;
+  }
+  const { error } = await readVotes(endless(), { valueBits: 64 });
+  expect(error).toEqual([expect.stringMatching(/^it is larger than .*split it/)]);
 });
 
 it("says that a folder can't be read", async () => {

@@ -9,10 +9,10 @@ import {
   type Value,
   type ValueBits,
 } from "@quorate/core";
-import { type CsvOptions, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
-import { csvRows } from "./csv-rows.ts";
-import { jsonRows } from "./json-rows.ts";
-import { type Bytes, InputError, linesOf } from "./stream.ts";
+import { type CsvOptions, HEAD_LINES, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
+import { readCsvRows } from "./csv-rows.ts";
+import { readJsonRows } from "./json-rows.ts";
+import { type Bytes, InputError, textOf } from "./stream.ts";
 
 export interface FileVote {
   readonly txId: TxId;
@@ -33,17 +33,11 @@ export interface VoteFile {
 
 interface ReadOptions extends CsvOptions {
   readonly valueBits: ValueBits;
-  /** If true, the bytes come from a program, so a last row without a line end may be cut off. */
-  readonly isPipe?: boolean;
 }
 
 /** Maximum votes in a file. All stay in memory, so that exactly the validated votes are cast. */
 const VOTES_MAX = 1_000_000;
-/** The header must be within this many lines of the top. */
-const HEAD_LINES = 100;
 const BLANK_OR_COMMENT = /^\s*(?:$|\/\/|#)/;
-const CUT_OFF =
-  "the pipe ends without a line end, so its writer may have died inside this row, and 250 may be the start of 250000. End the last row with a line end. If the row is complete, give --as-written";
 
 /** Ways in which spreadsheets mangle numbers, each with its advice. The first match is used. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
@@ -71,7 +65,7 @@ export async function readVotes(
   let badRows = 0;
   let duplicates = 0;
   try {
-    for await (const row of rowsOf(bytes, options)) {
+    readRows(await textOf(bytes), options, (row) => {
       const vote = checkRow(row, options.valueBits, votes);
       if (!vote.ok) {
         if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
@@ -79,7 +73,7 @@ export async function readVotes(
       else votes.set(vote.value.txId, vote.value);
       if (votes.size > VOTES_MAX)
         throw new InputError(`it has more than ${VOTES_MAX} votes: split it`);
-    }
+    });
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     problems.push(error.message);
@@ -92,34 +86,16 @@ export async function readVotes(
 }
 
 /** Detects CSV or JSON Lines from the content, because standard input has no file name. */
-async function* rowsOf(bytes: Bytes, options: ReadOptions): AsyncGenerator<Row> {
-  let mayBeCut = false;
-  const lines = linesOf(bytes, () => {
-    mayBeCut = options.isPipe === true && options.asWritten !== true;
-  });
-  try {
-    const head: string[] = [];
-    while (head.length < HEAD_LINES) {
-      const next = await lines.next();
-      if (next.done) break;
-      head.push(next.value);
-    }
-    const first = head.find((text) => text.trim() !== "")?.trim() ?? "";
-    if (first === "" && head.length < HEAD_LINES) return;
-    if (/^(?:[[{]$|\[\s*[{[\]])/.test(first))
-      throw new InputError(
-        "the file is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
-      );
-    const isJson = head
-      .find((text) => !BLANK_OR_COMMENT.test(text))
-      ?.trimStart()
-      .startsWith("{");
-    let last: Row | undefined;
-    for await (last of (isJson ? jsonRows : csvRows)(head, lines, options)) yield last;
-    if (mayBeCut && last?.endsBare) yield { line: last.line, cells: err(CUT_OFF) };
-  } finally {
-    await lines.return(undefined);
-  }
+function readRows(text: string, options: CsvOptions, take: (row: Row) => void): void {
+  if (text.trim() === "") return;
+  const head = text.split("\n", HEAD_LINES).map((line) => line.trim());
+  if (/^(?:[[{]$|\[\s*[{[\]])/.test(head.find((line) => line !== "") ?? ""))
+    throw new InputError(
+      "the file is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
+    );
+  if (head.find((line) => !BLANK_OR_COMMENT.test(line))?.startsWith("{"))
+    readJsonRows(text, options, take);
+  else readCsvRows(text, options, take);
 }
 
 function checkRow(
