@@ -90,3 +90,13 @@ it("SHA-256 runs in JavaScript only until the hashes are compiled, even at its f
   expect(bytesToHex(sha256(utf8("abc")))).toMatch(/^ba7816bf/);
   expect(plain).not.toHaveBeenCalled();
 });
+
+it("a failed compilation of the hashes is an error that says what to do", async () => {
+  const cause = new RangeError("Out of memory");
+  using _instantiate = vi.spyOn(WebAssembly, "instantiate").mockRejectedValue(cause);
+  const { hashesCompiled } = await import("./bytes.ts?failing");
+  await expect(hashesCompiled()).rejects.toMatchObject({
+    message: expect.stringMatching(/^WebAssembly.* does not run.*ulimit -v/),
+    cause,
+  });
+});

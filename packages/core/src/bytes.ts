@@ -25,12 +25,15 @@ function copyAt(at: number, part: Uint8Array): number {
 const compilations: Promise<unknown>[] = [];
 
 /**
- * Returns a hash function that uses WebAssembly, which is several times faster. It uses the
- * JavaScript implementation until the asynchronous compilation ends, or if that fails.
+ * Returns a hash function that uses WebAssembly, which is several times faster. Its compilation is
+ * asynchronous, so `plain` computes the constants that modules hash while they load.
  */
 function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint8Array): Hash {
   let wasm: IHasher | null = null;
-  compilations.push(compiling.then((hasher) => (wasm = hasher)).catch(() => {}));
+  const compilation = compiling.then((hasher) => (wasm = hasher));
+  // `hashesCompiled` reports a failure. Until then it must not count as unhandled.
+  compilation.catch(() => {});
+  compilations.push(compilation);
   return (...parts) => {
     if (wasm === null) return plain(concatBytes(...parts));
     wasm.init();
@@ -51,12 +54,20 @@ const sha256Of: Hash = fastest(createSHA256(), plainSha256);
 export const sha256: Hash = (...parts) => sha256Of(...parts);
 
 /**
- * Resolves once every hash function's WebAssembly has compiled or failed to compile. Await it at
- * start-up: synchronous SQLite reads block the event loop, so the process would otherwise hash all
- * its files in slow JavaScript.
+ * Resolves once every hash function's WebAssembly has compiled. Await it at start-up: synchronous
+ * SQLite reads block the event loop, so the process would otherwise hash all its files in slow
+ * JavaScript.
+ * @throws if WebAssembly does not run in this process
  */
 export async function hashesCompiled(): Promise<void> {
-  await Promise.all(compilations);
+  try {
+    await Promise.all(compilations);
+  } catch (cause) {
+    throw new Error(
+      "WebAssembly, which computes the hashes, does not run: start Node.js without --jitless, and without a limit on its address space (ulimit -v, LimitAS)",
+      { cause },
+    );
+  }
 }
 
 /** A u64 in 8 bytes, big-endian. */

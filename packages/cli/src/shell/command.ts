@@ -1,3 +1,4 @@
+import { hashesCompiled } from "@quorate/core";
 import { NewFiles } from "@quorate/platform/files";
 import { Argument, type Command, Option } from "commander";
 import { type CommandContext } from "./context.ts";
@@ -44,6 +45,7 @@ export function command<Inputs extends object>(parts: {
     self.addHelpText("after", ["\nExamples:", ...examples].join("\n  "));
     if (notes !== undefined) self.addHelpText("after", `\n${notes}`);
     self.action(async () => {
+      await hashesCompiled();
       const values = Object.fromEntries(readers.map(([name, read]) => [name, read()]));
       // Include the parent's options: `backup` has a `--json` too, which captures the flag when it
       // is given to `backup verify`.

@@ -27,8 +27,8 @@ export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: nu
   if (line.kind === "exit") process.exit(line.code);
   const advice = command.advise?.(line.settings) ?? null;
   if (advice !== null) process.stderr.write(`${name}: ${advice}\n`);
-  await hashesCompiled();
   try {
+    await hashesCompiled();
     process.exitCode = await runApp(name, await compose(line.settings), line.settings.shutdownMs);
   } catch (error) {
     // Building the program's components failed before anything was opened, usually because of a bad
