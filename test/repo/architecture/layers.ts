@@ -79,7 +79,7 @@ export interface Purity {
 export const PURE: Rules<Purity | null> = {
   core: { libraries: ["@noble/hashes", "@scure/base", "hash-wasm"], isDeterministic: true },
   "core/ports": { libraries: [], node: "types" },
-  "core/runtime": { libraries: [] },
+  "core/runtime": { libraries: ["p-map"] },
   api: { libraries: ["zod"] },
   ledger: { libraries: [] },
   "ledger/tlog": { libraries: [], isDeterministic: true },

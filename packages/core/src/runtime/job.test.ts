@@ -83,6 +83,16 @@ test("of many jobs one that is deposed ends all, and one that fails none", async
   expect(Math.max(...runs)).toBeLessThanOrEqual(3_000);
 });
 
+test("one item that stalls holds up no other", async () => {
+  const items = Array.from({ length: 20 }, (_, i) => i);
+  const lastBegan = Promise.withResolvers<void>();
+  const all = eachAlone(items, async (item) => {
+    if (item === 0) await lastBegan.promise;
+    if (item === 19) lastBegan.resolve();
+  });
+  await expect(all).resolves.toBeUndefined();
+});
+
 test("one item that fails holds up no other, and is told when all had their turn", async () => {
   const done: number[] = [];
   const items = Array.from({ length: 20 }, (_, i) => i);

@@ -1,3 +1,4 @@
+import pMap from "p-map";
 import { backoffMs } from "../backoff.ts";
 import type { Clock } from "../ports/clock.ts";
 import { FencedError } from "./fenced-error.ts";
@@ -151,9 +152,8 @@ export async function eachAlone<T>(
   work: (item: T) => Promise<void>,
 ): Promise<void> {
   const failures: unknown[] = [];
-  for (let at = 0; at < items.length; at += AT_ONCE)
-    for (const result of await Promise.allSettled(items.slice(at, at + AT_ONCE).map(work)))
-      if (result.status === "rejected") failures.push(result.reason);
+  const attempt = (item: T) => work(item).catch((error: unknown) => failures.push(error));
+  await pMap(items, attempt, { concurrency: AT_ONCE });
   if (failures.length > 0)
     throw failures.find((error) => error instanceof FencedError) ?? failures[0];
 }

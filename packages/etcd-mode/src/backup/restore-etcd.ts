@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 
 import type { ClusterId } from "@quorate/core";
 import type { AbortOptions } from "@quorate/core/ports";
+import { quote } from "shlex";
 import { BackupError } from "./errors.ts";
 import { ETCD_FILE } from "./manifest.ts";
 
@@ -59,7 +60,7 @@ function argumentsOf({ directory, token, members, member, dataDir }: EtcdRestore
 
 /** The restore command as a shell line that can be run on any machine. */
 export function etcdRestoreCommand(restore: EtcdRestore): string {
-  const line = [basename(restore.tool), ...argumentsOf(restore)].map(shellWord).join(" ");
+  const line = [basename(restore.tool), ...argumentsOf(restore)].map(quote).join(" ");
   return isEtcdutl(restore.tool) ? line : `ETCDCTL_API=3 ${line}`;
 }
 
@@ -89,8 +90,4 @@ export async function restoreEtcdMember(restore: EtcdRestore & AbortOptions): Pr
 
 function isEtcdutl(tool: string): boolean {
   return basename(tool).startsWith("etcdutl");
-}
-
-function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

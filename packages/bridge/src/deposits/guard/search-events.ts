@@ -1,6 +1,7 @@
 // Reads a guard's history for the commands, which have no state file.
 
 import type { Hex } from "@quorate/core/ports";
+import pMap from "p-map";
 import type { GuardEvent } from "../../chain/guard/guard-events.ts";
 import { checkCompleteness, kindsToCheck, type SearchedGuard } from "./completeness.ts";
 import { type OpenHold, OpenHolds } from "./open-holds.ts";
@@ -107,12 +108,6 @@ export async function settledHashOf(
 /** Maximum concurrent requests: enough to hide latency, but within a free provider's rate limit. */
 const REQUESTS_AT_ONCE = 8;
 
-export async function inTurns<T, R>(
-  items: readonly T[],
-  ask: (item: T) => Promise<R>,
-): Promise<R[]> {
-  const answers: R[] = [];
-  for (let from = 0; from < items.length; from += REQUESTS_AT_ONCE)
-    answers.push(...(await Promise.all(items.slice(from, from + REQUESTS_AT_ONCE).map(ask))));
-  return answers;
+export function inTurns<T, R>(items: readonly T[], ask: (item: T) => Promise<R>): Promise<R[]> {
+  return pMap(items, ask, { concurrency: REQUESTS_AT_ONCE });
 }
