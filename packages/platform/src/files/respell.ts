@@ -75,7 +75,7 @@ function respellText(text: string, key: string): string {
  * Restores the ISO form of a time that PowerShell or another tool has reformatted. A time without a
  * zone is left unchanged.
  */
-function respellTime(text: string): string {
+export function respellTime(text: string): string {
   const pattern = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,3}0*)?(?:Z|[+-]\d\d:?\d\d)$/;
   const ms = pattern.test(text) ? Date.parse(text) : Number.NaN;
   return Number.isNaN(ms) ? text : new Date(ms).toISOString();
