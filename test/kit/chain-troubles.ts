@@ -66,13 +66,17 @@ const STEP_MS = 1_000;
 /** A submitter checks its final block once a minute, and a missed result is searched for as often. */
 const TIMEOUT_MS = 150_000;
 const VALUE = valueOf(7);
+/** Ids are voted together, so that a transaction and a block hold several records. */
+const IDS_AT_ONCE = 2;
+/** The check `finality` names at most this many lost results. */
+const NAMED_MAX = 5;
 /** An endpoint changes its branch this often. Each stay is longer than a node's poll and first doubt. */
 const FLAPS = { count: 8, everyMs: 28_000 } as const;
 /** A node's doubts last 4, 8 and 16 s before it rewinds. The next one outlasts a stay. */
 const FLAP_REWINDS_MAX = 3;
 
 export const CHAIN_TROUBLES = {
-  rollback: rollBack,
+  rollback: rollBackTwice,
   "another chain": misroute,
   "flapping fork": flap,
   "expired logs": (run: Run) => expireLogs(run, "refusal"),
@@ -95,29 +99,54 @@ export async function playChainTrouble(trouble: ChainTrouble, stage: ChainStage)
   await run.decide("before");
   await CHAIN_TROUBLES[trouble](run);
   await run.decide("after");
-  await run.untilEach("lost", "still reports a loss", (one) => lossOf(one) === null);
+  await run.untilNoLoss();
+}
+
+/** The second rollback loses new results, and in most runs also those that were delivered again. */
+async function rollBackTwice(run: Run): Promise<void> {
+  const { chain, random } = run.stage;
+  const start = chain.tip.number;
+  const lost = await run.decideInTurn("lost");
+  await rollBack(run, { kept: start, lost, grows: false });
+  await run.untilNoLoss();
+  const losesRepair = random.next() < 0.75;
+  const kept = losesRepair ? start : chain.tip.number;
+  const later = await run.decideInTurn("lost-later");
+  await rollBack(run, { kept, lost: losesRepair ? [...lost, ...later] : later, grows: true });
+}
+
+interface Rollback {
+  /** The last block that stays. */
+  readonly kept: bigint;
+  readonly lost: readonly TxId[];
+  /** Whether empty blocks replace the lost ones at once. Otherwise the chain is shorter at first. */
+  readonly grows: boolean;
 }
 
 /** The chain loses final results. One node may be down meanwhile, or restart before the repair. */
-async function rollBack(run: Run): Promise<void> {
+async function rollBack(run: Run, { kept, lost, grows }: Rollback): Promise<void> {
   const { chain, random, trustees } = run.stage;
-  const kept = chain.tip.number;
-  const lost: TxId[] = [];
-  for (let count = 1 + random.below(3); count > 0; count--)
-    lost.push(await run.decide(`lost-${count}`));
   // Every node has now polled, and so knows the hash of a block that will be lost.
   await run.pass(25_000);
   const victim = pick(random, trustees);
   const crash = pick(random, ["never", "before", "after"]);
   if (crash === "before") victim.crash();
-  run.rewindsMax = 1;
-  chain.rollBack(Number(chain.tip.number - kept));
+  const rewindsBefore = new Map(trustees.map((one) => [one, one.rewinds()]));
+  run.rewindsMax += 1;
+  const depth = Number(chain.tip.number - kept);
+  chain.rollBack(depth);
+  if (grows) chain.mine(depth);
   await run.pass(random.below(30_000));
   victim.start();
   const namesLost = (one: ChainTrustee): boolean => {
-    const named = one.running()?.node.outcomeFeed?.lost.list() ?? [];
-    const isExact = named.length === lost.length && one.rewinds() > 0;
-    return isExact && lost.every((txId) => lossOf(one)?.includes(txId));
+    const listed =
+      one
+        .running()
+        ?.node.outcomeFeed?.lost.list()
+        .map(({ txId }) => txId) ?? [];
+    const isExact = listed.length === lost.length && lost.every((txId) => listed.includes(txId));
+    const isNamed = listed.slice(0, NAMED_MAX).every((txId) => lossOf(one)?.includes(txId));
+    return isExact && isNamed && one.rewinds() > rewindsBefore.get(one);
   };
   await run.untilEach("lost", `does not report exactly ${lost.join(", ")}`, namesLost);
   await run.until("lost", "a sender is not frozen", () => run.stage.isFrozen());
@@ -186,7 +215,7 @@ async function expireLogs(run: Run, answer: "refusal" | "empty"): Promise<void> 
     });
     victim.endpoint.expiry = null;
   }
-  await run.untilListed("hole", missed);
+  for (const txId of missed) await run.untilListed("hole", txId);
 }
 
 /** What a node's readiness checks say about lost finality. */
@@ -215,11 +244,23 @@ class Run {
     return txId;
   }
 
-  /** Resolves when the id is confirmed, and each running node's feed lists it. */
-  async decide(name: string, law: Law = "resumes"): Promise<TxId> {
-    const txId = this.cast(name);
-    await this.untilListed(law, txId);
-    return txId;
+  /** Resolves when several new ids are confirmed, and each running node's feed lists them. */
+  async decide(name: string, law: Law = "resumes"): Promise<TxId[]> {
+    const txIds = Array.from({ length: IDS_AT_ONCE }, (_, i) => this.cast(`${name}.${i}`));
+    for (const txId of txIds) await this.untilListed(law, txId);
+    return txIds;
+  }
+
+  /** Decides ids in up to three blocks. */
+  async decideInTurn(name: string): Promise<TxId[]> {
+    const txIds: TxId[] = [];
+    for (let count = 1 + this.stage.random.below(3); count > 0; count--)
+      txIds.push(...(await this.decide(`${name}-${count}`)));
+    return txIds;
+  }
+
+  untilNoLoss(): Promise<void> {
+    return this.untilEach("lost", "still reports a loss", (one) => lossOf(one) === null);
   }
 
   async untilListed(law: Law, txId: TxId): Promise<void> {

@@ -22,6 +22,7 @@ const GUARDIAN_SENDING = "packages/bridge/src/observer/watch/sending/sending.tes
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
 const RELAY = "packages/bridge/src/relay/relay.integration.test.ts";
+const RELAY_SCRIPTED = "packages/bridge/src/relay/relay.test.ts";
 const DEPOSIT_RULES = "packages/bridge/src/deposits/rules";
 const PAYMENTS = "packages/cli/src/bridge/payments/payments.integration.test.ts";
 const SCOPE = "packages/bridge/src/observer/source/scope.test.ts";
@@ -249,6 +250,22 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       test: [CHAIN_TROUBLE, "a flapping fork causes few rewinds"],
     },
     {
+      name: "feed-ignores-a-second-rollback",
+      rule: "the feed is compared with the contract after each rollback",
+      module: "engine/src/trustee/feed/feed-records.ts",
+      text: "atMs > (writer.rewind?.atMs ?? 0)",
+      instead: "writer.rewind === null",
+      test: [CHAIN_TROUBLE, "a rollback of the chain is reported and repaired"],
+    },
+    {
+      name: "starts-with-an-old-charter",
+      rule: "a process adopts all charters that it has missed at once",
+      module: "engine/src/shared/contract/trusted-charters.ts",
+      text: 'while (why === "adopted")',
+      instead: "while (false)",
+      test: ["test/sim/etcd-mode/bad-day.test.ts", "has missed several charters"],
+    },
+    {
       name: "expired-logs-stall-the-feed",
       rule: "a node goes on at the head when old logs are gone",
       module: "engine/src/trustee/records/log-reader.ts",
@@ -467,6 +484,14 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   sender: [
+    {
+      name: "sender-freezes-only-once",
+      rule: "an unfrozen sender notices the next rollback",
+      module: "engine/src/delivery/sending/rollback-check.ts",
+      text: 'sender?.frozen === null && this.#state.kind === "frozen"',
+      instead: "false",
+      test: [CHAIN_TROUBLE, "a rollback of the chain is reported and repaired"],
+    },
     {
       name: "nonce-not-advanced",
       rule: "a nonce is taken once",
@@ -687,6 +712,22 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   relay: [
+    {
+      name: "relay-drops-later-logs",
+      rule: "every log of a transaction is paid",
+      module: "bridge/src/relay/relay.ts",
+      text: "state.add(kept,",
+      instead: "state.add(kept.slice(0, 1),",
+      test: [RELAY_SCRIPTED, "every deposit of a transaction"],
+    },
+    {
+      name: "relay-filters-by-the-first-log",
+      rule: "source.where applies to each log of a transaction",
+      module: "bridge/src/relay/relay.ts",
+      text: "isKept(log, source.filter)",
+      instead: "isKept(logs[0], source.filter)",
+      test: [RELAY_SCRIPTED, "each deposit of a transaction separately"],
+    },
     {
       name: "relay-closes-before-finality",
       rule: "a log stays open until its payment is final",

@@ -31,6 +31,12 @@ for (const [incident, seed, seen] of [
     expectClean([await runBadDay(seed, { incident })], [seen]);
   });
 
+test("a trustee that has missed several charters catches up", async () => {
+  const run = await runBadDay(1, { incident: "several charters" });
+  expectClean([run], ["claims"]);
+  expect(run.counts.charters).toBeGreaterThan(1);
+});
+
 test("former keys forge no snapshot for trustees that have lost their blocks", async () => {
   expectClean([await runBadDay(1, { incident: "former keys" })], ["offers of former keys"]);
 });

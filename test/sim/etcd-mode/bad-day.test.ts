@@ -11,6 +11,12 @@ test.for(["outage", "late newcomers"] as const)(
   },
 );
 
+test("a trustee that has missed several charters starts with the newest", async () => {
+  const { findings, transactions } = await runPlan(badDayPlan(1, ["several charters"]));
+  expect(findings).toEqual([]);
+  expect(transactions.confirmed).toBeGreaterThan(4);
+});
+
 test("the audit passes and evidence exports after a ban that ends on an open id", async () => {
   const { findings, proofs } = await runPlan(badDayPlan(8, ["new charter"]));
   expect(findings).toEqual([]);

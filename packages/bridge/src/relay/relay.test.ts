@@ -81,6 +81,28 @@ test("each deposit of a round gets its own stage, and only a payable one is sent
   expect(stage.metric("balance_wei")).toBe(1e18);
 });
 
+test("every deposit of a transaction, and every transaction of a block, is paid once", async () => {
+  const stage = setScriptedStage();
+  stage.sender.minesAtOnce = true;
+  for (let blocks = 0; blocks < 2; blocks++) {
+    let last = stage.deposit();
+    for (const place of ["beside", "beside", "after", "beside", "after"])
+      last = stage.deposit({ [place]: last });
+    for (let steps = 0; steps < 4; steps++) await stage.step();
+  }
+  const payments = stage.guard.deposits.map((deposit) => sentFor(stage, deposit).length);
+  expect(payments).toEqual(manyOf(12, () => 1));
+});
+
+test("source.where keeps or drops each deposit of a transaction separately", async () => {
+  const stage = setScriptedStage({ source: { where: { to: [`0x${word(7).slice(-40)}`] } } });
+  const deposits = [stage.deposit()];
+  for (let more = 0; more < 3; more++) deposits.push(stage.deposit({ beside: deposits.at(-1) }));
+  for (const index of [0, 2]) stage.source.logs[index].topics = [TOPIC, word(8)];
+  await stage.step();
+  expect(deposits.map(stage.stageOf)).toEqual([undefined, "sent", undefined, "sent"]);
+});
+
 test("an idle relay reads the destination only when the balance is due", async () => {
   const stage = setScriptedStage();
   const reads = async (afterMs) => {
@@ -133,13 +155,19 @@ describe("after a reorg", () => {
     expect(stage.entryOf(deposit)).toMatchObject({ stage: "paid", paidAtBlock: 12 });
   });
 
-  test("of a final source block, its deposits are forgotten", async () => {
+  test("of a final source block, its deposits are forgotten, each time", async () => {
     const stage = setScriptedStage();
-    const [kept, lost] = manyOf(2, () => stage.deposit({ attempt: null }));
-    await stage.step();
-    Object.assign(stage.source, { fork: 1, final: 3, logs: stage.source.logs.slice(0, 1) });
-    for (let steps = 0; steps < 3; steps++) await stage.step();
-    expect([kept, lost].map(stage.stageOf)).toEqual(["unrecorded", undefined]);
+    const kept = stage.deposit({ attempt: null });
+    for (const fork of [1, 2]) {
+      const lost = stage.deposit({ attempt: null });
+      const deposits = [kept, lost, stage.deposit({ attempt: null, beside: lost })];
+      await stage.step();
+      expect(deposits.map(stage.stageOf)).toEqual(manyOf(3, () => "unrecorded"));
+      const { final, logs } = stage.source;
+      Object.assign(stage.source, { fork, final: final + 1, logs: logs.slice(0, 1) });
+      for (let steps = 0; steps < 3; steps++) await stage.step();
+      expect(deposits.map(stage.stageOf)).toEqual(["unrecorded", undefined, undefined]);
+    }
   });
 });
 

@@ -128,6 +128,23 @@ export const INCIDENTS = {
     await drain(world);
   },
 
+  /** A trustee misses several charters, each with results, and then returns. */
+  async "several charters"(world) {
+    const [away, ...others] = world.random.shuffled(world.members);
+    // The others must be able to decide without it.
+    if (away.tally.head.bans.size > 0) return;
+    away.crash();
+    for (let left = 2 + world.random.below(2); left > 0; left--) {
+      world.putInForce(await world.approve({}));
+      const isBehind = ({ tally }) => tally.charter.epoch < world.charter.epoch;
+      await world.until(() => (others.some(isBehind) ? "the log lacks the charter" : null));
+      await vote(world, others, newIds(world, 2));
+      await world.clock.advance(2 * DEADLINE_MS);
+      await world.until(() => world.laws.unpaid(others[0]));
+    }
+    away.start();
+  },
+
   /** The contract takes a charter whose newcomers do not run, while ids are open. */
   async "late newcomers"(world) {
     const { clock, laws, members: before } = world;

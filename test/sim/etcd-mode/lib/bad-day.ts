@@ -163,6 +163,25 @@ export const INCIDENTS = {
     away.start();
   },
 
+  /** A trustee misses several charters, each with results. It must start with the newest. */
+  async "several charters"(world: World, random: SeededRandom) {
+    const [away, ...others] = random.shuffled(membersOf(world));
+    away.retire();
+    for (let left = 3 + random.below(2); left > 0; left--) {
+      await seat(world, [away, ...others]);
+      const txIds = newIds(world, 2);
+      await vote(world, others, txIds);
+      await until(world, () => txIds.filter((txId) => !world.witness.onChain.has(txId)));
+      await world.clock.advance(2 * DEADLINE_MS);
+    }
+    away.isRetired = false;
+    away.start();
+    await until(world, () => (away.service === null ? [`${away.name} does not start`] : []));
+    const epoch = away.service?.set.epoch;
+    if (epoch !== world.tally.config.set.epoch)
+      world.witness.accuse("settles", `${away.name} starts with the old charter ${epoch}`);
+  },
+
   /** The contract takes a charter whose two newcomers do not run, while ids are open. */
   async "late newcomers"(world: World, random: SeededRandom) {
     const before = random.shuffled(membersOf(world));

@@ -242,11 +242,17 @@ export function setScriptedStage(changes = {}) {
     entryOf,
     /** Undefined once the relay has forgotten the deposit. */
     stageOf: (deposit) => entryOf(deposit)?.stage,
-    /** Makes a final deposit in a new block, or in the transaction of `beside`. With the attempt null it is not recorded. */
-    deposit: ({ attempt = 1, beside = null, ...more } = {}) => {
-      const ordinal = beside === null ? 0 : beside.log.ordinal + 1;
-      const block = beside === null ? ++source.final : source.final;
-      const raw = rawLog(block, block, ordinal);
+    /**
+     * Makes a final deposit in a new block. `beside` is the last deposit, if this one shares its
+     * transaction, and `after` if it shares only its block. With the attempt null it is not recorded.
+     */
+    deposit: ({ attempt = 1, beside = null, after = null, ...more } = {}) => {
+      const before = (beside ?? after)?.log;
+      const ordinal = beside === null ? 0 : before.ordinal + 1;
+      const raw = before
+        ? rawLog(before.blockNumber, 100_000 + source.logs.length, before.logIndex + 1)
+        : rawLog(++source.final, source.final);
+      if (beside !== null) raw.transactionHash = before.transactionHash;
       source.logs.push(raw);
       const log = { ...raw, ordinal };
       const ids = { key: logKeyOf(ROUTE, log), logHash: logHashOf(ROUTE, log) };
