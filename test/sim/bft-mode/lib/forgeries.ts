@@ -152,7 +152,7 @@ export function forgeSnapshot(world, seat, stolen) {
     offer = withOwnSignature(offer, { self, first: world.first, signer: identity.signer });
   const lies = {
     finals: { kind: "pruned", height: 1 },
-    snapshots: { kind: "snapshots", snapshots: [offer] },
+    snapshots: { kind: "snapshots", snapshots: [offer], wantsFull: false },
   };
   world.network.forgers.set(seat, (data) => {
     const lie = lies[kindOf(data)];
