@@ -279,11 +279,12 @@ export const STORED: readonly StoredFormat[] = [
 
   {
     name: "card",
-    versions: { "0.1.0": 1 },
+    versions: { "0.1.0": 1, "0.7.0": 2 },
     file: `${NODE}/card.json`,
     mark: after("quorate-card/"),
     reader: DOCUMENTS,
-    declaredAs: ["card", "quorate-card/1"],
+    declaredAs: ["card", "quorate-card/1", "quorate-card/2"],
+    note: "Version 2 has a date. `cluster create` still writes version 1 for the keys that it makes",
   },
   {
     name: "[`cluster.json`](#clusterjson)",
@@ -414,7 +415,7 @@ export const SENT: readonly SentFormat[] = [
   },
   {
     name: "signature on a card, on an evidence file",
-    tags: { "quorate/card/v1": "0.1.0", "quorate/evidence-file/v1": "0.1.0" },
+    tags: { "quorate/card/v1": "0.1.0", "quorate/card/v2": "0.7.0", "quorate/evidence-file/v1": "0.1.0" },
   },
   { name: "a node's request for abort certificates", tags: { "quorate-abort-request/1": "0.2.0" } },
   {

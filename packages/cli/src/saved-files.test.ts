@@ -1,4 +1,5 @@
 import { execFileSync, spawn } from "node:child_process";
+import { FORMATS } from "@quorate/core";
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { loadKeyFile } from "@quorate/evm";
 import { loadCertificate, parseSavedJson, readText } from "@quorate/platform/files";
@@ -101,7 +102,7 @@ describe.each(KINDS)("%s", (name, reader, format) => {
 
   test("of a newer release is refused with both versions, whatever its shape", async () => {
     const newer = JSON.stringify({ format: `quorate-${format}/7`, other: "shape" });
-    expect(await refusal(newer)).toMatch(/version 7, .* version 1\b/);
+    expect(await refusal(newer)).toMatch(new RegExp(`version 7, .* version ${FORMATS[format]}\\b`));
   });
 });
 

@@ -12,7 +12,7 @@ function prefixOf(format: FormatName): string {
 
 /**
  * Returns the format's name with the newest version that this release knows, such as
- * "quorate-card/1".
+ * "quorate-card/2".
  */
 export function formatMark(format: FormatName): string {
   return `${prefixOf(format)}${FORMATS[format]}`;

@@ -9,7 +9,7 @@ export const FORMATS = {
   accusationJournal: 1,
   backup: 1,
   bans: 1,
-  card: 1,
+  card: 2,
   certificate: 1,
   charter: 1,
   charters: 1,

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import {
   beginCard,
   bytesToHex,
+  type CardContent,
   type EvmAddress,
   makeCard,
   type NodeId,
@@ -26,11 +27,12 @@ export interface Member {
  * Generates a trustee's keys, tokens and card (its public-key file), in memory.
  * @param address where others reach its node, for its card
  * @param seed an existing node key to keep. Default: a new one
+ * @param issuedAt the card's date. A founder's first card needs none
  */
 export function makeMember(
   nodeId: NodeId,
   address: string | null = null,
-  seed: Uint8Array = generateSeed(),
+  { seed = generateSeed(), issuedAt }: { readonly seed?: Uint8Array; readonly issuedAt?: Date } = {},
 ): Member {
   const node = createVoteSigner(seed);
   const { key, address: evmAddress } = makeEvmKey();
@@ -42,7 +44,7 @@ export function makeMember(
       secretFile("node.key", bytesToHex(seed)),
       secretFile("evm.key", key),
       ...tokenFiles("vote"),
-      jsonFile("card.json", makeCard({ nodeId, address }, { node, evm })),
+      jsonFile("card.json", makeCard({ nodeId, address, issuedAt }, { node, evm })),
     ],
   };
 }
@@ -52,17 +54,16 @@ export function makeMember(
  * @param evm `signMessage` signs the Keccak-256 hash of its argument
  */
 export async function makeRemoteMember(
-  nodeId: NodeId,
-  address: string | null,
+  content: CardContent,
   evm: { readonly address: EvmAddress; signMessage(message: Uint8Array): Promise<Signature> },
 ): Promise<Member> {
   const seed = generateSeed();
   const node = createVoteSigner(seed);
   const { publicKey } = node;
   const evmAddress = evm.address;
-  const { message, card } = beginCard({ nodeId, evmAddress, address }, node);
+  const { message, card } = beginCard({ ...content, evmAddress }, node);
   return {
-    trustee: { nodeId, peerId: peerIdOf(publicKey), publicKey, evmAddress },
+    trustee: { nodeId: content.nodeId, peerId: peerIdOf(publicKey), publicKey, evmAddress },
     files: [
       secretFile("node.key", bytesToHex(seed)),
       ...tokenFiles("vote"),

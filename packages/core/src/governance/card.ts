@@ -1,6 +1,7 @@
 import { bytesToHex, concatBytes, hexToBytes, keccak256, lengthPrefixed, utf8 } from "../bytes.ts";
 import { peerIdOf, type Trustee } from "../charter/charter.ts";
-import { type EvmAddress, parseEvmAddress, parseNodeId } from "../ids.ts";
+import { markedVersion } from "../format-mark.ts";
+import { type EvmAddress, type NodeId, parseEvmAddress, parseNodeId } from "../ids.ts";
 import { err, ok, type Result } from "../result.ts";
 import { parseSignature, type Recover, type Signature } from "../signature.ts";
 import {
@@ -10,19 +11,32 @@ import {
   parseJson,
   publicKeyHex,
   type ReadBy,
+  type Reader,
   textLike,
   wordOf,
 } from "../strict-json.ts";
 import type { Verify } from "../vote/verify.ts";
 
-const FORMAT = "quorate-card/1";
-const DOMAIN = "quorate/card/v1";
+/** Version 2 adds the date, which tells a trustee's later card from an earlier one. */
+const UNDATED = { format: "quorate-card/1", domain: "quorate/card/v1" } as const;
+const DATED = { format: "quorate-card/2", domain: "quorate/card/v2" } as const;
 
 /**
  * A card is the file that a trustee gives the others so that they can add it to a charter. Both of
  * its keys sign the card, so a trustee cannot register a key or an account that it does not own.
  */
-export type CardJson = ReadBy<typeof cardJson>;
+export type CardJson = Omit<ReadBy<typeof undatedJson>, "format"> & {
+  readonly format: string;
+  readonly issuedAt?: string;
+};
+
+/** What a trustee states in its card, apart from its keys. */
+export interface CardContent {
+  readonly nodeId: NodeId;
+  readonly address: string | null;
+  /** Without it, the card has version 1. */
+  readonly issuedAt?: Date | undefined;
+}
 
 /**
  * A trustee's public identity from its card file, after both of the file's signatures have been
@@ -31,6 +45,8 @@ export type CardJson = ReadBy<typeof cardJson>;
 export interface Card {
   readonly trustee: Trustee;
   readonly address: string | null;
+  /** When it was signed, by the trustee's clock. Absent in version 1. */
+  readonly issuedAt?: Date;
 }
 
 /**
@@ -49,10 +65,10 @@ export interface CardKeys {
 }
 
 export function makeCard(
-  { nodeId, address }: Pick<CardJson, "nodeId" | "address">,
+  content: CardContent,
   { node, evm }: CardKeys,
 ): CardJson {
-  const { message, card } = beginCard({ nodeId, evmAddress: evm.address, address }, node);
+  const { message, card } = beginCard({ ...content, evmAddress: evm.address }, node);
   return { ...card, evmSignature: evm.sign(keccak256(message)) };
 }
 
@@ -61,17 +77,17 @@ export function makeCard(
  * the Keccak-256 hash of the returned `message`.
  */
 export function beginCard(
-  { nodeId, evmAddress, address }: Pick<CardJson, "nodeId" | "evmAddress" | "address">,
+  { nodeId, evmAddress, address, issuedAt }: CardContent & { readonly evmAddress: EvmAddress },
   node: CardKeys["node"],
 ): { readonly message: Uint8Array; readonly card: Omit<CardJson, "evmSignature"> } {
-  const said = { nodeId, publicKey: bytesToHex(node.publicKey), evmAddress, address };
+  const said = { nodeId, publicKey: bytesToHex(node.publicKey), evmAddress, address, ...(issuedAt && { issuedAt: issuedAt.toISOString() }) };
   const message = signingBytes(said);
   const nodeSignature = bytesToHex(node.sign(message));
-  return { message, card: { format: FORMAT, ...said, nodeSignature } };
+  const { format } = issuedAt === undefined ? UNDATED : DATED;
+  return { message, card: { format, ...said, nodeSignature } };
 }
 
-const cardJson = objectOf({
-  format: wordOf([FORMAT]),
+const STATED_FIELDS = {
   nodeId: parsedBy(parseNodeId),
   publicKey: publicKeyHex,
   evmAddress: parsedBy(parseEvmAddress),
@@ -79,9 +95,24 @@ const cardJson = objectOf({
   address: nullable(
     textLike(/^\/(ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/, "like /dns4/node.example/tcp/4001"),
   ),
+};
+
+const SIGNATURE_FIELDS = {
   nodeSignature: textLike(/^[0-9a-f]{128}$/, "128 hexadecimal digits"),
   evmSignature: parsedBy(parseSignature),
-});
+};
+
+const time: Reader<string> = (input, at) =>
+  typeof input === "string" && new Date(input).toJSON() === input
+    ? ok(input)
+    : err(`${at} is not a time like 2030-01-31T12:00:00.000Z`);
+
+const undatedJson = objectOf({ format: wordOf([UNDATED.format]), ...STATED_FIELDS, ...SIGNATURE_FIELDS });
+
+const datedJson = objectOf({ format: wordOf([DATED.format]), ...STATED_FIELDS, issuedAt: time, ...SIGNATURE_FIELDS });
+
+const cardJson: Reader<CardJson> = (input, at) =>
+  markedVersion(input, "card") === 1 ? undatedJson(input, at) : datedJson(input, at);
 
 /**
  * Parses a trustee's identity file (card), and verifies that its node key and its EVM key have both
@@ -95,7 +126,7 @@ export function parseCardFile(
 ): Result<Card, string> {
   const card = parseJson(text, at, cardJson);
   if (!card.ok) return card;
-  const { nodeId, evmAddress, address, nodeSignature, evmSignature } = card.value;
+  const { nodeId, evmAddress, address, issuedAt, nodeSignature, evmSignature } = card.value;
   const publicKey = hexToBytes(card.value.publicKey);
   const message = signingBytes(card.value);
   if (!verify(publicKey, message, hexToBytes(nodeSignature)))
@@ -105,6 +136,7 @@ export function parseCardFile(
   return ok({
     trustee: { nodeId, publicKey, peerId: peerIdOf(publicKey), evmAddress },
     address,
+    ...(issuedAt !== undefined && { issuedAt: new Date(issuedAt) }),
   });
 }
 
@@ -115,10 +147,8 @@ export function parseCardFile(
 function signingBytes(
   said: Omit<CardJson, "format" | "nodeSignature" | "evmSignature">,
 ): Uint8Array {
-  const { nodeId, publicKey, evmAddress, address } = said;
-  return concatBytes(
-    ...[DOMAIN, nodeId, publicKey, evmAddress, address ?? ""].map((text) =>
-      lengthPrefixed(utf8(text)),
-    ),
-  );
+  const { nodeId, publicKey, evmAddress, address, issuedAt } = said;
+  const stated = [nodeId, publicKey, evmAddress, address ?? ""];
+  const texts = issuedAt === undefined ? [UNDATED.domain, ...stated] : [DATED.domain, ...stated, issuedAt];
+  return concatBytes(...texts.map((text) => lengthPrefixed(utf8(text))));
 }

@@ -45,7 +45,7 @@ export async function prepareTrustee(request: PrepareRequest): Promise<PrepareRe
     );
   if (prepared === null) {
     requireNew(out);
-    const member = makeMember(nodeId, address, readSeed(old.pathOf(keyFile)));
+    const member = makeMember(nodeId, address, { seed: readSeed(old.pathOf(keyFile)) });
     const files = member.files.map((file) =>
       file.path === "tokens.json" ? withOldTokens(file, old) : file,
     );

@@ -34,13 +34,15 @@ import { readText } from "./read-file.ts";
 import { readSavedCharter } from "./signed-files.ts";
 
 /**
- * Version 2 adds the date and the submitter's CA. A file of version 1 is copied as version 1, so
+ * Version 2 adds the dates and the submitter's CA. A file of version 1 is copied as version 1, so
  * that it keeps the fingerprint that the trustees were told.
  */
 const FORMAT = { undated: "quorate-cluster/1", dated: "quorate-cluster/2" } as const;
 const VERSION = 2;
 /** Far above any real number of etcd members, CAs or submitters. */
 const ENTRIES_MAX = 256;
+/** Trustees that have left stay listed. */
+const MEMBERS_MAX = 10 * LIMITS.trusteesMax;
 
 /**
  * The content of `cluster.json`: everything that a trustee needs to join, apart from its own keys
@@ -87,6 +89,8 @@ export interface ClusterMember {
   readonly evmAddress: EvmAddress;
   /** The multiaddr of its node, without the peer id. Null if it is not known. */
   readonly address: string | null;
+  /** The date of the card that gave these keys and this address. Absent if that had none. */
+  readonly asOf?: Date | undefined;
   /** Null in BFT mode, where a trustee needs no credentials. */
   readonly box: MemberBox | null;
 }
@@ -133,11 +137,12 @@ function toJson({ issuedAt, charter, chain, servers, members }: ClusterFile): ob
       ledgerSources: servers.ledgerSources,
       ...(isDated && { submitterAuthorities }),
     },
-    members: members.map(({ nodeId, publicKey, evmAddress, address, box }) => ({
+    members: members.map(({ nodeId, publicKey, evmAddress, address, asOf, box }) => ({
       nodeId,
       publicKey: bytesToHex(publicKey),
       evmAddress,
       address,
+      ...(isDated && { asOf: asOf?.toISOString() ?? null }),
       box: box && { sealed: toBase64Lines(box.sealed), digest: box.digest },
     })),
   };
@@ -230,7 +235,7 @@ const firstCharter: Reader<Charter> = after(readSavedCharter, (signed, at) =>
     : err(`${at} is not a first charter`),
 );
 
-const memberJson = exactly<ClusterMember>({
+const MEMBER_FIELDS = {
   nodeId: parsedBy(parseNodeId),
   publicKey: after(textLike(/^[0-9a-f]{64}$/i, "64 hexadecimal digits"), (digits) =>
     ok(hexToBytes(digits.toLowerCase())),
@@ -240,7 +245,7 @@ const memberJson = exactly<ClusterMember>({
   box: nullable(
     exactly<MemberBox>({ sealed: base64Lines, digest: after(hex, parsedBy(parseBytes32)) }),
   ),
-});
+};
 
 const SERVER_FIELDS = {
   etcdHosts: listOf(url, ENTRIES_MAX),
@@ -266,6 +271,13 @@ const date: Reader<Date> = after(time, (text, at) => {
     : err(`${at} is not a time like 2030-01-31T12:00:00.000Z`);
 });
 
+const undatedMember: Reader<ClusterMember> = exactly<Omit<ClusterMember, "asOf">>(MEMBER_FIELDS);
+
+const datedMember: Reader<ClusterMember> = after(
+  exactly<Omit<ClusterMember, "asOf"> & { readonly asOf: Date | null }>({ ...MEMBER_FIELDS, asOf: nullable(date) }),
+  ({ asOf, ...member }) => ok({ ...member, ...(asOf && { asOf }) }),
+);
+
 const SHARED_FIELDS = {
   format: asIs,
   charter: firstCharter,
@@ -279,8 +291,6 @@ const SHARED_FIELDS = {
     leastTipGwei: nullable(amount),
     feeCapGwei: nullable(amount),
   }),
-  // Trustees that have left stay listed.
-  members: listOf(memberJson, 10 * LIMITS.trusteesMax),
 };
 
 type Marked<T> = T & { readonly format: unknown };
@@ -289,12 +299,14 @@ const datedJson: Reader<ClusterFile> = exactly<Marked<ClusterFile>>({
   ...SHARED_FIELDS,
   issuedAt: date,
   servers: nullable(serversWithCa),
+  members: listOf(datedMember, MEMBERS_MAX),
 });
 
 const undatedJson: Reader<ClusterFile> = after(
   exactly<Marked<Omit<ClusterFile, "issuedAt">>>({
     ...SHARED_FIELDS,
     servers: nullable(serversWithoutCa),
+    members: listOf(undatedMember, MEMBERS_MAX),
   }),
   (file) => ok({ ...file, issuedAt: null }),
 );

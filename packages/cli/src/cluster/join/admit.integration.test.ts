@@ -120,6 +120,7 @@ it("a founder reaches etcd with what its box holds", async () => {
 it("a new address needs no offline secret, and changes no credential", async () => {
   const { members } = readJson(at("ours/cluster.json"));
   const address = `/ip4/127.0.0.1/tcp/${await freePort()}`;
+  fs.copyFileSync(at("anna/card.json"), at("old.json"));
   await done("trustee", "set-address", address, "-c", at("anna/node.json"));
   expect(readJson(at("anna/node.json")).network).toEqual({ listen: [address] });
   fs.renameSync(at("ours/etcd-authorities"), at("offline"));
@@ -127,9 +128,10 @@ it("a new address needs no offline secret, and changes no credential", async () 
   fs.renameSync(at("offline"), at("ours/etcd-authorities"));
   expect(stdout).toContain(`now lists anna at ${address}`);
   expect(readJson(at("ours/cluster.json")).members).toEqual([
-    { ...members[0], address },
+    { ...members[0], address, asOf: readJson(at("anna/card.json")).issuedAt },
     members[1],
   ]);
+  expect(await admit(at("old.json"))).toEqual(failure(1, "older than the listed one"));
 });
 
 it("a later trustee gets a box only once a charter lists its card", async () => {

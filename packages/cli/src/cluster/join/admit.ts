@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Card, peerIdOf } from "@quorate/core";
-import type { ClusterFile, ClusterMember } from "@quorate/platform/files";
+import { type Card, type Charter, peerIdOf } from "@quorate/core";
+import type { ClusterMember } from "@quorate/platform/files";
 import { readFirstCharter } from "@quorate/platform/settings";
-import { argument, command, flag, type ValuesOf } from "../../shell/command.ts";
+import { systemClock } from "@quorate/platform/telemetry";
+import { argument, command, flag, toggle, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { settingsIn } from "../../shell/config/process-config.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
@@ -14,23 +15,24 @@ import { readCard } from "../access/card-file.ts";
 import {
   directoryOf,
   openClusterDirectory,
-  readConfig,
-  updateConfig,
 } from "../create/cluster-directory.ts";
 import { checkSubmitterUrl } from "../create/submitter-url.ts";
 import { grantAccess } from "./grant-access.ts";
-import { withPeerAt } from "./node-files.ts";
+import { isOlder, readJoinedFile } from "./joined-file.ts";
+import { dateOf, hasSameKeys, isEarlierEntry, isSameEntry, latestMembers, memberOf } from "./members.ts";
 import {
   CLUSTER_FILE,
   chainOf,
   issueClusterFile,
   keepAdmittedCard,
-  memberOf,
   type PublishedFile,
   publishClusterFile,
   readCards,
   readEarlierFile,
 } from "./publish.ts";
+
+/** A card from further in the future would outrank its trustee's next cards for too long. */
+const CLOCK_LEAD_MS_MAX = 86_400_000;
 
 const INPUTS = {
   directory: argument(
@@ -47,6 +49,7 @@ const INPUTS = {
     "etcd mode: where the nodes reach the submitter (default: the URL in cluster.json)",
     httpUrl,
   ),
+  takesOlder: toggle("--older", "admit the card although a later one of this trustee is listed"),
 };
 type AdmitOptions = ValuesOf<typeof INPUTS>;
 
@@ -61,7 +64,8 @@ export const admit = command({
 cluster. The command creates the trustee's etcd user and submitter token, and needs etcd-authorities
 and etcd-root.password for that. A new node key gets new credentials, which ends the old node's access.
 A card from \`quorate trustee set-address\` changes only the address, and needs neither of those files.
-The command is idempotent. The other trustees need not join again.`,
+It refuses a card that is older than the listed one. The command is idempotent.
+After a new trustee, the others need not join again.`,
   run,
 });
 
@@ -72,17 +76,21 @@ async function run(given: AdmitOptions, out: Output): Promise<void> {
     throw usageError(
       `the card of ${nodeId} has no address for its node: create the card with --address`,
     );
+  if ((card.issuedAt?.getTime() ?? 0) > systemClock().nowMs() + CLOCK_LEAD_MS_MAX)
+    throw new CliError(
+      `nothing was changed: the card is dated ${dateOf(card.issuedAt)}, so the next cards of ${nodeId} would count as older. Correct this machine's clock, or ask ${nodeId} to correct its own and sign a new card`,
+    );
   const isMember = existsSync(join(given.directory, "node.json"));
-  const { path, fingerprint, isChanged, members, isMove } = isMember
-    ? await admitAtMember(given.directory, card, card.address)
+  const { path, fingerprint, isChanged, members, isNewAddress } = isMember
+    ? await admitAtMember(given, card)
     : await admitAtOperator(given, card, out);
-  const place = isMove ? ` at ${card.address}` : "";
+  const place = isNewAddress ? ` at ${card.address}` : "";
   out.answer(
     { nodeId, file: path, fingerprint, isChanged, members },
     `${path} ${isChanged ? "now lists" : "already lists"} ${nodeId}${place}\nfingerprint: ${fingerprint}`,
   );
-  if (isMove)
-    return out.note("Give this file and its fingerprint to each trustee that joins from now on.");
+  if (isNewAddress)
+    return out.note("Send this file to the trustees, and its fingerprint by another channel. Each repeats its `trustee join`.");
   const steps = [
     `send ${shellWord(path)} to ${nodeId}, and the fingerprint by another channel`,
     `${nodeId} runs: ${COMMAND} trustee join ${CLUSTER_FILE} --dir DIR --fingerprint HASH --rpc URLS`,
@@ -92,47 +100,72 @@ async function run(given: AdmitOptions, out: Output): Promise<void> {
 
 interface Admitted extends PublishedFile {
   /** Whether the card has only moved a trustee of the earlier file to a new address. */
-  readonly isMove: boolean;
+  readonly isNewAddress: boolean;
 }
 
-/** Whether the earlier file lists the card's keys at another address. */
-function hasMoved({ trustee, address }: Card, earlier: ClusterFile | null): boolean {
-  const listed = earlier?.members.find(({ nodeId }) => nodeId === trustee.nodeId);
-  return listed !== undefined && hasKeysOf(listed, trustee) && listed.address !== address;
+const listedAs = (card: Card, members: readonly ClusterMember[]): ClusterMember | undefined =>
+  members.find(({ nodeId }) => nodeId === card.trustee.nodeId);
+
+/** Whether the members have the card's keys at another address. */
+function hasNewAddress(card: Card, members: readonly ClusterMember[]): boolean {
+  const listed = listedAs(card, members);
+  return listed !== undefined && hasSameKeys(listed, card.trustee) && listed.address !== card.address;
 }
 
-type Keys = Pick<ClusterMember, "publicKey" | "evmAddress">;
-
-const hasKeysOf = (one: Keys, other: Keys): boolean =>
-  one.evmAddress === other.evmAddress && peerIdOf(one.publicKey) === peerIdOf(other.publicKey);
+/**
+ * The card's entry in the next file.
+ * @param takesOlder if true, an older card is dated anew, so that its entry is the latest
+ * @throws CliError if the card would undo a later one
+ */
+function entryOf(card: Card, known: readonly ClusterMember[], first: Charter, takesOlder: boolean): ClusterMember {
+  const entry = memberOf(card);
+  const listed = listedAs(card, known);
+  if (listed === undefined) return entry;
+  // Keys have only one card without a date, so any other address of theirs is a later one.
+  const isFirstAddress = card.issuedAt === undefined && listed.address !== null && hasNewAddress(card, known);
+  if (!isFirstAddress && !isEarlierEntry(entry, listed, first)) return entry;
+  if (isSameEntry(entry, listed)) return listed;
+  if (takesOlder)
+    return { ...entry, asOf: new Date(Math.max(systemClock().nowMs(), (listed.asOf?.getTime() ?? 0) + 1)) };
+  const replaced = hasSameKeys(entry, listed) ? `the address ${listed.address}` : "the keys";
+  throw new CliError(
+    `nothing was changed: this card is older than the listed one (${dateOf(entry.asOf)}, against ${dateOf(listed.asOf)}), and would replace ${replaced} of ${entry.nodeId}. Ask ${entry.nodeId} for its present card.json. If this card is meant, add --older`,
+  );
+}
 
 async function admitAtOperator(
-  { directory, cardFile, submitterUrl }: AdmitOptions,
+  { directory, cardFile, submitterUrl, takesOlder }: AdmitOptions,
   card: Card,
   out: Output,
 ): Promise<Admitted> {
   const cluster = await openClusterDirectory(directory, "chain");
+  const { charter } = cluster;
   // Fail before anything changes, if the file could not be written in the end.
-  const earlier = readEarlierFile(join(directory, CLUSTER_FILE), cluster.charter);
-  refuseUsedAccount(card, [...cluster.charter.trustees, ...(earlier?.members ?? [])]);
-  // After an interrupted replacement, the file still lists keys that the directory has given up.
-  const cards = await readCards(directory, cluster.charter);
-  const isMove =
-    hasMoved(card, earlier) && cards.some(({ trustee }) => hasKeysOf(trustee, card.trustee));
+  const earlier = readEarlierFile(join(directory, CLUSTER_FILE), charter);
+  const published = earlier?.members ?? [];
+  refuseUsedAccount(card, [...charter.trustees, ...published]);
+  const kept = (await readCards(directory, charter)).map(memberOf);
+  const known = latestMembers([...published, ...kept], charter);
   const hasEtcd = cluster.configs.has("submitter");
+  const hasItsKeys = (members: readonly ClusterMember[]): boolean =>
+    members.some((member) => hasSameKeys(member, card.trustee));
+  // In etcd mode the charter in force says which keys are current, and `grantAccess` asks it.
+  const admitted = entryOf(card, known, charter, takesOlder === true || (hasEtcd && !hasItsKeys(known)));
+  // After an interrupted replacement, the file still lists keys that the directory has given up.
+  const isNewAddress = hasNewAddress(card, published) && hasItsKeys(kept);
   if (hasEtcd && submitterUrl !== undefined) checkSubmitterUrl(directory, submitterUrl);
-  if (hasEtcd && !isMove) await grantAccess(directory, cluster, cardFile, out);
+  if (hasEtcd && !isNewAddress) await grantAccess(directory, cluster, cardFile, out);
   else await keepAdmittedCard(join(directory, card.trustee.nodeId), cardFile);
   if (hasEtcd && (submitterUrl ?? earlier?.servers?.submitterUrl ?? null) === null)
     out.warn("the file has no URL of the submitter: repeat this with --submitter-url");
-  return { ...(await publishClusterFile(directory, { submitterUrl })), isMove };
+  return { ...(await publishClusterFile(directory, { submitterUrl, admitted })), isNewAddress };
 }
 
 /**
- * Writes the file from a member's own configuration, so it also works in a cluster that began
- * without one. The card grants nothing in BFT mode, where a newcomer starts before it is approved.
+ * Writes the file from a member's own directory, so it also works in a cluster that began without
+ * one. The card grants nothing in BFT mode, where a newcomer starts before it is approved.
  */
-async function admitAtMember(directory: string, card: Card, address: string): Promise<Admitted> {
+async function admitAtMember({ directory, takesOlder }: AdmitOptions, card: Card): Promise<Admitted> {
   const configFile = join(directory, "node.json");
   const settings = settingsIn(configFile);
   if (!("order" in settings) || settings.order !== "trustees")
@@ -141,27 +174,42 @@ async function admitAtMember(directory: string, card: Card, address: string): Pr
     );
   const charter = readFirstCharter(settings);
   const path = join(directory, CLUSTER_FILE);
-  const founders = charter.trustees.map((trustee) => memberOf({ trustee, address: null }));
-  const withKnownAddress = (member: ClusterMember): ClusterMember => {
-    const suffix = `/p2p/${peerIdOf(member.publicKey)}`;
-    const peer = settings.consensus.peers.findLast((one) => one.endsWith(suffix));
-    return { ...member, address: peer?.slice(0, -suffix.length) ?? member.address };
-  };
   const earlier = readEarlierFile(path, charter);
-  const known = (earlier?.members ?? founders).map(withKnownAddress);
+  const joined = readJoinedFile(directory, charter);
+  const founders = charter.trustees.map((trustee) => memberOf({ trustee, address: null }));
+  const files = [joined, earlier].flatMap((file) => file?.members ?? []);
+  const listed = latestMembers([...founders, ...files], charter).map((member) =>
+    withConfiguredAddress(member, settings.consensus.peers, joined?.members ?? []),
+  );
+  const known = latestMembers([...listed, ...(await readOwnMove(directory, listed))], charter);
   refuseUsedAccount(card, [...founders, ...known]);
-  const members = new Map(known.map((member) => [member.nodeId, member]));
-  members.set(card.trustee.nodeId, memberOf(card));
-  // The next file takes its addresses from the configuration, so that must have this one too.
-  const { consensus } = withPeerAt(readConfig(configFile), card.trustee.peerId, address);
-  if (consensus !== undefined) await updateConfig(configFile, "consensus", Object(consensus));
-  const published = await issueClusterFile(path, earlier, {
+  const admitted = entryOf(card, known, charter, takesOlder === true);
+  // The new file must also be later than the joined one, if an older file was saved over the copy.
+  const last = joined !== null && (earlier === null || isOlder(earlier, joined)) ? joined : earlier;
+  const published = await issueClusterFile(path, last, {
     charter,
     chain: chainOf(settings, configFile),
     servers: null,
-    members: [...members.values()],
+    members: latestMembers([...known, admitted], charter),
   });
-  return { ...published, isMove: hasMoved(card, earlier) };
+  return { ...published, isNewAddress: hasNewAddress(card, listed) };
+}
+
+/** An entry without a date takes the address that the trustee has written into `consensus.peers`. */
+function withConfiguredAddress(member: ClusterMember, peers: readonly string[], joined: readonly ClusterMember[]): ClusterMember {
+  const suffix = `/p2p/${peerIdOf(member.publicKey)}`;
+  const address = peers.findLast((one) => one.endsWith(suffix))?.slice(0, -suffix.length);
+  if (member.asOf !== undefined || address === undefined) return member;
+  const isFromJoin = joined.some((one) => isSameEntry(one, { ...member, address }));
+  return isFromJoin ? member : { ...member, address };
+}
+
+/** The member's own entry, if `trustee set-address` has signed a card that the files may lack. */
+async function readOwnMove(directory: string, listed: readonly ClusterMember[]): Promise<readonly ClusterMember[]> {
+  const file = join(directory, "card.json");
+  if (!existsSync(file)) return [];
+  const card = await readCard(file);
+  return card.issuedAt !== undefined && card.address !== null && hasNewAddress(card, listed) ? [memberOf(card)] : [];
 }
 
 /**

@@ -2,11 +2,13 @@ import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import * as fs from "node:fs";
 import { fileURLToPath } from "node:url";
-import { peerIdOf, unwrap } from "@quorate/core";
+import { makeCard, parseNodeId, peerIdOf, unwrap } from "@quorate/core";
 import { freePort, startAnvil, stopAll } from "@quorate/dev/servers";
+import { createCertificateSigner } from "@quorate/evm";
 import { composeNode } from "@quorate/node";
+import { createVoteSigner } from "@quorate/platform/crypto";
 import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
-import { loadSettings, nodeSchema } from "@quorate/platform/settings";
+import { loadSettings, nodeSchema, readSeed } from "@quorate/platform/settings";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
   done,
@@ -391,6 +393,7 @@ describe("an older file never undoes a newer one", () => {
   const undated: Change = (json) => {
     json.format = "quorate-cluster/1";
     delete json.issuedAt;
+    for (const member of json.members) delete member.asOf;
   };
 
   it("also if it was saved over the directory's own copy, and the refusal's advice works", async () => {
@@ -465,6 +468,85 @@ describe("a trustee's new address", () => {
       await done("cluster", "admit", at(directory), at("pia/card.json"));
       expect(listedIn(directory, "nora")?.address).toBe(ADDRESS);
     }
+  });
+
+  const admit = (directory: string, card: string, ...more: readonly string[]) =>
+    quorate("cluster", "admit", at(directory), at(card), ...more);
+  const fileOf = (directory: string): readonly string[] => [
+    `${directory}/cluster.json`,
+    "--fingerprint",
+    clusterFingerprint(unwrap(loadClusterFile(at(directory, "cluster.json")))),
+  ];
+
+  it("is not undone by a later file of a member that has not heard of it, and the advice works", async () => {
+    for (const name of ["sara", "tom", "uwe"]) await admitted(name);
+    for (const name of ["sara", "tom", "uwe"]) await join(name);
+    await setAddress("sara", ADDRESS);
+    await admit("ours", "sara/card.json");
+    await admitted("vera");
+    expect((await join("uwe")).code).toBe(0);
+    await create("wim");
+    await admit("tom", "wim/card.json");
+    const losses = "would bring back the former address of sara, and drop vera";
+    await expectRefusal("uwe", losses, ...fileOf("tom"));
+
+    copy("uwe/joined.json", "tom/cluster.json");
+    await admit("tom", "wim/card.json");
+    expect((await join("uwe", ...fileOf("tom"))).code).toBe(0);
+    expect(readJson(at("uwe/node.json")).consensus.peers).toContain(
+      `${ADDRESS}/p2p/${peerIdOf(listedIn("uwe", "sara")?.publicKey ?? expect.fail())}`,
+    );
+    // The operator keeps an entry of which it has no card.
+    copy("uwe/joined.json", "ours/cluster.json");
+    await admitted("xena");
+    expect(listedIn("ours", "wim")).toBeDefined();
+  });
+
+  it("stays in a member's next file, after an older one was saved over its copy", async () => {
+    copy("sara/joined.json", "uwe/cluster.json");
+    await admit("uwe", "xena/card.json");
+    expect([listedIn("uwe", "sara")?.address, listedIn("uwe", "wim")?.nodeId]).toEqual([ADDRESS, "wim"]);
+    await admit("sara", "xena/card.json");
+    expect(listedIn("sara", "sara")?.address).toBe(ADDRESS);
+  });
+
+  it.each(["ours", "uwe"])("is not undone by an older card at %s, unless that is asked for", async (directory) => {
+    const name = `yuri-${directory}`;
+    await create(name, `spare-${name}`);
+    await admitted(name);
+    await join(name);
+    copy(`${name}/card.json`, "old.json");
+    await setAddress(name, ADDRESS);
+    await admit(directory, `${name}/card.json`);
+    const before = contentOf(directory);
+    expect(await admit(directory, "old.json")).toEqual(failure(1, `replace the address ${ADDRESS}`));
+    expect(await admit(directory, `spare-${name}/card.json`)).toEqual(failure(1, "replace the keys"));
+    expect(contentOf(directory)).toEqual(before);
+
+    expect((await admit(directory, "old.json", "--older")).code).toBe(0);
+    await admit(directory, "xena/card.json");
+    expect(listedIn(directory, name)?.address).toBe(readJson(at("old.json")).address);
+  });
+
+  it("is not undone by a card of version 1, and no card from the future blocks it", async () => {
+    await create("zoe");
+    const keys = {
+      node: createVoteSigner(readSeed(at("zoe/node.key"))),
+      evm: createCertificateSigner({ privateKey: fs.readFileSync(at("zoe/evm.key"), "utf8").trim() }),
+    };
+    const admitWith = (address: string, issuedAt?: Date) => {
+      const card = makeCard({ nodeId: unwrap(parseNodeId("zoe")), address, issuedAt }, keys);
+      fs.writeFileSync(at("zoe.json"), JSON.stringify(card));
+      return admit("ours", "zoe.json");
+    };
+    const first = "/dns4/first.example/tcp/1";
+    expect((await admitWith(first)).code).toBe(0);
+    expect(await admitWith(first, new Date("2999-01-01"))).toEqual(failure(1, "is dated 2999"));
+    expect((await admitWith(ADDRESS, new Date())).code).toBe(0);
+    expect(await admitWith(first)).toEqual(failure(1, "no date, against"));
+    const redated = { ...readJson(at("zoe/card.json")), issuedAt: new Date().toISOString() };
+    fs.writeFileSync(at("zoe.json"), JSON.stringify(redated));
+    expect(await admit("ours", "zoe.json")).toMatchObject({ stderr: expect.stringContaining("is not signed") });
   });
 
   it("keeps a listening address that the trustee has chosen", async () => {

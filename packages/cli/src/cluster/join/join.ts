@@ -48,8 +48,8 @@ import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../create/unsafe-thresh
 import { acceptedRules, describeRules } from "./accepted-rules.ts";
 import { type Credentials, openCredentials } from "./box.ts";
 import { signerOfMember, verifyEvmKey } from "./evm-key.ts";
+import { JOINED_FILE, readJoinedFile, refuseOlderContent } from "./joined-file.ts";
 import { beginJournals, findKeyUse, type KeyUse, NEW_KEYS } from "./journals.ts";
-import { JOINED_FILE, readReplacedFile } from "./kept-files.ts";
 import { type Config, companionFiles, type Joining, nodeConfigOf } from "./node-files.ts";
 import { CLUSTER_FILE, writeClusterFile } from "./publish.ts";
 import { findMember, readTrustedFile, refusal, verifyContract } from "./verify.ts";
@@ -98,7 +98,7 @@ export const joinCluster = command({
   notes: `It writes nothing unless the file has that fingerprint, lists this trustee, and matches the contract.
 It refuses keys that may have signed but lack their journals, and never overwrites a journal.
 Repeat it with a newer file to update credentials and addresses: your other settings are kept.
-It refuses a file that is older than the one that you have joined with.
+It refuses a file that is older than your last one, drops a member, or brings back a former address.
 With --signer, the account and the signer's files default to those of \`trustee create\`.
 It prints the rules that you accept, and ends with the checks of \`quorate doctor\`.
 It exits with 1 if one of them fails.`,
@@ -163,9 +163,10 @@ async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
   const seed = readNodeKey(directory, existing);
   const peerId = peerIdOf(createVoteSigner(seed).publicKey);
   const member = findMember(file, given.path, peerId);
+  refuseOlderContent(directory, file);
   const joining = {
     file,
-    earlierFile: readReplacedFile(directory, file),
+    earlierFile: readJoinedFile(directory, file.charter),
     member,
     credentials: credentialsOf(file, member, seed),
   };

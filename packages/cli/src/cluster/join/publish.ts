@@ -25,6 +25,7 @@ import { openClusterDirectory, readConfig } from "../create/cluster-directory.ts
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../create/etcd-credentials.ts";
 import { API_CA_FILE, certificateKindOf, submitterPath } from "../create/submitter-certificate.ts";
 import { type Credentials, sealCredentials } from "./box.ts";
+import { hasSameKeys, latestMembers, memberOf } from "./members.ts";
 
 export const CLUSTER_FILE = "cluster.json";
 /** In a trustee's folder of the operator's directory: the card that `cluster admit` has accepted. */
@@ -40,6 +41,8 @@ export interface PublishOptions {
    * URLs in the existing file, or else the submitter's.
    */
   readonly ledgerSources?: readonly string[] | undefined;
+  /** The entry that `cluster admit` has just accepted. Its date may be later than its card's. */
+  readonly admitted?: ClusterMember;
 }
 
 export interface PublishedFile {
@@ -54,7 +57,8 @@ export interface PublishedFile {
 /**
  * Writes `cluster.json` into the directory that `cluster create` made. Call it once the contract's
  * address is final, and in etcd mode once the credentials exist. It contacts no server. Idempotent:
- * the fingerprint changes only if a setting, a member or a credential has changed.
+ * the fingerprint changes only if a setting, a member or a credential has changed. It keeps the
+ * existing file's entries that the directory lacks, or has only in an earlier form.
  * @throws CliError
  */
 export async function publishClusterFile(
@@ -67,18 +71,19 @@ export async function publishClusterFile(
   const cards = await readCards(directory, charter);
   const [firstNodeFile = ""] = configs.values();
   const chain = chainOf(settings, configs.get("submitter") ?? firstNodeFile);
+  const entries = [earlier?.members ?? [], cards.map(memberOf), options.admitted ?? []].flat();
+  const latest = latestMembers(entries, charter);
   if ("nodeId" in settings)
-    return await issueClusterFile(path, earlier, {
-      charter,
-      chain,
-      servers: null,
-      members: cards.map(memberOf),
-    });
-  const members = cards.map((card): ClusterMember => {
-    const { nodeId, publicKey } = card.trustee;
+    return await issueClusterFile(path, earlier, { charter, chain, servers: null, members: latest });
+  const members = latest.map((member): ClusterMember => {
+    const { nodeId } = member;
+    const card = cards.find(({ trustee }) => trustee.nodeId === nodeId);
+    if (card === undefined) return member;
+    // The folder's credentials are for the keys of its card, and for no others.
+    const entry = hasSameKeys(member, card.trustee) ? member : memberOf(card);
     const credentials = readCredentials(join(directory, nodeId), settings);
-    const box = earlier?.members.find((member) => member.nodeId === nodeId)?.box;
-    return { ...memberOf(card), box: sealCredentials(credentials, publicKey, box) };
+    const box = earlier?.members.find((one) => one.nodeId === nodeId)?.box;
+    return { ...entry, box: sealCredentials(credentials, entry.publicKey, box) };
   });
   const servers = serversOf(directory, settings, options, earlier?.servers ?? null);
   return await issueClusterFile(path, earlier, { charter, chain, servers, members });
@@ -130,11 +135,6 @@ export async function writeClusterFile(path: string, file: ClusterFile): Promise
   return { path, fingerprint, isChanged, members: file.members.map(({ nodeId }) => nodeId) };
 }
 
-export function memberOf({ trustee, address }: Card): ClusterMember {
-  const { nodeId, publicKey, evmAddress } = trustee;
-  return { nodeId, publicKey, evmAddress, address, box: null };
-}
-
 /** Makes a card count for every later `cluster.json` of the operator's directory. */
 export async function keepAdmittedCard(folder: string, cardFile: string): Promise<void> {
   await mkdir(folder, { recursive: true });
@@ -152,9 +152,9 @@ export async function readCards(directory: string, charter: Charter): Promise<re
   for (const name of readdirSync(directory).sort()) {
     const file = join(directory, name, ADMITTED_CARD);
     if (!existsSync(file)) continue;
-    const { trustee, address } = await readCard(file);
-    if (trustee.nodeId === name)
-      members.set(name, { trustee, address: address ?? plannedAddress(directory, name) });
+    const card = await readCard(file);
+    if (card.trustee.nodeId === name)
+      members.set(name, { ...card, address: card.address ?? plannedAddress(directory, name) });
   }
   return [...members.values()];
 }

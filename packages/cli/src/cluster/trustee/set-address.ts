@@ -12,6 +12,7 @@ import {
   readSeed,
   replaceFile,
 } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { argument, command, flag } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { configFileOf, settingsIn } from "../../shell/config/process-config.ts";
@@ -62,7 +63,7 @@ export const setAddress = command({
       `${file}: ${node.nodeId} is at ${address}`,
     );
     const steps = [
-      "restart the node: the running nodes learn the address from it",
+      "restart the node: the running nodes learn the address from it. In containers, first put a new port into .env as GOSSIP_PORT",
       `send ${shellWord(cardFile)} to the operator, who updates cluster.json: ${COMMAND} cluster admit DIR card.json`,
     ];
     out.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
@@ -76,13 +77,14 @@ async function signNewCard(
   const { nodeId } = settings;
   const node = createVoteSigner(readSeed(settings.keyFile));
   const peerId = peerIdOf(node.publicKey);
+  const content = { nodeId, address, issuedAt: new Date(systemClock().nowMs()) };
   const source = evmKeySourceOf(settings);
   if (source.kind !== "remote") {
     const evm = createCertificateSigner({ privateKey: readLocalKey(source, "EVM key file") });
-    return { peerId, card: makeCard({ nodeId, address }, { node, evm }) };
+    return { peerId, card: makeCard(content, { node, evm }) };
   }
   const evmAddress = openKey(source, toolDependencies()).signer.address;
-  const { message, card } = beginCard({ nodeId, evmAddress, address }, node);
+  const { message, card } = beginCard({ ...content, evmAddress }, node);
   return { peerId, card: { ...card, evmSignature: await signCard(source, message) } };
 }
 

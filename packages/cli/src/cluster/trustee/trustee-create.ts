@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { type NodeId, parseNodeId } from "@quorate/core";
+import { type CardContent, type NodeId, parseNodeId } from "@quorate/core";
 import { listenAddressFor } from "@quorate/core/ports";
 import {
   type ClusterPlace,
@@ -22,6 +22,7 @@ import {
   type NodeSettings,
   nodeSchema,
 } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, usageError } from "../../shell/failure.ts";
@@ -113,8 +114,9 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     );
   if (signer !== null && joined?.order === "trustees")
     await checkSignsTransactions(signer, joined.chain.chainId);
+  const issuedAt = new Date(systemClock().nowMs());
   const member =
-    signer === null ? makeMember(nodeId, address) : await memberOfSigner(nodeId, address, signer);
+    signer === null ? makeMember(nodeId, address, { issuedAt }) : await memberOfSigner({ nodeId, address: address ?? null, issuedAt }, signer);
   const evmSigner = signer === null ? undefined : signerSettings(signer, (_, { copy }) => copy);
   const { trustee, files } =
     joined === null || address === undefined
@@ -188,11 +190,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
  * so that the node's directory is self-contained.
  */
 async function memberOfSigner(
-  nodeId: NodeId,
-  address: string | undefined,
+  content: CardContent,
   signer: RemoteSource,
 ): Promise<Member> {
-  const { trustee, files } = await makeRemoteMember(nodeId, address ?? null, {
+  const { trustee, files } = await makeRemoteMember(content, {
     address: signer.address,
     signMessage: (message) => signCard(signer, message),
   });

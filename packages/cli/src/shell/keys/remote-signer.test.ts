@@ -34,7 +34,7 @@ test("a joining trustee gets no EVM key file, and a private copy of the signer's
   expect([made.code, made.stderr]).toEqual([0, expect.not.stringContaining("secret-token")]);
   expect(readdirSync(at("frida"))).not.toContain("evm.key");
   expect(readJson(at("frida/card.json"))).toMatchObject({
-    format: "quorate-card/1",
+    format: "quorate-card/2",
     evmAddress: address,
   });
   const authorizationFile = "signer.authorization";
