@@ -58,7 +58,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has keys that signed more than its journals show"
-          description: "Its files are an older copy, or a second process has used its keys. It could sign a second outcome for an id. Stop the node, and replace its keys. Never copy one set of journals over another. The runbook names the one exception."
+          description: "Its files are an older copy, or a second process has used its keys. It could sign a second outcome for an id. Leave only one process with these keys running. If one of two directories has signed nothing since it was copied, delete it, and keep the other. Otherwise stop the node, and replace its keys. Never copy one set of journals over another. The runbook JournalStale has the details."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#JournalStale"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull

@@ -70,6 +70,8 @@ export const DIAGNOSED_REMEDIES = {
   "process-runs":
     "The process runs. Fix what the cause names. For more, run: quorate doctor --config FILE",
   "job-fails": "Fix what the error names. The process retries, and continues its other work.",
+  "second-process":
+    "Find the other process, and stop it. If it was refused at its start, delete its directory. If it is not yours, replace the keys. See the runbook JournalStale. This warning ends after an hour.",
   "sender-frozen":
     "Investigate the reason for the freeze. Then run: quorate submissions unfreeze --reason TEXT",
   "sender-rollback":

@@ -48,8 +48,7 @@ interface CommonDependencies
   readonly onFatal: (error: unknown) => void;
   /** Where the whole process's jobs report failures. By default this node has its own list. */
   readonly problems?: Problems | undefined;
-  /** If omitted, this node reports no stale journals. */
-  readonly staleMark?: StaleMark | undefined;
+  readonly staleMark: StaleMark;
   readonly diskProblem?: () => string | null;
   /** If omitted, this node does not request abort certificates that it has missed. */
   readonly requestAborts?: RequestAborts | undefined;

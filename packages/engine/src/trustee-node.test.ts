@@ -10,6 +10,7 @@ import {
   nodeAt,
   signedCharter,
   signedFrame,
+  memoryStaleMark,
 } from "@quorate/testkit";
 import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -446,9 +447,7 @@ describe("ids from before the start", () => {
   });
 
   const markedStage = () => {
-    const proofs = [];
-    const staleMark = { read: () => proofs[0] ?? null, set: (proof) => proofs.push(proof) };
-    const parts = stage(undefined, { morePorts: () => ({ staleMark }) });
+    const parts = stage();
     const stale = () => parts.node.checks().filter(({ name }) => name === "stale journal");
     return { ...parts, stale };
   };
@@ -469,6 +468,19 @@ describe("ids from before the start", () => {
   });
 
   test.each([
+    ["after the gap proves stale files", 0, [FORGOTTEN]],
+    ["before the gap proves nothing", Number.MAX_SAFE_INTEGER, []],
+  ])("a journal has had a gap, and a missing vote from %s", async (_, sinceMs, checks) => {
+    const { tally, node, journal, stale } = markedStage();
+    journal.setWholeSince(sinceMs);
+    journal.noteGaps();
+    await tally.vote("old", "7");
+    await Promise.all([node.start(), tally.pass(6_000)]);
+    expect(stale()).toMatchObject(checks);
+    expect(journal.wholeSinceMs()).toBeGreaterThan(0);
+  });
+
+  test.each([
     ["has voted", "7", [FORGOTTEN]],
     ["has signed nothing", ".7", []],
   ])("a node checks its journal after a clone that %s", async (_, ballot, checks) => {
@@ -481,7 +493,7 @@ describe("ids from before the start", () => {
     const self = { nodeId, peerId, apiUrl: null, version: "0", startedAtMs: tally.clock.nowMs() };
     const clone = new Announcer(
       { clusterId: CLUSTER.set.clusterId, presenceTtlSeconds: 10, ...self },
-      { store, signer, verify: CLUSTER.verify, clock: tally.clock },
+      { store, signer, verify: CLUSTER.verify, clock: tally.clock, staleMark: memoryStaleMark() },
     );
     const over = new AbortController();
     const ended = clone.run(["clone"], over).catch(() => {});
@@ -489,6 +501,9 @@ describe("ids from before the start", () => {
     over.abort();
     await Promise.all([ended, tally.pass(6_000)]);
     expect(stale()).toMatchObject(checks);
+    expect(node.checks()).toContainEqual(
+      expect.objectContaining({ name: "second process", detail: expect.stringContaining("at clone") }),
+    );
   });
 
   test("a vote needs a read of its id until the sweep has ended, and none afterwards", async () => {

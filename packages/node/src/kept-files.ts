@@ -1,5 +1,5 @@
 import { NewerFormatError } from "@quorate/core";
-import type { Logger } from "@quorate/core/ports";
+import { type Logger, STALE_JOURNAL_ADVICE } from "@quorate/core/ports";
 import { findLedgerDamage } from "@quorate/ledger/io";
 import {
   bansPathOf,
@@ -9,6 +9,7 @@ import {
   keysMarkerPath,
   OutcomeReader,
   readAccusations,
+  readRefusal,
   refuseCopiedJournals,
   refuseLostJournals,
   refusePrecharterJournal,
@@ -24,6 +25,8 @@ import { beginJournal } from "./journals/outcome-journal.ts";
  */
 export async function prepareKeptFiles(settings: NodeSettings, logger: Logger): Promise<void> {
   const { outcomesFile, accusationsFile, charter: cluster } = settings;
+  const refusal = readRefusal(outcomesFile);
+  if (refusal !== null) throw new Error(`${refusal}. ${STALE_JOURNAL_ADVICE}`);
   refusePrecharterJournal(settings.journalFile);
   refuseCopiedJournals(settings);
   refuseLostJournals(settings);

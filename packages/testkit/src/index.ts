@@ -82,6 +82,7 @@ export {
   memoryAccusationJournal,
   memoryCharterFile,
   memoryOutcomeJournal,
+  memoryStaleMark,
   memoryVoteJournal,
 } from "./memory-journals.ts";
 export { MemoryLinks } from "./memory-links.ts";

@@ -7,6 +7,7 @@ import type {
   KeptCharters,
   Outcome,
   OutcomeJournal,
+  StaleMark,
   VoteJournal,
 } from "@quorate/core/ports";
 
@@ -41,6 +42,7 @@ export function memoryCharterFile(): CharterFile {
 export function memoryVoteJournal(): VoteJournal {
   const known = new Map<TxId, JournalEntry>();
   let hasGaps = false;
+  let wholeSinceMs: number | null = null;
   return {
     open: async () => {},
     get: (txId) => known.get(txId),
@@ -54,7 +56,28 @@ export function memoryVoteJournal(): VoteJournal {
     noteGaps: () => {
       hasGaps = true;
     },
+    wholeSinceMs: () => wholeSinceMs,
+    setWholeSince: (timeMs) => {
+      wholeSinceMs = timeMs;
+    },
     close: async () => {},
+  };
+}
+
+export interface MemoryStaleMark extends StaleMark {
+  readonly refusals: readonly string[];
+}
+
+export function memoryStaleMark(): MemoryStaleMark {
+  const refusals: string[] = [];
+  let first: string | null = null;
+  return {
+    refusals,
+    read: () => first,
+    set: (proof) => {
+      first ??= proof;
+    },
+    setRefused: (reason) => void refusals.push(reason),
   };
 }
 

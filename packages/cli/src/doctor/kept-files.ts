@@ -11,6 +11,7 @@ import {
   hasRunBefore,
   REVIEW_FILE,
   readAccusations,
+  readRefusal,
   readStaleMark,
   refuseCopiedJournals,
   refuseLostJournals,
@@ -74,7 +75,7 @@ export async function checkKeptFiles(
 }
 
 function checkStaleMark(outcomesFile: string): readonly DoctorCheck[] {
-  const proof = readStaleMark(outcomesFile);
+  const proof = readRefusal(outcomesFile) ?? readStaleMark(outcomesFile);
   return proof === null ? [] : [check("JournalStale", "fail", proof, REMEDIES.JournalStale)];
 }
 

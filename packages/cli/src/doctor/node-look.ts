@@ -11,6 +11,7 @@ import {
 import { bansInForce } from "@quorate/engine";
 import { createEvmChain } from "@quorate/evm";
 import { createVoteSigner, verifyEd25519 as verify } from "@quorate/platform/crypto";
+import { readRefusal, readStaleMark } from "@quorate/platform/journals";
 import { type NodeSettings, readSeed } from "@quorate/platform/settings";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
@@ -56,7 +57,7 @@ export async function lookAtNode(
     ports,
     ...checkAnnounced(network),
     ...(runsHere ? await askDialable(settings) : []),
-    await checkProcess(runsHere, look?.own, settings.journalFile),
+    await checkProcess(runsHere, look?.own, settings),
   ];
   if (tally === null || look === null)
     return [
@@ -118,9 +119,11 @@ async function checkChain(
  * @param own etcd's presence entry for this key, which outlives a killed node until its lease
  * expires
  */
-async function checkProcess(runsHere: boolean, own: Presence | undefined, journalFile: string) {
+async function checkProcess(runsHere: boolean, own: Presence | undefined, { journalFile, outcomesFile }: NodeSettings): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts("process");
   if (runsHere) return ok("the node runs here");
+  if ((readRefusal(outcomesFile) ?? readStaleMark(outcomesFile)) !== null)
+    return fail("the node is not running here", "do not start it before you have dealt with JournalStale");
   const start = "see its log, then start it: quorate node --config FILE";
   const hasRun = existsSync(journalFile);
   if (own === undefined)

@@ -67,7 +67,7 @@ export type {
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
 export type { ReviewFile, ReviewProgress, SuspectRecord } from "./journals/review-file.ts";
 export type { SpentCoverage, SpentIndex, SpentKey } from "./journals/spent-index.ts";
-export type { StaleMark } from "./journals/stale-mark.ts";
+export { STALE_JOURNAL_ADVICE, type StaleMark } from "./journals/stale-mark.ts";
 export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
 export type {
   Anchor,

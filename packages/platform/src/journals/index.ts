@@ -10,7 +10,7 @@ export { refusePrecharterJournal } from "./precharter.ts";
 export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./review-file.ts";
 export { IS_LIVE, SENDER_FILE } from "./sender-format.ts";
 export { SpentTable } from "./spent-table.ts";
-export { createStaleMark, readStaleMark } from "./stale-mark.ts";
+export { createStaleMark, readRefusal, readStaleMark } from "./stale-mark.ts";
 export {
   isOriginalMarker,
   journalsMarker,

@@ -3,16 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SILENT } from "@quorate/core/ports";
 import { expect, onTestFinished, test } from "vitest";
-import { createStaleMark, staleMarkPathOf } from "./stale-mark.ts";
+import { createStaleMark, readRefusal, staleMarkPathOf } from "./stale-mark.ts";
 
-const FIRST = "first, as found at 1970-01-01T00:00:00.000Z";
+const FIRST = "first (first found at 1970-01-01T00:00:00.000Z)";
 
 function stage(name = "outcomes.journal") {
   const home = mkdtempSync(join(tmpdir(), "quorate-stale-"));
   onTestFinished(() => rmSync(home, { recursive: true }));
   const journal = join(home, name);
   const open = () => createStaleMark(journal, { clock: { nowMs: () => 0 }, logger: SILENT });
-  return { open, file: staleMarkPathOf(journal) };
+  return { open, journal, file: staleMarkPathOf(journal) };
 }
 
 test("the first proof outlasts a restart, until an operator removes the mark", () => {
@@ -36,4 +36,12 @@ test("a mark that can't be written lasts as long as the process", () => {
   const mark = stage("missing/outcomes.journal").open();
   mark.set("first");
   expect(mark.read()).toBe(FIRST);
+});
+
+test("a second process forbids the next start, and a missing signature alone does not", () => {
+  const { open, journal } = stage();
+  open().set("a vote");
+  expect(readRefusal(journal)).toBe(null);
+  open().setRefused("a second process");
+  expect(readRefusal(journal)).toMatch(/outcomes\.journal\.refused exists.*: a second process/);
 });

@@ -16,6 +16,9 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
   CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
 
+/** Older releases ignore this table. It is not among the `additions`, because 0.1.0 opens the file. */
+const WHOLE_SINCE = "CREATE TABLE IF NOT EXISTS whole_since (id INTEGER PRIMARY KEY, time_ms INTEGER)";
+
 export const VOTE_JOURNAL: SqliteFormat = {
   name: "the vote journal",
   migrations: [SCHEMA],
@@ -96,6 +99,13 @@ export function createVoteJournal(
       opened().hasGaps = true;
       query(() => opened().database.exec("UPDATE journal SET has_gaps = 1"));
     },
+    wholeSinceMs: () => {
+      const row = query(() => opened().database.prepare("SELECT time_ms FROM whole_since").get());
+      return row === undefined ? null : Number(row["time_ms"]);
+    },
+    setWholeSince: (timeMs) => {
+      query(() => opened().database.prepare("REPLACE INTO whole_since VALUES (1, ?)").run(timeMs));
+    },
     close: async () => {
       const closing = file;
       file = null;
@@ -113,6 +123,7 @@ function openDatabase(path: string, { cluster }: JournalOwner, hasRunBefore: boo
       .run(cluster, Number(hasRunBefore));
     const own = database.prepare("SELECT has_gaps FROM journal WHERE cluster = ?").get(cluster);
     if (own === undefined) throw new Error("the file belongs to another cluster");
+    database.exec(WHOLE_SINCE);
     return {
       database,
       hasGaps: own["has_gaps"] === 1,

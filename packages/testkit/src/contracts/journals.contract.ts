@@ -87,6 +87,9 @@ export function voteJournalContract(name: string, open: () => VoteJournal): void
     expect([first.get(largest.txId), first.hasGaps]).toEqual([undefined, false]);
     await first.append([largest, entry("7", 0n, 1)]);
     expect([first.get(largest.txId), first.get(again.txId)?.epoch]).toEqual([largest, 1]);
+    expect(first.wholeSinceMs()).toBe(null);
+    first.setWholeSince(0);
+    first.setWholeSince(1_800_000_000_000);
     first.noteGaps();
     await first.append([entry("007", 8n, 2), again]);
     expect([first.get(largest.txId), first.get(again.txId)]).toEqual([largest, again]);
@@ -94,7 +97,7 @@ export function voteJournalContract(name: string, open: () => VoteJournal): void
     const next = open();
     await next.open();
     expect([next.get(largest.txId), next.get(again.txId)]).toEqual([largest, again]);
-    expect(next.hasGaps).toBe(true);
+    expect([next.hasGaps, next.wholeSinceMs()]).toEqual([true, 1_800_000_000_000]);
     await next.close();
   });
 }

@@ -151,7 +151,7 @@ export class LogApplication implements Application {
       "the log's journal is missing or out of date, so this node rejoins before it signs",
     );
     if (before.journal !== null)
-      this.#parts.node.noteStaleJournal(
+      this.#parts.node.staleMark.set(
         `this key has signed more of the log than its journal shows, which ends at block ${before.journal.height}`,
       );
     this.#parts.node.noteGaps();

@@ -2,12 +2,16 @@ import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
 import * as fs from "node:fs";
 import { fileURLToPath } from "node:url";
+import { REMEDIES } from "@quorate/api";
 import { makeCard, parseNodeId, peerIdOf, unwrap } from "@quorate/core";
+import { SILENT, STALE_JOURNAL_ADVICE } from "@quorate/core/ports";
 import { freePort, startAnvil, stopAll } from "@quorate/dev/servers";
 import { createCertificateSigner } from "@quorate/evm";
 import { composeNode } from "@quorate/node";
 import { createVoteSigner } from "@quorate/platform/crypto";
 import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
+import { createStaleMark } from "@quorate/platform/journals";
+import { systemClock } from "@quorate/platform/telemetry";
 import { loadSettings, nodeSchema, readSeed } from "@quorate/platform/settings";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import {
@@ -358,6 +362,23 @@ it("the node stops when `quorate node` is killed, and until then no second one s
   parent.kill("SIGKILL");
   await expect.poll(() => isOver, { timeout: 60_000 }).toBe(true);
   expect(log).toContain("stopping");
+});
+
+it("a copy that a second process has refused does not start, and its log and doctor agree", async () => {
+  await admitted("twin");
+  await join("twin");
+  await startAndStop("twin");
+  const mark = createStaleMark(at("twin/outcomes.journal"), { clock: systemClock(), logger: SILENT });
+  mark.set("a missing vote");
+  await startAndStop("twin");
+  mark.setRefused("another process runs with this key");
+  await expect(startAndStop("twin")).rejects.toThrow(REMEDIES.JournalStale);
+  const { stdout } = await quorate("doctor", "-c", at("twin/node.json"), "--json");
+  expect(stdout).toContain("outcomes.journal.refused exists");
+  expect(stdout).toContain(STALE_JOURNAL_ADVICE);
+  expect(stdout).not.toContain("then start it");
+  fs.rmSync(at("twin/outcomes.journal.refused"));
+  await startAndStop("twin");
 });
 
 it("a new node key does not make a founder's EVM key look unused", async () => {

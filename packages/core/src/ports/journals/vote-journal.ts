@@ -29,5 +29,12 @@ export interface VoteJournal {
    * Sets `hasGaps` permanently. The flag becomes durable with the next `append`, even an empty one.
    */
   noteGaps(): void;
+  /**
+   * The journal has every vote that was signed at or after this time, in ms since the Unix epoch,
+   * unless it is stale. Null until it is first set.
+   */
+  wholeSinceMs(): number | null;
+  /** The time becomes durable like `hasGaps`. */
+  setWholeSince(timeMs: number): void;
   close(): Promise<void>;
 }

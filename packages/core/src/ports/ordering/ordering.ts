@@ -1,3 +1,4 @@
+import type { StaleMark } from "../journals/stale-mark.ts";
 import type { Charter } from "../../charter/charter.ts";
 import type { SignedCharter } from "../../charter/charter-file.ts";
 import type { Epoch, TxId, Value } from "../../ids.ts";
@@ -135,8 +136,7 @@ export interface OrderingHost {
    * restored.
    */
   noteGaps(): void;
-  /** Call this with proof that the node's key has signed something that its files lack. */
-  noteStaleJournal(proof: string): void;
+  readonly staleMark: StaleMark;
 }
 
 /** The changes of the tally, for one node. */

@@ -17,6 +17,7 @@ export const NODE_CHECKS = [
   "load",
   "disk",
   "stale journal",
+  "second process",
   "EVM signer",
   "records",
   "unjudged records",
@@ -37,7 +38,9 @@ export interface NodeState {
   readonly loadProblem: string | null;
   readonly diskProblem: string | null;
   /** Proof that this trustee's keys have signed something that its journals lack. */
-  readonly staleProof: string | null;
+  readonly staleMark: string | null;
+  /** Describes another process that has recently started with this trustee's keys. */
+  readonly secondProcess: string | null;
   /** Absent unless the EVM key is in a remote signer. */
   readonly signerProblem?: string | null;
 }
@@ -76,8 +79,11 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
     },
     { ...checkOf("disk", node.diskProblem, "the journals have room"), advisory: true },
     // Advisory, because a load balancer that removed the node would not stop it from signing.
-    ...(node.staleProof
-      ? [{ name: "stale journal", ok: false, detail: node.staleProof, advisory: true } as const]
+    ...(node.staleMark
+      ? [{ name: "stale journal", ok: false, detail: node.staleMark, advisory: true } as const]
+      : []),
+    ...(node.secondProcess
+      ? [{ name: "second process", ok: false, detail: node.secondProcess, advisory: true } as const]
       : []),
     // Advisory, because votes do not need the EVM key.
     ...(node.signerProblem === undefined

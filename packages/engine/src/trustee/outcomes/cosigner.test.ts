@@ -11,6 +11,7 @@ import {
   signedCharter,
   type TestCluster,
   vote,
+  memoryStaleMark,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { TallyView } from "../../shared/tally/tally-view.ts";
@@ -120,6 +121,7 @@ async function start(
     charters,
     signer,
     journal,
+staleMark: memoryStaleMark(),
     clock,
     chain: reads,
     isOld,

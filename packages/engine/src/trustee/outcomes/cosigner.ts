@@ -68,7 +68,7 @@ export interface CosignerDependencies
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: TrusteeSigner;
   readonly journal: OutcomeJournal;
-  readonly staleMark?: StaleMark | undefined;
+  readonly staleMark: StaleMark;
   /** If omitted, the votes that a trustee writes after its ban are not set aside. */
   readonly muted?: Muted | undefined;
   /**
@@ -485,7 +485,7 @@ export class Cosigner implements BatchListener {
     const { journal, staleMark } = this.#deps;
     const unknown = signedAborts.find((txId) => journal.get(txId) === undefined);
     if (unknown !== undefined)
-      staleMark?.set(
+      staleMark.set(
         `this key has signed the abort of ${unknown}, which its outcome journal lacks`,
       );
   }

@@ -1,5 +1,5 @@
-import type { ChangeSet } from "@quorate/core/ports";
-import { nodeAt } from "@quorate/testkit";
+import { type ChangeSet, SILENT } from "@quorate/core/ports";
+import { memoryStaleMark, nodeAt } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { CLUSTER, peek, testScope } from "../../testing/fixtures.ts";
 import { Tally } from "../../testing/tally.ts";
@@ -12,9 +12,10 @@ function stage() {
   const { clock, store } = new Tally();
   const start = (startedAtMs: number) => {
     const self = { nodeId, peerId, apiUrl: null, version: "0", startedAtMs };
+    const staleMark = memoryStaleMark();
     const announcer = new Announcer(
       { clusterId: CLUSTER.set.clusterId, presenceTtlSeconds: 10, ...self },
-      { store, signer, verify: CLUSTER.verify, clock },
+      { store, signer, verify: CLUSTER.verify, clock, logger: SILENT, staleMark },
     );
     const over = testScope();
     let hasStarted = false;
@@ -28,7 +29,7 @@ function stage() {
       await announcer.run([`host-${startedAtMs}`], over);
     };
     const end = peek(life().catch(String));
-    return { state: () => [hasStarted, end.value()], stop: () => over.abort() };
+    return { announcer, refusals: staleMark.refusals, state: () => [hasStarted, end.value()], stop: () => over.abort() };
   };
   const stored = async () => (await store.readPresence())[0] ?? expect.unreachable();
   return { clock, store, start, stored };
@@ -43,6 +44,19 @@ test.for([0, 2])("a second process does not start, whatever its clock says (%i)"
   expect(second.state()).toEqual([false, DOUBLE]);
   expect(first.state()).toEqual([true, null]);
   expect((await stored()).addresses).toEqual(["host-1"]);
+  expect([first.refusals, second.refusals]).toEqual([[], [DOUBLE]]);
+});
+
+test("the first process reports a refused one for an hour", async () => {
+  const { clock, start } = stage();
+  const { announcer } = start(1);
+  await clock.advance(1_000);
+  expect(announcer.secondProcess).toBe(null);
+  start(2);
+  await clock.advance(20_000);
+  expect(announcer.secondProcess).toContain("since 1970-01-01T00:00:00.002Z");
+  await clock.advance(3_600_000);
+  expect(announcer.secondProcess).toBe(null);
 });
 
 test("of two that start at once the later one ends, and then nothing more is written", async () => {
@@ -50,6 +64,7 @@ test("of two that start at once the later one ends, and then nothing more is wri
   const [first, second] = [start(1), start(2)];
   await clock.advance(5_000);
   expect([...first.state(), ...second.state()]).toEqual([true, null, true, DOUBLE]);
+  expect([first.refusals, second.refusals]).toEqual([[], [DOUBLE]]);
   const revision = await store.revision();
   await clock.advance(60_000);
   expect(await store.revision()).toBe(revision);
@@ -72,4 +87,5 @@ test("a replayed or forged answer stops no node, and its presence comes back", a
   await clock.advance(1_000);
   expect(third.state()).toEqual([true, null]);
   expect((await stored()).addresses).toEqual(["host-3"]);
+  expect([third.refusals, third.announcer.secondProcess]).toEqual([[], null]);
 });

@@ -1,5 +1,5 @@
 import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
-import type { AbortOptions, Presence, TallyStore } from "@quorate/core/ports";
+import { type AbortOptions, type Presence, STALE_JOURNAL_ADVICE, type StaleMark, type TallyStore } from "@quorate/core/ports";
 import { News } from "@quorate/core/runtime";
 import { signFormats } from "../../shared/tally/announced-formats.ts";
 import type { NodeUses } from "../uses.ts";
@@ -11,8 +11,9 @@ export interface AnnouncerOptions
   readonly presenceTtlSeconds: number;
 }
 
-export interface AnnouncerDependencies extends NodeUses<"clock" | "verify" | "signer"> {
+export interface AnnouncerDependencies extends NodeUses<"clock" | "logger" | "verify" | "signer"> {
   readonly store: Pick<TallyStore, "announce" | "readPresence">;
+  readonly staleMark: StaleMark;
   /** Called once for each process with this key that started later, and may have signed. */
   readonly onDouble?: () => void;
 }
@@ -22,6 +23,8 @@ export interface AnnouncerDependencies extends NodeUses<"clock" | "verify" | "si
  * second process with the same key.
  */
 const INTERVAL_MS = 500;
+/** How long a second process stays reported, in ms. A refused one lives only for seconds. */
+const REPORTED_MS = 3_600_000;
 
 /**
  * Keeps this node's presence in etcd, and detects a double: another process with the same key,
@@ -44,6 +47,8 @@ export class Announcer {
   #other: Presence | undefined;
   /** When the newest process with this key started, of those that have passed `refuseDouble`. */
   #newestStartMs: number;
+  /** The last process with this key that started after this one, and when it was first seen. */
+  #second: { readonly presence: Presence; readonly seenAtMs: number } | undefined;
   readonly #news = new News();
 
   constructor(options: AnnouncerOptions, dependencies: AnnouncerDependencies) {
@@ -68,11 +73,20 @@ export class Announcer {
       for (let leftMs = (self.presenceTtlSeconds * 1_000) / 3; leftMs > 0; leftMs -= INTERVAL_MS) {
         await clock.sleep(INTERVAL_MS, options);
         const found = await read();
-        if (found?.answers === self.startedAtMs && this.#isOther(found)) throw doubleError(found);
+        if (found?.answers === self.startedAtMs && this.#isOther(found))
+          throw this.#giveWayTo(found, "This process has signed no vote or outcome");
       }
     } finally {
       await withdraw();
     }
+  }
+
+  /** Describes a process that has started with this key within the last hour. Null if none has. */
+  get secondProcess(): string | null {
+    if (this.#second === undefined) return null;
+    const { presence, seenAtMs } = this.#second;
+    if (this.#deps.clock.monotonicMs() - seenAtMs >= REPORTED_MS) return null;
+    return `another process was started with this key, ${whereAndWhen(presence)}`;
   }
 
   /** Call when the watch reports a change of this node's presence key. */
@@ -81,6 +95,7 @@ export class Announcer {
     this.#news.tell();
     if (presence === null || !this.#isOther(presence)) return;
     this.#other = presence;
+    this.#noteSecond(presence);
     // A process announces no addresses while it still checks for a double.
     if (presence.addresses.length === 0 || presence.startedAtMs <= this.#newestStartMs) return;
     this.#newestStartMs = presence.startedAtMs;
@@ -109,7 +124,7 @@ export class Announcer {
         this.#other = undefined;
         if (stored === undefined) continue;
         if (other?.answers === startedAtMs && other.startedAtMs < startedAtMs)
-          throw doubleError(other);
+          throw this.#giveWayTo(other, "This process may have signed too");
         // Revoke the older leases only now. Revoking a lease that still holds the key would delete
         // the presence.
         for (const withdraw of leases.splice(0, leases.length - 1)) await withdraw();
@@ -120,6 +135,30 @@ export class Announcer {
     } finally {
       await Promise.all(leases.map((withdraw) => withdraw()));
     }
+  }
+
+  /** Only a later start counts, because any trustee can write an earlier presence back. */
+  #noteSecond(presence: Presence): void {
+    const known = this.#second?.presence;
+    const isLater = presence.startedAtMs > (known ?? this.#options).startedAtMs;
+    const addsAddress =
+      presence.startedAtMs === known?.startedAtMs && presence.addresses.length > known.addresses.length;
+    if (!isLater && !addsAddress) return;
+    this.#second = { presence, seenAtMs: this.#deps.clock.monotonicMs() };
+    const { addresses, apiUrl, startedAtMs } = presence;
+    this.#deps.logger.warn("another process was started with this key", {
+      addresses,
+      apiUrl,
+      startedAtMs,
+      remedy: STALE_JOURNAL_ADVICE,
+    });
+  }
+
+  /** Marks this directory as refused. @returns the error with which this process ends */
+  #giveWayTo(double: Presence, ownState: string): Error {
+    const reason = `another process runs with this key, ${whereAndWhen(double)}. ${ownState}`;
+    this.#deps.staleMark.setRefused(reason);
+    return new Error(`${reason}. ${STALE_JOURNAL_ADVICE}`);
   }
 
   /** @returns a function that revokes the presence's lease */
@@ -162,7 +201,7 @@ const textOf = (p: Presence): string =>
 const isSame = (a: Presence, b: Presence): boolean =>
   textOf(a) === textOf(b) && a.signature === b.signature;
 
-const doubleError = ({ addresses, startedAtMs }: Presence): Error =>
-  new Error(
-    `another process runs with this key, at ${addresses.join(", ")}, since ${new Date(startedAtMs).toISOString()}. Two processes could sign different values, which bans the key for ever. If only that process has signed, stop it first, and move its journals here. If both have signed, as after a disk was cloned, neither has complete journals: stop both, and replace the keys (docs/operate/trustee.md#replace-the-keys). Replace them too if that process is not yours`,
-  );
+function whereAndWhen({ addresses, startedAtMs }: Presence): string {
+  const where = addresses.length === 0 ? "" : `at ${addresses.join(", ")}, `;
+  return `${where}since ${new Date(startedAtMs).toISOString()}`;
+}

@@ -29,7 +29,7 @@ interface Dependencies
   readonly repairs: OpenIndex | null;
   /** True if only this node writes the tally (BFT mode). Its index then has every open id. */
   readonly isOwnTally: boolean;
-  readonly staleMark?: StaleMark | undefined;
+  readonly staleMark: StaleMark;
   readonly absences: Absences;
   readonly muted: Muted;
   /** Called for each aborted id that the background scan of stored ids finds. */
@@ -64,8 +64,6 @@ export class EarlierIds {
   readonly #nodeId: NodeId;
   readonly #deps: Dependencies;
   #isJournalComplete = false;
-  /** Whether the vote journal claimed to hold every vote when this node started. */
-  #wasJournalWhole: boolean | undefined;
   /** False if `load` may have left a part of the index unread. */
   #hasLoadedAll = true;
   /** Where the change stream continued after it last skipped revisions. */
@@ -90,7 +88,8 @@ export class EarlierIds {
 
   /** Loads the ids that are still being voted on into the in-memory tally cache. */
   async load(options: AbortOptions): Promise<void> {
-    this.#wasJournalWhole ??= !this.#deps.journal.hasGaps;
+    const { journal } = this.#deps;
+    if (journal.wholeSinceMs() === null) journal.setWholeSince(journal.hasGaps ? this.#nextMs() : 0);
     for await (const page of pagesAtStart(this.#deps.store, options)) {
       await this.#completeJournal(page, options);
       const voting = page.filter(({ status }) => !isSettled(status));
@@ -131,14 +130,24 @@ export class EarlierIds {
   }
 
   /**
-   * A lost vote journal is expected to lack votes. If a whole one lacks any, the directory is an
-   * older copy, or another process has used the key.
+   * A journal is expected to lack votes from before its loss. If it lacks a later one, the directory
+   * is an older copy, or another process has used the key.
    */
   #completeJournal(page: readonly OpenTransaction[], options: AbortOptions): Promise<void> {
-    return completeJournal(this.#nodeId, page, this.#deps, options, ({ txId }) => {
-      if (this.#wasJournalWhole)
-        this.#deps.staleMark?.set(`this key has voted on ${txId}, which its vote journal lacks`);
+    const { journal, staleMark } = this.#deps;
+    return completeJournal(this.#nodeId, page, this.#deps, options, (missing) => {
+      const sinceMs = journal.wholeSinceMs() ?? Number.POSITIVE_INFINITY;
+      const proof = missing.find(({ issuedAtMs }) => issuedAtMs >= sinceMs);
+      if (proof === undefined) return;
+      staleMark.set(`this key has voted on ${proof.txId}, which its vote journal lacks`);
+      // Once an operator has removed the mark, other votes of the same incident must not renew it.
+      journal.setWholeSince(this.#nextMs());
     });
+  }
+
+  /** The first time that no vote signed so far can have. */
+  #nextMs(): number {
+    return Math.floor(this.#deps.clock.nowMs()) + 1;
   }
 
   async #sweepFrom(

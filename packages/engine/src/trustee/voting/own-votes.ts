@@ -31,14 +31,14 @@ function isInJournal({ txId, value, epoch }: Vote, journal: VoteJournal): boolea
 /**
  * Adds this trustee's stored votes on these ids to the journal, in case it was lost or restored
  * from an older copy. Idempotent.
- * @param onMissing called with a vote that the journal lacks, before the journal has it
+ * @param onMissing called with the votes that the journal lacks, before the journal has them
  */
 export async function completeJournal(
   nodeId: NodeId,
   transactions: readonly OpenTransaction[],
   dependencies: OwnVoteDependencies,
   options: AbortOptions,
-  onMissing?: (vote: Vote) => void,
+  onMissing?: (votes: readonly Vote[]) => void,
 ): Promise<void> {
   const { journal, store, logger } = dependencies;
   const unknown = transactions.filter(({ txId }) => journal.get(txId) === undefined);
@@ -57,12 +57,17 @@ export async function completeJournal(
       (record.unanimous || record.absent?.includes(nodeId) === false),
   );
   if (found.length === 0 && !hasVoted) return;
-  if (found[0] !== undefined) onMissing?.(found[0]);
+  if (found.length > 0) onMissing?.(found);
+  // A record is not signed, so it is no proof of a stale journal.
+  else if (!journal.hasGaps)
+    logger.warn(
+      "the cluster's records list votes of this trustee that its vote journal lacks. If its directory was restored or cloned, follow the runbook JournalStale",
+    );
   journal.noteGaps();
   await journal.append(found);
   if (found.length > 0)
     logger.warn(
-      "the vote journal was lost or out of date, so its missing votes were restored from etcd",
+      "the vote journal was lost or out of date, so its missing votes were restored from the cluster",
       {
         votes: found.length,
       },
