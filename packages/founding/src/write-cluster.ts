@@ -1,10 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { AbortOptions } from "@quorate/core/ports";
 import { LocalClusterError } from "./errors.ts";
 import type { PlannedFile } from "./planned-file.ts";
+import { giveToOwner, makeDirectory, ownerOfNewFiles, saveFile } from "@quorate/platform/files";
 
 /** Keeps the keys out of Git, because the directory may be inside any checkout, under any name. */
 const IGNORE_ALL: PlannedFile = { path: ".gitignore", content: "*\n", secret: false };
@@ -31,11 +32,14 @@ export async function writeCluster(
   if (existsSync(target) && (await readdir(target)).length > 0) throw notEmpty;
   const unfinished = `${target}.new-${randomBytes(4).toString("hex")}`;
   try {
+    makeDirectory(unfinished);
+    // An empty directory that the new one replaces may have another owner than its parent.
+    giveToOwner(unfinished, ownerOfNewFiles(target));
     for (const file of [...plan.files, IGNORE_ALL]) {
       signal?.throwIfAborted();
       const path = join(unfinished, file.path);
-      await mkdir(dirname(path), { recursive: true });
-      await writeFile(path, file.content, { flag: "wx", mode: file.secret ? 0o600 : 0o644 });
+      makeDirectory(dirname(path));
+      await saveFile(path, file.content, { flag: "wx", mode: file.secret ? 0o600 : 0o644 });
     }
     await rename(unfinished, target).catch((error: NodeJS.ErrnoException) => {
       // Another process has filled the directory since the check above.

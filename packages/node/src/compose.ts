@@ -27,7 +27,6 @@ import {
 import { addLedgerRoutes, serveNoLedger } from "@quorate/ledger/io";
 import { OldIdList } from "@quorate/legacy/old-ids";
 import { chaCha20Poly1305, createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
-import { NewFiles } from "@quorate/platform/files";
 import {
   addEventRoute,
   addStaticPage,
@@ -53,7 +52,6 @@ import {
   readSeed,
   refuseExposures,
   StartUp,
-  statePathsOf,
   weiOfGwei,
 } from "@quorate/platform/settings";
 import {
@@ -282,12 +280,10 @@ export function composeNode(
     else serveNoLedger(app);
     addStaticPage(app, dashboardAssets());
   });
-  const newFiles = new NewFiles(statePathsOf(settings));
   return {
     logger,
     fatal: fatal.promise,
     start: async (options = {}) => {
-      using _started = newFiles;
       await tracing.start();
       await prepareKeptFiles(settings, logger);
       // Start the server first, so that it can report what the node is waiting for.
@@ -308,7 +304,6 @@ export function composeNode(
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });
     },
     stop: async (options = {}) => {
-      using _stopped = newFiles;
       const ended = tasks.stop(new Error("the node is stopping"));
       // Stop the node before the server, so that a vote request in flight is answered while the
       // pipeline still works.

@@ -7,7 +7,6 @@ import {
   runRoutes,
   verifyRoute,
 } from "@quorate/bridge/observer";
-import { NewFiles } from "@quorate/platform/files";
 import {
   describeProblems,
   loadRoutes,
@@ -88,7 +87,6 @@ or if a route contradicts the cluster or its consumer. A consumer that is not de
       flag: flagForOneRoute(fromBlock, liftEnd),
     });
     const [{ settings }] = routes;
-    using _newFiles = new NewFiles(routes.map((one) => one.settings.stateFile));
     if (isDry) useRpcHeaders(settings);
     const pretty = !out.json && (isDry ?? settings.log.pretty);
     const logger = createLogger({ level: settings.log.level, pretty, destination: "stderr" });

@@ -1,6 +1,5 @@
 import { composeRelay, type LogReport, relayTransaction, runRelay } from "@quorate/bridge/relay";
 import type { Hex, Logger } from "@quorate/core/ports";
-import { NewFiles } from "@quorate/platform/files";
 import {
   describeProblems,
   loadSettings,
@@ -96,7 +95,6 @@ At an adapter, paid means attested: quorate deposit says whether the bridge has 
     const loaded = loadSettings({ schema: relaySchema, file, env: process.env, set });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
     const settings = loaded.value;
-    using _newFiles = new NewFiles([settings.stateFile]);
     if (hash !== null) useRpcHeaders(settings);
     const logger = createLogger({
       level: hash !== null && settings.log.level === "info" ? "warn" : settings.log.level,

@@ -1,4 +1,4 @@
-import { mkdir, rm, stat } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Bytes32, formatValue } from "@quorate/core";
 import type { LedgerFiles } from "@quorate/core/ports";
@@ -16,7 +16,7 @@ import {
 import { auditIntoCopy, createLedgerDirectory, ledgerAt, openAuditIndex } from "@quorate/ledger/io";
 import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/ledger/tlog";
 import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
-import { parseSavedJson } from "@quorate/platform/files";
+import { makeDirectory, parseSavedJson } from "@quorate/platform/files";
 import { argument, command, flag, repeated, toggle } from "../shell/command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../shell/failure.ts";
 import { namedConfig } from "../shell/find-tokens.ts";
@@ -203,7 +203,7 @@ async function runAudit(
     using index = openAuditIndex(null);
     return (await auditWithIndex(files, index, options, crypto)).report;
   }
-  if ((await mkdir(copy, { recursive: true })) === undefined)
+  if (makeDirectory(copy) === undefined)
     throw new Error(
       `${copy} exists already: name a new folder for --copy, or extend it with --resume`,
     );

@@ -54,12 +54,32 @@ describe.runIf(process.getuid() === 0)("root in another user's directory", () =>
     expect(checks).toMatchObject([{ level, advice }]);
   });
 
+  test.each([0o2775, 0o777])("doctor finds the user of root's volume with mode %i", (mode) => {
+    const { home, at } = stage();
+    fs.chownSync(home, 0, USER);
+    fs.chmodSync(home, mode);
+    for (const name of ["votes.journal", "node.json"]) fs.writeFileSync(at(name), "", { mode: 0o600 });
+    fs.chownSync(at("votes.journal"), USER, USER);
+    const files = { configFile: at("node.json"), settings: {}, statePaths: [at("votes.journal")] };
+    const advice = `run: chown -R ${USER}:${USER} ${at("node.json")}`;
+    expect(checkOwners(files)).toMatchObject([{ level: "fail", advice }]);
+  });
+
   test("leaves a new token list to that user", async () => {
     const { at, roots } = stage();
     const flags = ["--name", "ada", "--role", "read", "--file", at("t.json")];
     const made = await quorate("token", "create", ...flags);
     expect(made).toMatchObject({ code: 0 });
     expect([fs.existsSync(at("t.json")), roots()]).toEqual([true, []]);
+  });
+
+  test("leaves an empty directory to its owner, also below one of root's", async () => {
+    const { home, at, roots } = stage();
+    fs.chownSync(home, 0, 0);
+    fs.mkdirSync(at("frida"));
+    fs.chownSync(at("frida"), USER, USER);
+    const made = await quorate("trustee", "create", "frida", "--out", at("frida"));
+    expect([made.code, fs.existsSync(at("frida/node.key")), roots()]).toEqual([0, true, []]);
   });
 
   test("leaves a new trustee's directory to that user", async () => {

@@ -15,7 +15,7 @@ export interface ProcessFiles {
 const READ = 0o4;
 const READ_WRITE = 0o6;
 /** What a process appends to a state file's name. An operator's copy, such as `.bak`, is not listed. */
-const RELATED = /^(?:\.(?:index|spent|records|feed|bans|etcd|(?:.+\.)?db))?(?:-wal|-shm)?$/;
+const RELATED = /^(?:\.(?:index|spent|records|feed|bans|etcd|stale|refused|(?:.+\.)?db))?(?:-wal|-shm)?$/;
 /** A longer list would hide the advice. */
 const LISTED_MAX = 5;
 
@@ -25,9 +25,9 @@ const LISTED_MAX = 5;
  */
 export function checkOwners({ configFile, settings, statePaths }: ProcessFiles): DoctorCheck[] {
   const { ok, fail } = verdicts("owners");
-  const home = statePaths.map(dirname).find((directory) => ownerOfNewFiles(directory) !== null);
-  const user = home === undefined ? null : ownerOfNewFiles(home);
-  if (user === null) return [];
+  const found = findUser(statePaths);
+  if (found === null) return [];
+  const { user, home } = found;
   const read = [...(configFile === null ? [] : [configFile]), ...filesIn(settings)];
   const closed = new Set([
     ...read.filter((path) => !mayUse(path, user, READ)),
@@ -43,6 +43,23 @@ export function checkOwners({ configFile, settings, statePaths }: ProcessFiles):
       `run: chown -R ${user.uid}:${user.gid} ${listed.map(shellWord).join(" ")}`,
     ),
   ];
+}
+
+/**
+ * The user that the process runs as, and a path that it owns. A volume is often root's, and open to
+ * a group or to all users. The state files then show who uses it.
+ */
+function findUser(statePaths: readonly string[]): { readonly user: Owner; readonly home: string } | null {
+  if (process.getuid?.() !== 0) return null;
+  for (const home of statePaths.map(dirname)) {
+    const user = ownerOfNewFiles(home);
+    if (user !== null) return { user, home };
+  }
+  for (const home of statePaths) {
+    const user = statusOf(home);
+    if (user !== undefined && user.uid !== 0) return { user, home };
+  }
+  return null;
 }
 
 /** The values of the settings that name a file, such as `keyFile` and `signer.file`. */

@@ -1,5 +1,4 @@
 import { hashesCompiled } from "@quorate/core";
-import { NewFiles } from "@quorate/platform/files";
 import { Argument, type Command, Option } from "commander";
 import { type CommandContext } from "./context.ts";
 import { EXIT } from "./failure.ts";
@@ -50,26 +49,9 @@ export function command<Inputs extends object>(parts: {
       // Include the parent's options: `backup` has a `--json` too, which captures the flag when it
       // is given to `backup verify`.
       const out = outputOf(terminal, self.optsWithGlobals()["json"] === true);
-      using _newFiles = new NewFiles(pathsGivenTo(self));
       setExitCode((await run(values as ValuesOf<Inputs>, out, context)) ?? EXIT.ok);
     });
   };
-}
-
-/** The names that mark a value as a path in a command's usage, as in `--out <dir>`. */
-const PATH_VALUE = /[<[](?:dir|file|folder|path)(?:\.\.\.)?[>\]]/;
-
-/** The files and directories that a command's flags and arguments name, including their defaults. */
-function pathsGivenTo(self: Command): readonly string[] {
-  const values: unknown[] = [
-    ...self.options
-      .filter(({ flags }) => PATH_VALUE.test(flags))
-      .map((one): unknown => self.getOptionValue(one.attributeName())),
-    ...self.registeredArguments.map((one, at): unknown =>
-      PATH_VALUE.test(`<${one.name()}>`) ? self.processedArgs[at] : undefined,
-    ),
-  ];
-  return values.flat().filter((value) => typeof value === "string");
 }
 
 /**

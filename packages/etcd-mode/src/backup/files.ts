@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { type FileHandle, open, writeFile } from "node:fs/promises";
+import { openForWriting } from "@quorate/platform/files";
 
 /** Creates a file that only its owner can read, because a backup reveals how each trustee voted. */
 export function createFile(path: string): Promise<FileHandle> {
-  return open(path, "wx", 0o600);
+  return openForWriting(path, "wx", 0o600);
 }
 
 /**

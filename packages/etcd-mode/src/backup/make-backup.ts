@@ -16,6 +16,7 @@ import { createEtcdTallyStore } from "../etcd-store/etcd-tally-store.ts";
 import { recordBackup } from "../postgres-store/backup/backup-log.ts";
 import { dumpPostgres } from "../postgres-store/backup/dump.ts";
 import { BackupError, notGood } from "./errors.ts";
+import { giveToOwner, makeDirectory } from "@quorate/platform/files";
 import { createFile, syncDirectory, writeFileFrom } from "./files.ts";
 import {
   BACKUP_FORMAT,
@@ -107,8 +108,9 @@ export async function makeBackup(
       `${partial} exists: either another backup is running, or one was killed. If none is running, remove it`,
     );
   const { lineage } = await findSource(parameters, dependencies);
-  await mkdir(dirname(directory), { recursive: true });
+  makeDirectory(dirname(directory));
   await mkdir(partial, { mode: 0o700 });
+  giveToOwner(partial);
   const startedMs = dependencies.clock.monotonicMs();
   let manifest: Manifest;
   try {

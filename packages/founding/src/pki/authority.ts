@@ -1,8 +1,9 @@
 import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, type Stats, statSync } from "node:fs";
-import { mkdir, open, rename, rm } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { isIP } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
+import { openForWriting, makeDirectory } from "@quorate/platform/files";
 
 export interface Certificate {
   readonly certFile: string;
@@ -133,7 +134,7 @@ async function writePair(
   { privateKey }: webcrypto.CryptoKeyPair,
 ): Promise<Certificate> {
   const [certFile, keyFile] = [`${path}.pem`, `${path}.key`];
-  await mkdir(dirname(path), { recursive: true });
+  makeDirectory(dirname(path));
   const [oldCert, oldKey] = [certFile, keyFile].map((file) =>
     statSync(file, { throwIfNoEntry: false }),
   );
@@ -156,7 +157,7 @@ async function writeAs(
   mode: number,
   former: Stats | undefined,
 ): Promise<void> {
-  await using handle = await open(file, "w", mode);
+  await using handle = await openForWriting(file, "w", mode);
   await handle.chmod(mode);
   if (former !== undefined && process.getuid?.() === 0) await handle.chown(former.uid, former.gid);
   await handle.writeFile(content);

@@ -1,10 +1,11 @@
-import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isRecord } from "@quorate/core";
 import type { LedgerHead, RewindableLedgerStore } from "@quorate/core/ports";
 import { judgeAppend, tileIn } from "../memory-store.ts";
 import { cutTile, TILE_WIDTH, tilePath } from "../tlog/tiles.ts";
 import { formatHead, HEAD, parseHead, readLedgerFile } from "./state-files.ts";
+import { makeDirectory, saveFile } from "@quorate/platform/files";
 
 const LEVELS = ["entries", 0, 1, 2, 3] as const;
 /**
@@ -39,11 +40,11 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
     const folders = new Set<string>();
     const writeOne = async ([name, content]: (typeof files)[number]): Promise<void> => {
       const path = join(directory, name);
-      const create = () => writeFile(`${path}.new`, content, { flush: true });
+      const create = () => saveFile(`${path}.new`, content, { flush: true });
       texts.delete(name);
       folders.add(dirname(path));
       await create().catch(async () => {
-        const made = await mkdir(dirname(path), { recursive: true });
+        const made = makeDirectory(dirname(path));
         for (let up = path; up !== dirname(made ?? path); ) folders.add((up = dirname(up)));
         await create();
       });

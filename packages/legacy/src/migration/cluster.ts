@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
-import { copyFile, link, mkdir, rename } from "node:fs/promises";
+import { copyFile, link, rename } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { type Bytes32, type Charter, committeeOf } from "@quorate/core";
 import { writeCluster } from "@quorate/founding";
-import { loadCharter } from "@quorate/platform/files";
+import { giveToOwner, makeDirectory, loadCharter } from "@quorate/platform/files";
 import { MigrationError, must } from "../errors.ts";
 import { isUnfinished, LIST_FILE, type OldBan, type OldId, type State } from "../list/format.ts";
 import { OldIdList } from "../list/old-id-list.ts";
@@ -208,11 +208,12 @@ async function publish(plan: Plan, facts: object, scratch: string, out: string):
     const own = join(draft, nodeId, LIST_FILE);
     // Fall back to a copy, because some file systems have no hard links.
     await link(list, own).catch(() => copyFile(list, own));
+    giveToOwner(own);
   }
   for (const path of [HISTORY_FILE, ...files.map((file) => file.path)])
     await syncFile(join(draft, path));
   const parent = dirname(resolve(out));
-  await mkdir(parent, { recursive: true });
+  makeDirectory(parent);
   await rename(draft, out);
   await syncFile(parent);
 }

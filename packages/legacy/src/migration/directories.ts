@@ -1,9 +1,10 @@
 import { existsSync, lstatSync, mkdtempDisposableSync } from "node:fs";
-import { mkdir, open } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { PlannedFile } from "@quorate/founding";
 import { replaceFile } from "@quorate/platform/settings";
 import { MigrationError } from "../errors.ts";
+import { giveToOwner, makeDirectory } from "@quorate/platform/files";
 
 /**
  * Throws if the path exists. The directory is created by a rename, which can't replace a mount
@@ -24,6 +25,7 @@ export function scratchFor(target: string): Disposable & { readonly path: string
   let parent = dirname(resolve(target));
   while (!existsSync(parent)) parent = dirname(parent);
   const folder = mkdtempDisposableSync(join(parent, "quorate-migrate-"));
+  giveToOwner(folder.path);
   const remove = (): void => {
     process.off("exit", remove);
     folder.remove();
@@ -35,7 +37,7 @@ export function scratchFor(target: string): Disposable & { readonly path: string
 /** Writes each file atomically and durably, in the given order. */
 export async function putFiles(directory: string, files: readonly PlannedFile[]): Promise<void> {
   for (const { path, content } of files) {
-    await mkdir(dirname(join(directory, path)), { recursive: true });
+    makeDirectory(dirname(join(directory, path)));
     await replaceFile(join(directory, path), content);
   }
 }

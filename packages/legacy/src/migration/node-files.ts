@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { appendFile, copyFile, rename } from "node:fs/promises";
+import { copyFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import type { Charter } from "@quorate/core";
 import { type PlannedFile, secretFile } from "@quorate/founding";
@@ -14,6 +14,7 @@ import type { Journals } from "../source/journals.ts";
 import { putFiles, syncFile } from "./directories.ts";
 import { textOf } from "./plan.ts";
 import { type Rewritten, rewrite } from "./rewrite.ts";
+import { ensureFile, giveToOwner } from "@quorate/platform/files";
 
 export const NODE_FILE = "node.json";
 const OUTCOMES_FILE = "outcomes.journal";
@@ -134,6 +135,7 @@ const portOf = (multiaddr: string): string | undefined => multiaddr.split("/")[4
 export async function copyList(from: string, out: string): Promise<void> {
   const list = join(out, LIST_FILE);
   await copyFile(from, `${list}.new`);
+  giveToOwner(`${list}.new`);
   await syncFile(`${list}.new`);
   await rename(`${list}.new`, list);
 }
@@ -162,7 +164,7 @@ export async function writeNodeFiles(
 }
 
 async function importVotes(path: string, charter: Charter, { votes }: Journals): Promise<void> {
-  await appendFile(path, "", { mode: 0o600 });
+  ensureFile(path);
   using database = openSqlite(path, VOTE_JOURNAL, "exclusive");
   const insert = database.prepare(
     "INSERT OR IGNORE INTO vote (tx_id, value, epoch) VALUES (?, ?, ?)",

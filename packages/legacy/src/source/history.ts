@@ -1,6 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
 import { atomically, openSqlite, type SqliteFormat } from "@quorate/platform/sqlite";
+import { giveToOwner } from "@quorate/platform/files";
 
 export const HISTORY_FILE = "old-history.db";
 
@@ -36,6 +37,7 @@ export class History implements Disposable {
 
   static create(path: string): History {
     closeSync(openSync(path, "wx", 0o600));
+    giveToOwner(path);
     const database = openSqlite(path, HISTORY, "exclusive");
     // Durability is not needed, because an interrupted copy is discarded. WAL mode is avoided,
     // because a finished copy may be opened on a read-only disk.

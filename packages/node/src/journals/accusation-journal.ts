@@ -10,6 +10,7 @@ import {
 import { explainFullDisk } from "@quorate/core";
 import type { AccusationJournal } from "@quorate/core/ports";
 import { readAccusations } from "@quorate/platform/journals";
+import { ensureFile } from "@quorate/platform/files";
 
 /**
  * An accusation journal in a text file, with one JSON line per accusation. `append` syncs before it
@@ -32,6 +33,7 @@ export function createAccusationJournal(
       const { accusations, damagedLines, isTorn, droppedFrom } = readAccusations(path);
       damaged = damagedLines.length > 0;
       for (const line of damagedLines) onDamage(line);
+      ensureFile(path);
       fd = openSync(path, "a", 0o600);
       // The next entry must start on its own line. Remove a dropped line, which the next start would
       // otherwise report as damage.

@@ -1,8 +1,10 @@
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { NewFiles } from "./owners.ts";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { replaceFile } from "../settings/replace-file.ts";
+import { openSqlite } from "../sqlite/open-sqlite.ts";
+import { ensureFile, makeDirectory, saveFile } from "./owners.ts";
 
 const USER = 4_321;
 
@@ -25,50 +27,39 @@ function stage() {
   return { at, write, roots };
 }
 
-describe.runIf(process.getuid() === 0)("root's new files", () => {
-  test.each([
-    ["home", ["home/key", "home/blocks/deep/log.db"]],
-    ["home/a/b/out.json", ["home/a/b/out.json"]],
-    ["home/relay.db", ["home/relay.db", "home/relay.db-wal", "home/relay.deposits.db"]],
-    [".", ["home/key"]],
-  ])("at %s go to the directory's owner", (tracked, written) => {
-    const { at, write, roots } = stage();
-    const files = new NewFiles([at(tracked)]);
-    for (const path of written) write(path);
-    expect(roots()).not.toEqual([]);
-    files.handOver();
-    expect(roots()).toEqual([]);
+const FORMAT = { name: "a database", migrations: ["CREATE TABLE one (id)"], remedies: {} };
+
+describe.runIf(process.getuid() === 0).each([
+  ["ensureFile", async (path) => ensureFile(path)],
+  ["saveFile", (path) => saveFile(path, "")],
+  ["replaceFile", (path) => replaceFile(path, "")],
+  [
+    "openSqlite",
+    async (path) => {
+      const database = openSqlite(path, FORMAT, "owner");
+      onTestFinished(() => database.close());
+    },
+  ],
+])("as root, %s", (_, create) => {
+  test("gives a new file to the directory's owner at once", async () => {
+    const { at, roots } = stage();
+    makeDirectory(at("home/a/b"));
+    await create(at("home/a/b/file"));
+    expect([fs.existsSync(at("home/a/b/file")), roots()]).toEqual([true, []]);
   });
 
-  test("go to the owner of an empty directory that they replace", () => {
+  test("gives away no existing file, no file behind a link, and no other program's", async () => {
     const { at, write, roots } = stage();
-    const files = new NewFiles([at("home")]);
-    write("draft/key");
-    fs.renameSync(at("draft"), at("home"));
-    files.handOver();
-    expect(roots()).toEqual([]);
+    for (const path of ["home/old", "home/new.secret", "own/key"]) write(path);
+    fs.symlinkSync(at("own/key"), at("home/link"));
+    for (const name of ["old", "new", "link"]) await create(at(`home/${name}`));
+    expect(roots()).toEqual(expect.arrayContaining(["home/old", "home/new.secret", "own/key"]));
   });
 
-  test("stay root's under another name, behind a link, and in a directory for all users", () => {
-    const { at, write, roots } = stage();
-    const files = new NewFiles([at("home/out.json"), at("home/folder")]);
-    for (const path of ["home/other.json", "own/key", "home/folder/shared/key"]) write(path);
-    fs.symlinkSync(at("own/key"), at("home/folder/link"));
-    fs.chmodSync(at("home/folder/shared"), 0o1777);
-    files.handOver();
-    expect(roots()).toEqual(["home/folder/shared/key", "home/other.json", "own", "own/key"]);
-  });
-
-  test("do not include an older file, or a secret that root shares with a group", () => {
-    const { at, write, roots } = stage();
-    write("home/old");
-    vi.spyOn(Date, "now").mockReturnValueOnce(Date.now() + 60_000);
-    new NewFiles([at("home")]).handOver();
-    const files = new NewFiles([at("home/shared")]);
-    write("home/shared");
-    fs.chownSync(at("home/shared"), 0, USER);
-    fs.chmodSync(at("home/shared"), 0o640);
-    files.handOver();
-    expect(roots()).toEqual(["home/old", "home/shared"]);
+  test("keeps a new file in a directory that all users can write", async () => {
+    const { at, roots } = stage();
+    fs.chmodSync(at("home"), 0o1777);
+    await create(at("home/key"));
+    expect(roots()).toContain("home/key");
   });
 });

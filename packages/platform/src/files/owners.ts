@@ -1,16 +1,16 @@
 // An operator often works as root in the directory of a process that runs as another user. That
-// user must be able to use the files that root creates there.
+// user must be able to use the files that root creates there. So Quorate creates files with these
+// functions, which give each new one to its directory's owner at once. An existing file keeps its
+// owner. For any user but root they act like those of node:fs.
 
-import { existsSync, lchownSync, lstatSync, readdirSync, type Stats, statSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
+import { appendFileSync, fchownSync, lchownSync, lstatSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { type FileHandle, open, writeFile } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 
 export interface Owner {
   readonly uid: number;
   readonly gid: number;
 }
-
-/** File times come from the kernel's coarse clock, which lags by up to 10 ms. */
-const CLOCK_LAG_MS = 20;
 
 /**
  * The user to whom root's new files in a directory belong.
@@ -19,89 +19,67 @@ const CLOCK_LAG_MS = 20;
 export function ownerOfNewFiles(directory: string): Owner | null {
   if (process.getuid?.() !== 0) return null;
   const status = attempt(() => statSync(directory));
-  return status?.isDirectory() ? heirOf(status) : null;
+  if (status === undefined || !status.isDirectory() || status.uid === 0) return null;
+  // A directory that all users can write, such as /tmp, gives its owner no claim to their keys.
+  return (status.mode & 0o002) === 0 ? { uid: status.uid, gid: status.gid } : null;
 }
 
-/** A directory that all users can write, such as /tmp, gives its owner no claim to their keys. */
-function heirOf({ uid, gid, mode }: Stats): Owner | null {
-  return uid === 0 || (mode & 0o002) !== 0 ? null : { uid, gid };
+/** Call this with a path that the caller has just created in another way, such as by `copyFile`. */
+export function giveToOwner(path: string, owner = ownerOfNewFiles(dirname(path))): void {
+  if (owner !== null) attempt(() => lchownSync(path, owner.uid, owner.gid));
+}
+
+/** Creates an empty file, unless the path exists. */
+export function ensureFile(path: string, mode = 0o600): void {
+  const owner = heirOf(path);
+  if (owner === null) return appendFileSync(path, "", { mode });
+  writeFileSync(path, "", { flag: "ax", mode });
+  giveToOwner(path, owner);
+}
+
+/** Opens a file for writing, and creates or empties it. With `wx` it must not exist yet. */
+export async function openForWriting(path: string, flag: "w" | "wx", mode = 0o666): Promise<FileHandle> {
+  const owner = heirOf(path);
+  // An exclusive open follows no link, so the directory's owner can't redirect it to another file.
+  const file = await open(path, owner === null ? flag : "wx", mode);
+  if (owner !== null) attempt(() => fchownSync(file.fd, owner.uid, owner.gid));
+  return file;
+}
+
+export interface SaveOptions {
+  readonly flag?: "w" | "wx";
+  readonly mode?: number;
+  /** Whether to sync the content to the disk. */
+  readonly flush?: boolean;
+}
+
+/** Writes a whole file in place. `replaceFile` does that atomically. */
+export async function saveFile(path: string, content: string | Uint8Array, { flag = "w", mode, flush }: SaveOptions = {}): Promise<void> {
+  await using file = await openForWriting(path, flag, mode);
+  await writeFile(file, content);
+  if (flush) await file.sync();
 }
 
 /**
- * Tracks the files that root creates from now on, and gives each to its directory's owner. Older
- * files keep their owners. It does nothing unless this process is root.
+ * Creates a directory and its missing parents.
+ * @returns the highest directory that it has created, or undefined if the path existed
  */
-export class NewFiles implements Disposable {
-  readonly #sinceMs = Date.now() - CLOCK_LAG_MS;
-  /** Each path with the owner that it had as a directory, because a rename may replace it. */
-  readonly #places: readonly { readonly path: string; readonly former: Owner | null }[];
-
-  /**
-   * @param paths files and directories, which need not exist yet. Each also stands for the names
-   * beside it with another extension, as `relay.db` does for `relay.db-wal`
-   */
-  constructor(paths: readonly string[]) {
-    const tracked = process.getuid?.() === 0 ? paths : [];
-    this.#places = tracked
-      .map((path) => firstMissing(resolve(path)))
-      .map((path) => ({ path, former: ownerOfNewFiles(path) }));
-  }
-
-  /** Idempotent, and never throws: `doctor` reports a file whose owner could not be changed. */
-  handOver(): void {
-    for (const { path, former } of this.#places) {
-      const directory = dirname(path);
-      const owner = ownerOfNewFiles(directory);
-      this.#give(path, former ?? owner);
-      // The path may be a link, or root's directory with a folder for each process.
-      this.#giveEntries(path, ownerOfNewFiles(path));
-      if (owner === null) continue;
-      const related = namesIn(directory).filter((name) => stemOf(name) === stemOf(basename(path)));
-      for (const name of related) this.#give(join(directory, name), owner);
-    }
-  }
-
-  [Symbol.dispose](): void {
-    this.handOver();
-  }
-
-  #giveEntries(directory: string, owner: Owner | null): void {
-    for (const name of namesIn(directory)) {
-      const path = join(directory, name);
-      const heir = this.#give(path, owner);
-      if (heir !== null) this.#giveEntries(path, heir);
-    }
-  }
-
-  /** @returns the owner of new files below the path, if it is a directory. Links are not followed */
-  #give(path: string, owner: Owner | null): Owner | null {
-    return (
-      attempt(() => {
-        if (owner !== null && this.#isNew(lstatSync(path))) lchownSync(path, owner.uid, owner.gid);
-        const status = lstatSync(path);
-        return status.isDirectory() ? heirOf(status) : null;
-      }) ?? null
-    );
-  }
-
-  #isNew({ uid, gid, mode, birthtimeMs, ctimeMs }: Stats): boolean {
-    // A secret that root shares with a group would count as exposed under any other owner.
-    const isShared = gid !== 0 && (mode & 0o077) === 0o040;
-    return uid === 0 && !isShared && (birthtimeMs || ctimeMs) >= this.#sinceMs;
-  }
+export function makeDirectory(path: string, mode = 0o777): string | undefined {
+  const highest = mkdirSync(path, { recursive: true, mode });
+  if (highest === undefined) return undefined;
+  const parent = dirname(resolve(highest));
+  const owner = ownerOfNewFiles(parent);
+  for (let made = resolve(path); made.length > parent.length; made = dirname(made)) giveToOwner(made, owner);
+  return highest;
 }
 
-/** The highest directory that must be created for a path, or else the path itself. */
-function firstMissing(path: string): string {
-  return existsSync(dirname(path)) ? path : firstMissing(dirname(path));
+/** The user who gets the file at a path. Null if it exists already, or stays this process's. */
+function heirOf(path: string): Owner | null {
+  const owner = ownerOfNewFiles(dirname(path));
+  return owner !== null && attempt(() => lstatSync(path)) === undefined ? owner : null;
 }
 
-const stemOf = (name: string): string => name.replace(/(?<=.)\..*/, "");
-
-const namesIn = (directory: string): readonly string[] =>
-  attempt(() => readdirSync(directory)) ?? [];
-
-/** Files vanish while a process runs, and some file systems have no owners. */
+/** Some file systems let root change no owner. `doctor` then reports the file. */
 function attempt<T>(action: () => T): T | undefined {
   try {
     return action();

@@ -1,5 +1,4 @@
 import { randomInt } from "node:crypto";
-import { appendFileSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
@@ -17,6 +16,7 @@ import {
 } from "./feed-entries.ts";
 import { HOLE_TABLE, holesBelow, unbrokenFrom, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
+import { ensureFile } from "../files/owners.ts";
 
 const REBUILD =
   "stop the node, and move the file and its -wal file aside: the node then builds a new feed, which programs must read from the start";
@@ -280,7 +280,7 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
 }
 
 async function openFile(path: string, cluster: string): Promise<OpenFile> {
-  appendFileSync(path, "", { mode: 0o600 });
+  ensureFile(path);
   const database = openSqlite(path, FEED_FILE, "exclusive");
   let log: FileHandle | undefined;
   try {

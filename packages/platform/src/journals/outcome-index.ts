@@ -1,10 +1,11 @@
-import { appendFileSync, existsSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { parseTxId, type TxId, unwrap } from "@quorate/core";
 import type { Outcome, OutcomeEntry } from "@quorate/core/ports";
 import { SqliteFileError } from "../sqlite/file-error.ts";
 import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { formatOutcome, type OutcomeLine, parseOutcome } from "./outcome-format.ts";
+import { ensureFile } from "../files/owners.ts";
 
 const IS_CERTIFIED = "text GLOB 'abort *'";
 
@@ -60,7 +61,7 @@ export class OutcomeIndex {
   constructor(journalPath: string, access: "owner" | "guest") {
     this.#path = indexPathOf(journalPath);
     if (access === "owner" && !existsSync(this.#path))
-      appendFileSync(this.#path, "", { mode: 0o600 });
+      ensureFile(this.#path);
     this.#database = openSqlite(this.#path, FORMAT, access);
   }
 

@@ -1,4 +1,3 @@
-import { appendFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { assert, parseWideValue, unwrap } from "@quorate/core";
@@ -9,6 +8,7 @@ import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { hasTable } from "./array-query.ts";
 import { HOLE_TABLE, readHoles, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
+import { ensureFile } from "../files/owners.ts";
 
 const RESET = "move it and its -wal file aside: the node then checks only newer records";
 
@@ -105,7 +105,7 @@ export function createReviewFile(
   return {
     open: () => {
       if (database !== null) return;
-      if (access === "owner") appendFileSync(path, "", { mode: 0o600 });
+      if (access === "owner") ensureFile(path);
       database = openSqlite(path, REVIEW_FILE, access);
       try {
         if (access === "owner")

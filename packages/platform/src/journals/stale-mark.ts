@@ -4,6 +4,7 @@ import { isoTime } from "@quorate/core";
 import { type Clock, type Logger, STALE_JOURNAL_ADVICE, type StaleMark } from "@quorate/core/ports";
 import { FILE_BYTES_MAX } from "../files/limits.ts";
 import { readText } from "../files/read-file.ts";
+import { ensureFile } from "../files/owners.ts";
 
 /** The marks lie beside the outcome journal, so that they move with it. */
 export const staleMarkPathOf = (outcomesFile: string): string => `${outcomesFile}.stale`;
@@ -63,6 +64,7 @@ export function createStaleMark(
 }
 
 function writeDurably(path: string, text: string): void {
+  ensureFile(path, 0o644);
   writeFileSync(path, text, { flush: true });
   const directory = openSync(dirname(path), "r");
   try {

@@ -6,6 +6,7 @@ import { loadClusterFile } from "../files/cluster-file.ts";
 import { FILE_BYTES_MAX } from "../files/limits.ts";
 import { readText } from "../files/read-file.ts";
 import { hasRunBefore, hasStarted, type NodeFiles } from "./outcome-check.ts";
+import { openForWriting } from "../files/owners.ts";
 
 // A key that has signed must never get empty journals. Two markers say that it has not:
 //
@@ -60,7 +61,7 @@ export function hasIdentity(status: Status, identity: string): boolean {
 }
 
 export async function writeMarker({ path, subject }: UnusedMarker): Promise<void> {
-  await using file = await open(path, "w", 0o600);
+  await using file = await openForWriting(path, "w", 0o600);
   const identity = identityOf(await file.stat({ bigint: true }));
   await file.writeFile(`${FORMAT} ${subject} ${identity}\n${EXPLANATION}\n`);
   await file.sync();

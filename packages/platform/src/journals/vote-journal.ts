@@ -1,4 +1,4 @@
-import { appendFile, type FileHandle, open } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import {
   assert,
   type Bytes32,
@@ -11,6 +11,7 @@ import {
 import type { JournalEntry, VoteJournal } from "@quorate/core/ports";
 import { SqliteFileError } from "../sqlite/file-error.ts";
 import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
+import { ensureFile } from "../files/owners.ts";
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
@@ -80,7 +81,7 @@ export function createVoteJournal(
   return {
     open: async () => {
       if (file !== null) return;
-      await appendFile(path, "", { mode: 0o600 }).catch(fail);
+      query(() => ensureFile(path));
       const parts = openDatabase(path, owner, hasRunBefore);
       file = { ...parts, log: await open(`${parts.database.location()}-wal`, "r+") };
     },

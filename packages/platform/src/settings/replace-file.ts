@@ -1,7 +1,7 @@
-import { lchown, open, rename, rm, stat, writeFile } from "node:fs/promises";
+import { open, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { explainFullDisk } from "@quorate/core";
-import { ownerOfNewFiles } from "../files/owners.ts";
+import { openForWriting } from "../files/owners.ts";
 
 /**
  * Replaces a file atomically, keeping its owner and permissions. A new file is accessible only to
@@ -23,13 +23,10 @@ export async function replaceFile(path: string, text: string | Iterable<string>)
 
 async function writeDraft(path: string, text: string | Iterable<string>): Promise<void> {
   const present = await stat(path).catch(() => null);
-  await using fresh = await open(`${path}.new`, "w", 0o600);
+  await using fresh = await openForWriting(`${path}.new`, "w", 0o600);
   await fresh.chmod(present?.mode ?? 0o600);
   // Keep the owner when root edits a file of the user that the processes run as.
   if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);
-  const heir = present === null ? ownerOfNewFiles(dirname(path)) : null;
-  // Some file systems let root change no owner. `doctor` then reports the file.
-  if (heir !== null) await lchown(`${path}.new`, heir.uid, heir.gid).catch(() => {});
   await writeFile(fresh, text);
   await fresh.sync();
 }

@@ -1,6 +1,9 @@
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { NewerFormatError } from "@quorate/core";
 import { corruption, type SqliteAdvice, SqliteFileError } from "./file-error.ts";
+import { ensureFile, ownerOfNewFiles } from "../files/owners.ts";
 
 /** Describes one kind of SQLite file: its name, its migrations and the advice for its errors. */
 export interface SqliteFormat extends SqliteAdvice {
@@ -41,8 +44,11 @@ const BUSY_TIMEOUT_MS = 5_000;
  * @throws SqliteFileError
  */
 export function openSqlite(path: string, format: SqliteFormat, access: SqliteAccess): DatabaseSync {
+  const isFile = path !== "" && path !== ":memory:";
   let database: DatabaseSync | undefined;
   try {
+    // SQLite gives the -wal and -shm files the owner of the database.
+    if (isFile && !existsSync(path) && ownerOfNewFiles(dirname(path)) !== null) ensureFile(path, 0o644);
     database = new DatabaseSync(path, { timeout: access === "exclusive" ? 0 : BUSY_TIMEOUT_MS });
     if (access === "exclusive") database.exec("PRAGMA locking_mode = EXCLUSIVE");
     const version = readVersion(database);

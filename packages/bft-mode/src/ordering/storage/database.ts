@@ -1,4 +1,3 @@
-import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
@@ -9,6 +8,7 @@ import {
   SqliteFileError,
   type SqliteFormat,
 } from "@quorate/platform/sqlite";
+import { makeDirectory } from "@quorate/platform/files";
 
 /** Writes of the open transaction that are buffered in memory. */
 export interface HeldWrites {
@@ -32,7 +32,7 @@ export class Database {
    * @param isOwner true for the node itself, and false for a CLI command that opens a node's file
    */
   constructor(file: string, format: SqliteFormat, isOwner: boolean) {
-    if (isOwner) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    if (isOwner) makeDirectory(dirname(file), 0o700);
     this.#file = file;
     this.#format = format;
     this.#db = openSqlite(file, format, isOwner ? "owner" : "guest");

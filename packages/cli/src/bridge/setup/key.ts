@@ -1,14 +1,14 @@
 import { existsSync } from "node:fs";
-import { link, mkdir, open, rm, writeFile } from "node:fs/promises";
+import { link, open, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { EvmAddress } from "@quorate/core";
 import { createLocalSigner, loadKeyFile, withChecksum } from "@quorate/evm";
 import { makeEvmKey } from "@quorate/founding";
-import { NewFiles } from "@quorate/platform/files";
 import { argument, command } from "../../shell/command.ts";
 import { CliError, codeOf, usageError } from "../../shell/failure.ts";
 import { warnIfBesideNode } from "../../shell/keys/directories.ts";
 import { tellNext } from "./funds.ts";
+import { makeDirectory, saveFile } from "@quorate/platform/files";
 
 export const key = command({
   about: "create the key of a guardian, a relay or a deployer, and print its address",
@@ -47,11 +47,10 @@ export async function addressOfKey(file: string): Promise<EvmAddress> {
  * @returns false if another process created the file first
  */
 async function createKeyFile(file: string): Promise<boolean> {
-  using _newFiles = new NewFiles([file]);
   const draft = `${file}.new-${process.pid}`;
   try {
-    await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-    await writeFile(draft, `${makeEvmKey().key}\n`, { mode: 0o600, flush: true });
+    makeDirectory(dirname(file), 0o700);
+    await saveFile(draft, `${makeEvmKey().key}\n`, { mode: 0o600, flush: true });
     await link(draft, file);
     await using directory = await open(dirname(file), "r");
     await directory.sync();

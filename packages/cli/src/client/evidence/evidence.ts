@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { link, rename, rm, writeFile } from "node:fs/promises";
+import { link, rename, rm } from "node:fs/promises";
 import type { EvidencePage } from "@quorate/api";
 import { parseEvidenceId, parseTxId, utf8 } from "@quorate/core";
 import { argument, command, flag, flagOr, group, toggle } from "../../shell/command.ts";
@@ -8,6 +8,7 @@ import { httpUrl, NODE, parsedBy, wholeNumber } from "../../shell/options.ts";
 import { fields, table } from "../../shell/table.ts";
 import { paintGrade } from "./grade.ts";
 import { judgeBytes, sentenceOf, verifyFiles } from "./evidence-verify.ts";
+import { saveFile } from "@quorate/platform/files";
 
 /** Page size of a request for the list of violations. */
 const PAGE = 500;
@@ -140,7 +141,7 @@ const exportFile = command({
     // file exists.
     const temporary = `${file}.${randomUUID()}.tmp`;
     try {
-      await writeFile(temporary, text, { flag: "wx" });
+      await saveFile(temporary, text, { flag: "wx" });
       await (force ? rename : link)(temporary, file);
     } catch (cause) {
       if (codeOf(cause) !== "EEXIST") throw cause;

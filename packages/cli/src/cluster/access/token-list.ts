@@ -1,12 +1,12 @@
 // The only writer of a token file that a process may be using.
 
 import { existsSync } from "node:fs";
-import { open, realpath, rm, writeFile } from "node:fs/promises";
+import { open, realpath, rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { NewFiles } from "@quorate/platform/files";
 import { type ApiToken, formatTokenList, parseTokenList } from "@quorate/platform/http/api-tokens";
 import { CliError, codeOf, messageOf } from "../../shell/failure.ts";
 import { readSavedText } from "../../shell/signed-files.ts";
+import { saveFile } from "@quorate/platform/files";
 
 /** A command holds the lock for one small write, so a longer wait means that it was killed. */
 const LOCK_MS = { timeout: 10_000, poll: 20 };
@@ -52,7 +52,7 @@ export async function changeTokens(
 async function takeLock(lockFile: string): Promise<void> {
   for (let waitedMs = 0; waitedMs < LOCK_MS.timeout; waitedMs += LOCK_MS.poll) {
     try {
-      return await writeFile(lockFile, "", { flag: "wx", mode: 0o600 });
+      return await saveFile(lockFile, "", { flag: "wx", mode: 0o600 });
     } catch (error) {
       if (codeOf(error) !== "EEXIST") throw unwritable(lockFile, error);
     }
@@ -64,9 +64,8 @@ async function takeLock(lockFile: string): Promise<void> {
 }
 
 async function create(path: string, text: string): Promise<void> {
-  using _newFiles = new NewFiles([path]);
   try {
-    await writeFile(path, text, { mode: 0o600, flush: true });
+    await saveFile(path, text, { mode: 0o600, flush: true });
   } catch (error) {
     await rm(path, { force: true });
     throw unwritable(path, error);

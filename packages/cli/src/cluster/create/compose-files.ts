@@ -1,6 +1,6 @@
 import { hash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { chown, mkdir, readdir } from "node:fs/promises";
+import { chown, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/evm";
 import { nodeIdsOf } from "@quorate/founding";
@@ -14,6 +14,7 @@ import {
   ROOT_PASSWORD_FILE,
   writeCertificates,
 } from "./etcd-credentials.ts";
+import { makeDirectory } from "@quorate/platform/files";
 
 /**
  * The servers' addresses in docker-compose.yml. With `--compose` they replace the localhost
@@ -53,7 +54,7 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
   };
   // Some servers read their password as a user of their own, so those files are world-readable. The
   // directory's mode keeps them private on the host.
-  await mkdir(join(directory, "secrets"), { recursive: true, mode: 0o700 });
+  makeDirectory(join(directory, "secrets"), 0o700);
   const admin = await keep("secrets/monitoring-password", randomBytes(16).toString("hex"), 0o644);
   // nginx hashes the password at each request. A fast hash is safe, because it has 128 random bits.
   await keep("secrets/monitoring-users", `admin:{SHA}${hash("sha1", admin, "base64")}`);

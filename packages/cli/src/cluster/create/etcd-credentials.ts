@@ -1,10 +1,10 @@
 import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync, globSync } from "node:fs";
-import { chmod, mkdir, writeFile } from "node:fs/promises";
+import { chmod } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { withoutBrackets } from "@quorate/core/ports";
 import { openAuthority } from "@quorate/founding/pki";
-import { FILE_BYTES_MAX, readText } from "@quorate/platform/files";
+import { makeDirectory, saveFile, FILE_BYTES_MAX, readText } from "@quorate/platform/files";
 import { replaceFile } from "@quorate/platform/settings";
 import { certificatesIn, isDue } from "../../doctor/tls/certificates.ts";
 import { CliError } from "../../shell/failure.ts";
@@ -95,8 +95,8 @@ export async function writeCertificates(
     const ca = readPem(authority.caFile);
     const path = resolve(directory, name);
     if (isUsable(path, new X509Certificate(ca))) continue;
-    await mkdir(dirname(path), { recursive: true });
-    await writeFile(`${path}-ca.pem`, ca);
+    makeDirectory(dirname(path));
+    await saveFile(`${path}-ca.pem`, ca);
     const { certFile } = await authority.issue(path, { hosts: ownHosts });
     issued.push(relative(directory, certFile));
   }
@@ -156,7 +156,7 @@ export async function keepFile(file: string, content: string, mode = 0o600): Pro
       throw new CliError(`${file} is empty: put the original back, or remove it to get a new one`);
     return kept;
   }
-  await mkdir(dirname(file), { recursive: true });
+  makeDirectory(dirname(file));
   // The write is atomic, so that a kill can't leave an empty or partial secret.
   await replaceFile(file, `${content}\n`);
   await chmod(file, mode);

@@ -1,7 +1,7 @@
 // The files that etcd's members need before they can start.
 
 import { existsSync } from "node:fs";
-import { chmod, mkdir } from "node:fs/promises";
+import { chmod } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { plainTextRefusal } from "@quorate/core/ports";
 import { replaceFile } from "@quorate/platform/settings";
@@ -24,6 +24,7 @@ import {
   updatedMemberConfig,
 } from "./member-config.ts";
 import { outcomesOf, type Step } from "./step.ts";
+import { makeDirectory } from "@quorate/platform/files";
 
 /** etcd's own default. */
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
@@ -98,7 +99,7 @@ export async function writeMemberConfigs(
         ? memberConfig(member, shared)
         : updatedMemberConfig(present, shared, quotaBytes);
     if (text === present) continue;
-    await mkdir(dirname(file), { recursive: true });
+    makeDirectory(dirname(file));
     await replaceFile(file, text);
     if (present === null) await chmod(file, 0o644);
   }

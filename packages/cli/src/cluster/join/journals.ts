@@ -1,9 +1,7 @@
 import { existsSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { PeerId } from "@quorate/core";
 import { NEW_LOG } from "@quorate/founding";
-import { NewFiles } from "@quorate/platform/files";
 import {
   hasRunBefore,
   hasStarted,
@@ -16,14 +14,10 @@ import {
   removeMarker,
   writeMarker,
 } from "@quorate/platform/journals";
-import {
-  beginJournal,
-  type NodeSettings,
-  replaceFile,
-  statePathsOf,
-} from "@quorate/platform/settings";
+import { beginJournal, type NodeSettings, replaceFile } from "@quorate/platform/settings";
 import { messageOf } from "../../shell/failure.ts";
 import { refusal } from "./verify.ts";
+import { makeDirectory } from "@quorate/platform/files";
 
 /** How far a trustee's keys have come. Only `unused` keys get new journals. */
 export type KeyUse = "unused" | "joined" | "started";
@@ -71,12 +65,11 @@ export async function findKeyUse(
 export async function beginJournals(settings: NodeSettings, use: KeyUse): Promise<void> {
   if (use === "unused") {
     const { consensus, outcomesFile, charter } = settings;
-    using _newFiles = new NewFiles([...statePathsOf(settings), journalsMarker(settings).path]);
     if (settings.order === "trustees") {
-      await mkdir(consensus.directory, { recursive: true });
+      makeDirectory(consensus.directory);
       await replaceFile(join(consensus.directory, basename(NEW_LOG.path)), NEW_LOG.content);
     }
-    await mkdir(dirname(outcomesFile), { recursive: true });
+    makeDirectory(dirname(outcomesFile));
     await writeMarker(journalsMarker(settings));
     await beginJournal(outcomesFile, { cluster: charter });
   }

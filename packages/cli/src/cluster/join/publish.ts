@@ -1,10 +1,9 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
-import { chmod, mkdir } from "node:fs/promises";
+import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes32, type Card, type Charter, isRecord, type NodeId } from "@quorate/core";
-import {
-  type ClusterChain,
+import { makeDirectory, type ClusterChain,
   type ClusterFile,
   type ClusterMember,
   type ClusterServers,
@@ -13,8 +12,7 @@ import {
   formatClusterFile,
   loadClusterFile,
   parseClusterFile,
-  readText,
-} from "@quorate/platform/files";
+  readText, } from "@quorate/platform/files";
 import { type NodeSettings, replaceFile, type SubmitterSettings } from "@quorate/platform/settings";
 import { systemClock } from "@quorate/platform/telemetry";
 import { CliError, must } from "../../shell/failure.ts";
@@ -137,7 +135,7 @@ export async function writeClusterFile(path: string, file: ClusterFile): Promise
 
 /** Makes a card count for every later `cluster.json` of the operator's directory. */
 export async function keepAdmittedCard(folder: string, cardFile: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
+  makeDirectory(folder);
   await replaceFile(join(folder, ADMITTED_CARD), readSavedText("the card", cardFile));
 }
 

@@ -1,8 +1,7 @@
-import { writeFile } from "node:fs/promises";
 import { checkCertificate } from "@quorate/core";
 import { ChainError } from "@quorate/core/ports";
 import { recoverSigner } from "@quorate/evm";
-import { loadCertificate } from "@quorate/platform/files";
+import { saveFile, loadCertificate } from "@quorate/platform/files";
 import { nodeClientFrom, submitterClientFrom } from "../../shell/clients.ts";
 import { argument, command, flag } from "../../shell/command.ts";
 import { CONFIG } from "../../shell/config/process-config.ts";
@@ -32,7 +31,7 @@ const certificate = command({
     const client = asksNode ? nodeClientFrom(node) : submitterClientFrom(submitter);
     const found = await client.certificate(txId);
     if (file === undefined) return out.data(jsonDocument(found));
-    await writeFile(file, `${jsonDocument(found)}\n`);
+    await saveFile(file, `${jsonDocument(found)}\n`);
     const { kind, items, signatures } = found;
     out.answer(
       { file, kind, items: items.length, signatures: signatures.length },

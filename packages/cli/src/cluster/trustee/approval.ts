@@ -1,5 +1,4 @@
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Charter,
@@ -19,7 +18,7 @@ import {
 } from "@quorate/core";
 import { ChainError, type CharterProposal, StoreError, signDocument } from "@quorate/core/ports";
 import { createCertificateSigner, loadKeyFile, recoverSigner, type TrusteeKey } from "@quorate/evm";
-import { loadCharter } from "@quorate/platform/files";
+import { saveFile, loadCharter } from "@quorate/platform/files";
 import { charterSummary, warningsOf } from "../../client/render/charter.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { offerToCancel, requireConsent } from "../../shell/consent.ts";
@@ -183,7 +182,7 @@ export async function signProposal(
     );
   const progress = await countApprovals({ charter, signatures: all }, cluster);
   const file = jsonDocument(charterToJson({ charter, signatures: progress.signatures }));
-  if (out !== undefined) await writeFile(out, `${file}\n`);
+  if (out !== undefined) await saveFile(out, `${file}\n`);
   const payer = payWith ?? key;
   const heldBack = progress.complete && whyHeldBack(charter, terminal, cluster);
   const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;

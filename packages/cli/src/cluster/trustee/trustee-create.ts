@@ -14,7 +14,7 @@ import {
   writeCluster,
 } from "@quorate/founding";
 import { LIST_FILE } from "@quorate/legacy/old-ids";
-import { FILE_BYTES_MAX, loadCharter, readText } from "@quorate/platform/files";
+import { giveToOwner, FILE_BYTES_MAX, loadCharter, readText } from "@quorate/platform/files";
 import { keysMarker, writeMarker } from "@quorate/platform/journals";
 import {
   describeProblems,
@@ -144,7 +144,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   if (joined !== null) await copyHeaders(out, terminal.note);
   // A node of a migrated cluster needs the list of old ids, and verifies it against the charter.
   if (joined !== null && existsSync(joined.oldIdsFile))
-    await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
+    {
+await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
+giveToOwner(join(out, LIST_FILE));
+}
   const hasCharter = joined?.order === "trustees" && (await copyFirstCharter(joined, out));
   const { peerId, evmAddress } = trustee;
   const card = join(out, "card.json");
@@ -223,6 +226,7 @@ async function copyFirstCharter(
   const read = loadCharter(consensus.charterFile);
   if (!read.ok || read.value.charter.fingerprint !== charter) return false;
   await copyFile(consensus.charterFile, join(out, "charter.json"));
+  giveToOwner(join(out, "charter.json"));
   return true;
 }
 

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, open, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { appCommand } from "@quorate/dev/apps";
 import { CliError } from "../../shell/failure.ts";
 import type { Terminal } from "../../shell/terminal.ts";
@@ -8,6 +8,7 @@ import { flagOf } from "./last-run.ts";
 import { supervisorLogOf } from "./runs.ts";
 import type { DevSummary } from "./summary.ts";
 import type { SuperviseOptions } from "./supervise.ts";
+import { openForWriting, makeDirectory } from "@quorate/platform/files";
 
 /**
  * Starts the supervisor as a detached process, and waits for its summary. No timeout is needed
@@ -18,9 +19,9 @@ export async function startDetached(
   placeFlags: Readonly<Record<string, string | number | undefined>>,
   terminal: Terminal,
 ) {
-  await mkdir(options.dir, { recursive: true });
+  makeDirectory(options.dir);
   const logFile = supervisorLogOf(options.dir);
-  await using log = await open(logFile, "w", 0o600);
+  await using log = await openForWriting(logFile, "w", 0o600);
   const choices = { ...options.shape, ...options.rules, ...placeFlags };
   const flags = Object.entries(choices)
     .filter(([, value]) => value !== undefined)

@@ -1,9 +1,10 @@
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readlink, rm, symlink } from "node:fs/promises";
+import { readdir, readlink, rm, symlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { CliError } from "../../shell/failure.ts";
 import { ownPathsOf } from "./run-files.ts";
 import { readState } from "./state.ts";
+import { makeDirectory } from "@quorate/platform/files";
 
 // The directory of `dev up` holds the state file, a link to the last run, and every run until
 // `dev clean`. A run is a folder with a cluster's files and its servers' data.
@@ -46,7 +47,7 @@ export async function requireOwnDirectory(directory: string): Promise<void> {
 /** Creates a new run's folder, so that no stale data is reused. */
 export async function beginRun(directory: string): Promise<string> {
   const run = join(directory, `run-${Date.now()}-${process.pid}`);
-  await mkdir(run, { recursive: true });
+  makeDirectory(run);
   return run;
 }
 

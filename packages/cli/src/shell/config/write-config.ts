@@ -1,8 +1,9 @@
-import { mkdir, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Result } from "@quorate/core";
 import { describeProblems, replaceFile } from "@quorate/platform/settings";
 import { usageError } from "../failure.ts";
+import { makeDirectory } from "@quorate/platform/files";
 
 /**
  * Writes a configuration, but only if its process would load it without errors.
@@ -17,7 +18,7 @@ export async function writeConfig<Settings>(
 ): Promise<void> {
   const text = `${JSON.stringify(config, null, 2)}\n`;
   const draft = `${path}.draft`;
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  makeDirectory(dirname(path), 0o700);
   await replaceFile(draft, text);
   const loaded = load(draft);
   await rm(draft);

@@ -1,5 +1,5 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { mkdir, open, readdir, rename, rm } from "node:fs/promises";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { AbortOptions, LedgerFiles } from "@quorate/core/ports";
 import { type AuditOptions, type AuditReport, auditWithIndex } from "../../audit.ts";
@@ -8,6 +8,7 @@ import { tileIn } from "../../memory-store.ts";
 import { cutTile } from "../../tlog/tiles.ts";
 import { createLedgerDirectory } from "../directory.ts";
 import { openAuditIndex } from "./index-file.ts";
+import { ensureFile, makeDirectory } from "@quorate/platform/files";
 
 const INDEX = "audit.sqlite";
 /** Fetched files wait in this folder until the audit has passed. */
@@ -29,7 +30,7 @@ export async function auditIntoCopy(
   options: AuditOptions,
   crypto: Crypto,
 ): Promise<AuditReport> {
-  await mkdir(directory, { recursive: true });
+  makeDirectory(directory);
   const names = await readdir(directory);
   if (names.includes("head.json"))
     throw new Error(`${directory} is a node's own ledger: name another folder for the copy`);
@@ -72,7 +73,8 @@ function keeping(source: LedgerFiles, directory: string, ended: AbortSignal): Le
       ended.throwIfAborted();
       if (existsSync(file)) return readFileSync(file);
       if (bytes === null) return null;
-      mkdirSync(dirname(file), { recursive: true });
+      makeDirectory(dirname(file));
+      ensureFile(file, 0o666);
       writeFileSync(file, bytes, { flush: true });
       return bytes;
     },
@@ -110,7 +112,7 @@ async function moveIntoCopy(incoming: string, directory: string): Promise<void> 
  * full tile supersedes.
  */
 async function moveTiles(from: string, to: string): Promise<void> {
-  await mkdir(to, { recursive: true });
+  makeDirectory(to);
   const entries = await readdir(from, { withFileTypes: true });
   for (const entry of entries) {
     const target = join(to, entry.name);

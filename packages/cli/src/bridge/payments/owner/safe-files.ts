@@ -3,6 +3,7 @@ import { safeBatchFileOf } from "@quorate/bridge/chain";
 import { CliError, codeOf } from "../../../shell/failure.ts";
 import { jsonDocument } from "../../../shell/terminal.ts";
 import type { OwnerCall } from "./owner-calls.ts";
+import { ensureFile } from "@quorate/platform/files";
 
 export interface SafeFile {
   readonly file: string;
@@ -55,6 +56,7 @@ export function writeSafeFiles(
     );
   return files.map(({ content, ...written }) => {
     try {
+      ensureFile(written.file, 0o666);
       writeFileSync(written.file, `${jsonDocument(content)}\n`);
     } catch (error) {
       throw new CliError(`${written.file} can't be written (${codeOf(error)})`);
