@@ -83,3 +83,24 @@ it.each(["late", "malformed"])("a %s answer leaves the clock unknown", async (fa
   await eventually("it has dropped the offset", () => offsetAt(asker) === null);
   expect(asker.gossip.status().connections).not.toEqual([]);
 });
+
+it("a slow answer is taken as the time in the middle of its round trip", async () => {
+  const state = { nowMs: 1_800_000_000_000 };
+  const clock: Clock = { ...realClock, nowMs: () => state.nowMs, monotonicMs: () => state.nowMs };
+  const legMs = roundTripMsMax / 4;
+  const stream = {
+    send: () => (state.nowMs += legMs),
+    abort: () => {},
+    async *[Symbol.asyncIterator]() {
+      const answer = Buffer.alloc(8);
+      answer.writeBigUInt64BE(BigInt(state.nowMs - MINUTE_MS));
+      state.nowMs += legMs;
+      yield answer;
+    },
+  };
+  const connection = { newStream: async () => stream };
+  const clocks = new PeerClocks(PROTOCOL, clock);
+  clocks.compareDue({ getConnections: () => [connection] });
+  await eventually("it has an answer", () => clocks.offsetMs(connection) !== null);
+  expect(clocks.offsetMs(connection)).toBe(MINUTE_MS);
+});

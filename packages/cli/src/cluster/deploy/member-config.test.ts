@@ -73,6 +73,8 @@ it("every file bounds the Raft log, and an update keeps the operator's own bound
   const bound = "\nsnapshot-count: 1000\n";
   expect(text).toContain(bound);
   expect(updatedMemberConfig(text.replace(bound, "\n"), settings, undefined)).toContain(bound);
+  const commented = text.replace(bound, "\n# snapshot-count: 2000\n");
+  expect(updatedMemberConfig(commented, settings, undefined)).toContain(bound);
   const own = text.replace(bound, "\nsnapshot-count: 2000\n");
   expect(updatedMemberConfig(own, settings, undefined)).toBe(own);
 });

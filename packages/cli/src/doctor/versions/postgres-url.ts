@@ -8,7 +8,7 @@ const { warn } = verdicts("postgres.url");
 
 /** Warns if this release reads a URL differently from 0.6.0, so that an upgrade moves the connection. */
 export function checkPostgresUrl(url: string, env: Env): DoctorCheck[] {
-  return [...checkPorts(url, env), ...checkPlusSigns(url)];
+  return [...checkPorts(url, env), ...checkPlusSigns(url), ...checkRepeats(url)];
 }
 
 function checkPorts(url: string, env: Env): DoctorCheck[] {
@@ -17,7 +17,7 @@ function checkPorts(url: string, env: Env): DoctorCheck[] {
       .map(({ host, port }) => `${host || "the default host"}:${port ?? (env["PGPORT"] || 5432)}`)
       .join(", ");
   const now = describe(hostsOf(url));
-  const before = describe(formerHostsOf(url));
+  const before = describe(formerHostsOf(withoutRepeats(url)));
   if (now === before) return [];
   return [
     warn(
@@ -42,6 +42,31 @@ function formerHostsOf(url: string): Hosts {
 }
 
 const withDefaultPort = ({ host }: Hosts[number]): Hosts[number] => ({ host, port: null });
+
+/** 0.6.0 took the first of a repeated parameter. */
+function withoutRepeats(url: string): string {
+  const seen = new Set<string>();
+  return url.replace(/(?<=[?&])([^=&?]+)=[^&]*/g, (parameter: string, name: string) => {
+    if (seen.has(name)) return "";
+    seen.add(name);
+    return parameter;
+  });
+}
+
+/** `checkPorts` covers host and port. Repeated security parameters are read as they were. */
+const REPEATABLE = ["dbname", "user", "password", "options", "application_name", "sslnegotiation"];
+
+function checkRepeats(url: string): DoctorCheck[] {
+  const parameters = postgresParameters(url);
+  const changed = REPEATABLE.filter((name) => (parameters.getAll(name).at(-1) ?? null) !== parameters.get(name));
+  if (changed.length === 0) return [];
+  return [
+    warn(
+      `this release takes the last ${changed.join(" and ")} in the URL, but 0.6.0 and older take the first`,
+      "before you upgrade, keep only the first",
+    ),
+  ];
+}
 
 function checkPlusSigns(url: string): DoctorCheck[] {
   const now = postgresParameters(url);

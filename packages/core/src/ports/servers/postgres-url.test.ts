@@ -130,3 +130,12 @@ test("an @ in a parameter's text needs no encoding", () => {
   const parsed = parsePostgresUrl("postgres://db:5432/x?user=me@place&password=a@b");
   expect(parsed).toMatchObject({ value: { user: "me@place", password: "a@b" } });
 });
+
+test.each([
+  ["host=a&host=b&port=1&port=2", { hosts: [{ host: "b", port: 2 }] }],
+  ["dbname=a&user=a&password=a&dbname=b&user=b&password=b", { database: "b", user: "b", password: "b" }],
+  ["ssl=true&ssl=false", { tls: "full" }],
+  ["sslrootcert=system&sslrootcert=", { tls: "full" }],
+])("the last of a repeated parameter counts, unless it lowers TLS: %s", (query, value) => {
+  expect(parsePostgresUrl(`postgres://db/x?${query}`)).toMatchObject({ ok: true, value });
+});

@@ -80,10 +80,12 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
     .some((parameter) => parameter.includes("@") && !TEXT_PARAMETER.test(parameter));
   if (hasStrayAt && `${userInfo}${authority}`.includes(":")) return err(AMBIGUOUS_PASSWORD);
   const parameters = parametersIn(query);
-  const given = (name: string): string | null => parameters.get(name) || null;
-  const trustsSystem = given("sslrootcert") === "system";
+  const given = (name: string): string | null => lastOf(parameters, name) ?? null;
+  // No repeated parameter may lower the level of TLS. See `tlsOf`.
+  const trustsSystem = parameters.getAll("sslrootcert").includes("system");
+  const asksForSsl = parameters.getAll("ssl").some((value) => ["1", "true"].includes(value));
   for (const [name, setting] of Object.entries(FILES))
-    if (given(name) !== null && !(name === "sslrootcert" && trustsSystem))
+    if (given(name) !== null && !(name === "sslrootcert" && given(name) === "system"))
       return err(`holds ${name}: set postgres.${setting} instead`);
   if (!WRITABLE.has(given("target_session_attrs")))
     return err("asks for a standby by target_session_attrs, but the submitter writes");
@@ -98,7 +100,7 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
     database: given("dbname") ?? (percentDecoded(path) || null),
     user: given("user") ?? (percentDecoded(user) || null),
     password: given("password") ?? (percentDecoded(password) || null),
-    tls: trustsSystem || ["1", "true"].includes(given("ssl") ?? "") ? "full" : mode,
+    tls: trustsSystem || asksForSsl ? "full" : mode,
     directTls: given("sslnegotiation") === "direct",
     options: given("options"),
     applicationName: given("application_name"),
@@ -109,6 +111,10 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
 export function postgresParameters(text: string): URLSearchParams {
   return parametersIn(POSTGRES_URL.exec(text.trim())?.[4] ?? "");
 }
+
+/** As in libpq, the last of a repeated parameter counts, and an empty value is none. */
+const lastOf = (parameters: URLSearchParams, name: string): string | undefined =>
+  parameters.getAll(name).at(-1) || undefined;
 
 /**
  * As in libpq, a plus sign stands for itself. Only in `options` is it a space, because tools that
@@ -144,7 +150,7 @@ function hostsOf(
   authority: string,
   parameters: URLSearchParams,
 ): Result<PostgresAddress["hosts"], string> {
-  const listOf = (name: string) => (parameters.get(name) || undefined)?.split(",");
+  const listOf = (name: string) => lastOf(parameters, name)?.split(",");
   const written = authority === "" ? [] : authority.split(",").map(splitHost);
   const names = listOf("host") ?? written.map(({ host }) => host);
   const ports = listOf("port") ?? written.map(({ port }) => port);
