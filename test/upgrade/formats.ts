@@ -415,7 +415,11 @@ export const SENT: readonly SentFormat[] = [
   },
   {
     name: "signature on a card, on an evidence file",
-    tags: { "quorate/card/v1": "0.1.0", "quorate/card/v2": "0.7.0", "quorate/evidence-file/v1": "0.1.0" },
+    tags: {
+      "quorate/card/v1": "0.1.0",
+      "quorate/card/v2": "0.7.0",
+      "quorate/evidence-file/v1": "0.1.0",
+    },
   },
   { name: "a node's request for abort certificates", tags: { "quorate-abort-request/1": "0.2.0" } },
   {

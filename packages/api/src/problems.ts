@@ -46,7 +46,8 @@ export const REMEDIES = {
   GuardLowBalance: "Fund the guard, unless its holds are forged. See: quorate guard status",
   GuardPaused:
     "Ask why the guard was paused. Its owner must rule out a theft before it resumes. See: quorate guard status",
-  JournalStale: "Leave only one process with these keys running. If one of two directories has signed nothing since it was copied, delete it, and keep the other. Otherwise stop the node, and replace its keys. Never copy one set of journals over another. The runbook JournalStale has the details.",
+  JournalStale:
+    "Leave only one process with these keys running. If one of two directories has signed nothing since it was copied, delete it, and keep the other. Otherwise stop the node, and replace its keys. Never copy one set of journals over another. The runbook JournalStale has the details.",
   LedgerDegraded:
     "Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result.",
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",

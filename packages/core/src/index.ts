@@ -169,7 +169,13 @@ export {
   readFormatVersion,
 } from "./formats.ts";
 export { explainFullDisk, FULL_DISK_ADVICE, hasNoRoom, isFullDisk } from "./full-disk.ts";
-export { beginCard, type Card, type CardContent, makeCard, parseCardFile } from "./governance/card.ts";
+export {
+  beginCard,
+  type Card,
+  type CardContent,
+  makeCard,
+  parseCardFile,
+} from "./governance/card.ts";
 export {
   addTrustee,
   changeRules,

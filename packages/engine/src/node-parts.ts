@@ -114,7 +114,15 @@ export function createNodeParts(
   const authors = new Authors(gossip);
   const announcer: Announcer = new Announcer(
     { ...options, peerId, startedAtMs: Math.floor(clock.nowMs()) },
-    { store, signer, verify, clock, logger, staleMark: deps.staleMark, onDouble: () => earlier.rescan() },
+    {
+      store,
+      signer,
+      verify,
+      clock,
+      logger,
+      staleMark: deps.staleMark,
+      onDouble: () => earlier.rescan(),
+    },
   );
   const response = new ByzantineResponse({ ...common, gossip, committed, bans: deps.bans });
 

@@ -502,7 +502,10 @@ describe("ids from before the start", () => {
     await Promise.all([ended, tally.pass(6_000)]);
     expect(stale()).toMatchObject(checks);
     expect(node.checks()).toContainEqual(
-      expect.objectContaining({ name: "second process", detail: expect.stringContaining("at clone") }),
+      expect.objectContaining({
+        name: "second process",
+        detail: expect.stringContaining("at clone"),
+      }),
     );
   });
 

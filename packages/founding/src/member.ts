@@ -32,7 +32,10 @@ export interface Member {
 export function makeMember(
   nodeId: NodeId,
   address: string | null = null,
-  { seed = generateSeed(), issuedAt }: { readonly seed?: Uint8Array; readonly issuedAt?: Date } = {},
+  {
+    seed = generateSeed(),
+    issuedAt,
+  }: { readonly seed?: Uint8Array; readonly issuedAt?: Date } = {},
 ): Member {
   const node = createVoteSigner(seed);
   const { key, address: evmAddress } = makeEvmKey();

@@ -119,11 +119,18 @@ async function checkChain(
  * @param own etcd's presence entry for this key, which outlives a killed node until its lease
  * expires
  */
-async function checkProcess(runsHere: boolean, own: Presence | undefined, { journalFile, outcomesFile }: NodeSettings): Promise<DoctorCheck> {
+async function checkProcess(
+  runsHere: boolean,
+  own: Presence | undefined,
+  { journalFile, outcomesFile }: NodeSettings,
+): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts("process");
   if (runsHere) return ok("the node runs here");
   if ((readRefusal(outcomesFile) ?? readStaleMark(outcomesFile)) !== null)
-    return fail("the node is not running here", "do not start it before you have dealt with JournalStale");
+    return fail(
+      "the node is not running here",
+      "do not start it before you have dealt with JournalStale",
+    );
   const start = "see its log, then start it: quorate node --config FILE";
   const hasRun = existsSync(journalFile);
   if (own === undefined)

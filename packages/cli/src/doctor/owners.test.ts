@@ -58,7 +58,8 @@ describe.runIf(process.getuid() === 0)("root in another user's directory", () =>
     const { home, at } = stage();
     fs.chownSync(home, 0, USER);
     fs.chmodSync(home, mode);
-    for (const name of ["votes.journal", "node.json"]) fs.writeFileSync(at(name), "", { mode: 0o600 });
+    for (const name of ["votes.journal", "node.json"])
+      fs.writeFileSync(at(name), "", { mode: 0o600 });
     fs.chownSync(at("votes.journal"), USER, USER);
     const files = { configFile: at("node.json"), settings: {}, statePaths: [at("votes.journal")] };
     const advice = `run: chown -R ${USER}:${USER} ${at("node.json")}`;

@@ -15,7 +15,8 @@ export interface ProcessFiles {
 const READ = 0o4;
 const READ_WRITE = 0o6;
 /** What a process appends to a state file's name. An operator's copy, such as `.bak`, is not listed. */
-const RELATED = /^(?:\.(?:index|spent|records|feed|bans|etcd|stale|refused|(?:.+\.)?db))?(?:-wal|-shm)?$/;
+const RELATED =
+  /^(?:\.(?:index|spent|records|feed|bans|etcd|stale|refused|(?:.+\.)?db))?(?:-wal|-shm)?$/;
 /** A longer list would hide the advice. */
 const LISTED_MAX = 5;
 
@@ -49,7 +50,9 @@ export function checkOwners({ configFile, settings, statePaths }: ProcessFiles):
  * The user that the process runs as, and a path that it owns. A volume is often root's, and open to
  * a group or to all users. The state files then show who uses it.
  */
-function findUser(statePaths: readonly string[]): { readonly user: Owner; readonly home: string } | null {
+function findUser(
+  statePaths: readonly string[],
+): { readonly user: Owner; readonly home: string } | null {
   if (process.getuid?.() !== 0) return null;
   for (const home of statePaths.map(dirname)) {
     const user = ownerOfNewFiles(home);

@@ -64,10 +64,7 @@ export interface CardKeys {
   };
 }
 
-export function makeCard(
-  content: CardContent,
-  { node, evm }: CardKeys,
-): CardJson {
+export function makeCard(content: CardContent, { node, evm }: CardKeys): CardJson {
   const { message, card } = beginCard({ ...content, evmAddress: evm.address }, node);
   return { ...card, evmSignature: evm.sign(keccak256(message)) };
 }
@@ -80,7 +77,13 @@ export function beginCard(
   { nodeId, evmAddress, address, issuedAt }: CardContent & { readonly evmAddress: EvmAddress },
   node: CardKeys["node"],
 ): { readonly message: Uint8Array; readonly card: Omit<CardJson, "evmSignature"> } {
-  const said = { nodeId, publicKey: bytesToHex(node.publicKey), evmAddress, address, ...(issuedAt && { issuedAt: issuedAt.toISOString() }) };
+  const said = {
+    nodeId,
+    publicKey: bytesToHex(node.publicKey),
+    evmAddress,
+    address,
+    ...(issuedAt && { issuedAt: issuedAt.toISOString() }),
+  };
   const message = signingBytes(said);
   const nodeSignature = bytesToHex(node.sign(message));
   const { format } = issuedAt === undefined ? UNDATED : DATED;
@@ -107,9 +110,18 @@ const time: Reader<string> = (input, at) =>
     ? ok(input)
     : err(`${at} is not a time like 2030-01-31T12:00:00.000Z`);
 
-const undatedJson = objectOf({ format: wordOf([UNDATED.format]), ...STATED_FIELDS, ...SIGNATURE_FIELDS });
+const undatedJson = objectOf({
+  format: wordOf([UNDATED.format]),
+  ...STATED_FIELDS,
+  ...SIGNATURE_FIELDS,
+});
 
-const datedJson = objectOf({ format: wordOf([DATED.format]), ...STATED_FIELDS, issuedAt: time, ...SIGNATURE_FIELDS });
+const datedJson = objectOf({
+  format: wordOf([DATED.format]),
+  ...STATED_FIELDS,
+  issuedAt: time,
+  ...SIGNATURE_FIELDS,
+});
 
 const cardJson: Reader<CardJson> = (input, at) =>
   markedVersion(input, "card") === 1 ? undatedJson(input, at) : datedJson(input, at);
@@ -149,6 +161,7 @@ function signingBytes(
 ): Uint8Array {
   const { nodeId, publicKey, evmAddress, address, issuedAt } = said;
   const stated = [nodeId, publicKey, evmAddress, address ?? ""];
-  const texts = issuedAt === undefined ? [UNDATED.domain, ...stated] : [DATED.domain, ...stated, issuedAt];
+  const texts =
+    issuedAt === undefined ? [UNDATED.domain, ...stated] : [DATED.domain, ...stated, issuedAt];
   return concatBytes(...texts.map((text) => lengthPrefixed(utf8(text))));
 }

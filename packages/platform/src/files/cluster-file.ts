@@ -274,7 +274,10 @@ const date: Reader<Date> = after(time, (text, at) => {
 const undatedMember: Reader<ClusterMember> = exactly<Omit<ClusterMember, "asOf">>(MEMBER_FIELDS);
 
 const datedMember: Reader<ClusterMember> = after(
-  exactly<Omit<ClusterMember, "asOf"> & { readonly asOf: Date | null }>({ ...MEMBER_FIELDS, asOf: nullable(date) }),
+  exactly<Omit<ClusterMember, "asOf"> & { readonly asOf: Date | null }>({
+    ...MEMBER_FIELDS,
+    asOf: nullable(date),
+  }),
   ({ asOf, ...member }) => ok({ ...member, ...(asOf && { asOf }) }),
 );
 

@@ -3,7 +3,15 @@
 // functions, which give each new one to its directory's owner at once. An existing file keeps its
 // owner. For any user but root they act like those of node:fs.
 
-import { appendFileSync, fchownSync, lchownSync, lstatSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  fchownSync,
+  lchownSync,
+  lstatSync,
+  mkdirSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { type FileHandle, open, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
@@ -38,7 +46,11 @@ export function ensureFile(path: string, mode = 0o600): void {
 }
 
 /** Opens a file for writing, and creates or empties it. With `wx` it must not exist yet. */
-export async function openForWriting(path: string, flag: "w" | "wx", mode = 0o666): Promise<FileHandle> {
+export async function openForWriting(
+  path: string,
+  flag: "w" | "wx",
+  mode = 0o666,
+): Promise<FileHandle> {
   const owner = heirOf(path);
   // An exclusive open follows no link, so the directory's owner can't redirect it to another file.
   const file = await open(path, owner === null ? flag : "wx", mode);
@@ -54,7 +66,11 @@ export interface SaveOptions {
 }
 
 /** Writes a whole file in place. `replaceFile` does that atomically. */
-export async function saveFile(path: string, content: string | Uint8Array, { flag = "w", mode, flush }: SaveOptions = {}): Promise<void> {
+export async function saveFile(
+  path: string,
+  content: string | Uint8Array,
+  { flag = "w", mode, flush }: SaveOptions = {},
+): Promise<void> {
   await using file = await openForWriting(path, flag, mode);
   await writeFile(file, content);
   if (flush) await file.sync();
@@ -69,7 +85,8 @@ export function makeDirectory(path: string, mode = 0o777): string | undefined {
   if (highest === undefined) return undefined;
   const parent = dirname(resolve(highest));
   const owner = ownerOfNewFiles(parent);
-  for (let made = resolve(path); made.length > parent.length; made = dirname(made)) giveToOwner(made, owner);
+  for (let made = resolve(path); made.length > parent.length; made = dirname(made))
+    giveToOwner(made, owner);
   return highest;
 }
 

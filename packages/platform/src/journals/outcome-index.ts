@@ -60,8 +60,7 @@ export class OutcomeIndex {
    */
   constructor(journalPath: string, access: "owner" | "guest") {
     this.#path = indexPathOf(journalPath);
-    if (access === "owner" && !existsSync(this.#path))
-      ensureFile(this.#path);
+    if (access === "owner" && !existsSync(this.#path)) ensureFile(this.#path);
     this.#database = openSqlite(this.#path, FORMAT, access);
   }
 

@@ -11,7 +11,8 @@ export const staleMarkPathOf = (outcomesFile: string): string => `${outcomesFile
 export const refusalPathOf = (outcomesFile: string): string => `${outcomesFile}.refused`;
 
 /** The proof in a mark, or null if there is none. */
-export const readStaleMark = (outcomesFile: string): string | null => readMark(staleMarkPathOf(outcomesFile));
+export const readStaleMark = (outcomesFile: string): string | null =>
+  readMark(staleMarkPathOf(outcomesFile));
 
 /** A mark counts whatever it holds. */
 function readMark(path: string): string | null {
@@ -59,7 +60,8 @@ export function createStaleMark(
     const text = dated(proof);
     if (!tryToWrite(file, text)) unwritten = text;
   };
-  const setRefused = (reason: string): void => void tryToWrite(refusalPathOf(outcomesFile), dated(reason));
+  const setRefused = (reason: string): void =>
+    void tryToWrite(refusalPathOf(outcomesFile), dated(reason));
   return { read, set, setRefused };
 }
 

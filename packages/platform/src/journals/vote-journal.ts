@@ -18,7 +18,8 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
 
 /** Older releases ignore this table. It is not among the `additions`, because 0.1.0 opens the file. */
-const WHOLE_SINCE = "CREATE TABLE IF NOT EXISTS whole_since (id INTEGER PRIMARY KEY, time_ms INTEGER)";
+const WHOLE_SINCE =
+  "CREATE TABLE IF NOT EXISTS whole_since (id INTEGER PRIMARY KEY, time_ms INTEGER)";
 
 export const VOTE_JOURNAL: SqliteFormat = {
   name: "the vote journal",

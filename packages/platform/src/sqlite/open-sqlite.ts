@@ -48,7 +48,8 @@ export function openSqlite(path: string, format: SqliteFormat, access: SqliteAcc
   let database: DatabaseSync | undefined;
   try {
     // SQLite gives the -wal and -shm files the owner of the database.
-    if (isFile && !existsSync(path) && ownerOfNewFiles(dirname(path)) !== null) ensureFile(path, 0o644);
+    if (isFile && !existsSync(path) && ownerOfNewFiles(dirname(path)) !== null)
+      ensureFile(path, 0o644);
     database = new DatabaseSync(path, { timeout: access === "exclusive" ? 0 : BUSY_TIMEOUT_MS });
     if (access === "exclusive") database.exec("PRAGMA locking_mode = EXCLUSIVE");
     const version = readVersion(database);

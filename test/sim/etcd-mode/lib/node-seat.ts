@@ -85,7 +85,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
       gossip: this.#watchedGossip(gossip, process),
       journal: this.#watchedJournal(simVoteJournal(this.disk, process), process),
       outcomes: this.#outcomes.restarted(),
-staleMark: memoryStaleMark(),
+      staleMark: memoryStaleMark(),
       accusations: simAccusationJournal(this.disk, process, "accusations"),
       bans: simAccusationJournal(this.disk, process, "bans"),
       verify: simVerify,

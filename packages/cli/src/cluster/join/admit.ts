@@ -12,14 +12,18 @@ import { httpUrl } from "../../shell/options.ts";
 import { shellWord } from "../../shell/shell-word.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readCard } from "../access/card-file.ts";
-import {
-  directoryOf,
-  openClusterDirectory,
-} from "../create/cluster-directory.ts";
+import { directoryOf, openClusterDirectory } from "../create/cluster-directory.ts";
 import { checkSubmitterUrl } from "../create/submitter-url.ts";
 import { grantAccess } from "./grant-access.ts";
 import { isOlder, readJoinedFile } from "./joined-file.ts";
-import { dateOf, hasSameKeys, isEarlierEntry, isSameEntry, latestMembers, memberOf } from "./members.ts";
+import {
+  dateOf,
+  hasSameKeys,
+  isEarlierEntry,
+  isSameEntry,
+  latestMembers,
+  memberOf,
+} from "./members.ts";
 import {
   CLUSTER_FILE,
   chainOf,
@@ -90,7 +94,9 @@ async function run(given: AdmitOptions, out: Output): Promise<void> {
     `${path} ${isChanged ? "now lists" : "already lists"} ${nodeId}${place}\nfingerprint: ${fingerprint}`,
   );
   if (isNewAddress)
-    return out.note("Send this file to the trustees, and its fingerprint by another channel. Each repeats its `trustee join`.");
+    return out.note(
+      "Send this file to the trustees, and its fingerprint by another channel. Each repeats its `trustee join`.",
+    );
   const steps = [
     `send ${shellWord(path)} to ${nodeId}, and the fingerprint by another channel`,
     `${nodeId} runs: ${COMMAND} trustee join ${CLUSTER_FILE} --dir DIR --fingerprint HASH --rpc URLS`,
@@ -109,7 +115,9 @@ const listedAs = (card: Card, members: readonly ClusterMember[]): ClusterMember 
 /** Whether the members have the card's keys at another address. */
 function hasNewAddress(card: Card, members: readonly ClusterMember[]): boolean {
   const listed = listedAs(card, members);
-  return listed !== undefined && hasSameKeys(listed, card.trustee) && listed.address !== card.address;
+  return (
+    listed !== undefined && hasSameKeys(listed, card.trustee) && listed.address !== card.address
+  );
 }
 
 /**
@@ -117,16 +125,25 @@ function hasNewAddress(card: Card, members: readonly ClusterMember[]): boolean {
  * @param takesOlder if true, an older card is dated anew, so that its entry is the latest
  * @throws CliError if the card would undo a later one
  */
-function entryOf(card: Card, known: readonly ClusterMember[], first: Charter, takesOlder: boolean): ClusterMember {
+function entryOf(
+  card: Card,
+  known: readonly ClusterMember[],
+  first: Charter,
+  takesOlder: boolean,
+): ClusterMember {
   const entry = memberOf(card);
   const listed = listedAs(card, known);
   if (listed === undefined) return entry;
   // Keys have only one card without a date, so any other address of theirs is a later one.
-  const isFirstAddress = card.issuedAt === undefined && listed.address !== null && hasNewAddress(card, known);
+  const isFirstAddress =
+    card.issuedAt === undefined && listed.address !== null && hasNewAddress(card, known);
   if (!isFirstAddress && !isEarlierEntry(entry, listed, first)) return entry;
   if (isSameEntry(entry, listed)) return listed;
   if (takesOlder)
-    return { ...entry, asOf: new Date(Math.max(systemClock().nowMs(), (listed.asOf?.getTime() ?? 0) + 1)) };
+    return {
+      ...entry,
+      asOf: new Date(Math.max(systemClock().nowMs(), (listed.asOf?.getTime() ?? 0) + 1)),
+    };
   const replaced = hasSameKeys(entry, listed) ? `the address ${listed.address}` : "the keys";
   throw new CliError(
     `nothing was changed: this card is older than the listed one (${dateOf(entry.asOf)}, against ${dateOf(listed.asOf)}), and would replace ${replaced} of ${entry.nodeId}. Ask ${entry.nodeId} for its present card.json. If this card is meant, add --older`,
@@ -150,7 +167,12 @@ async function admitAtOperator(
   const hasItsKeys = (members: readonly ClusterMember[]): boolean =>
     members.some((member) => hasSameKeys(member, card.trustee));
   // In etcd mode the charter in force says which keys are current, and `grantAccess` asks it.
-  const admitted = entryOf(card, known, charter, takesOlder === true || (hasEtcd && !hasItsKeys(known)));
+  const admitted = entryOf(
+    card,
+    known,
+    charter,
+    takesOlder === true || (hasEtcd && !hasItsKeys(known)),
+  );
   // After an interrupted replacement, the file still lists keys that the directory has given up.
   const isNewAddress = hasNewAddress(card, published) && hasItsKeys(kept);
   if (hasEtcd && submitterUrl !== undefined) checkSubmitterUrl(directory, submitterUrl);
@@ -165,7 +187,10 @@ async function admitAtOperator(
  * Writes the file from a member's own directory, so it also works in a cluster that began without
  * one. The card grants nothing in BFT mode, where a newcomer starts before it is approved.
  */
-async function admitAtMember({ directory, takesOlder }: AdmitOptions, card: Card): Promise<Admitted> {
+async function admitAtMember(
+  { directory, takesOlder }: AdmitOptions,
+  card: Card,
+): Promise<Admitted> {
   const configFile = join(directory, "node.json");
   const settings = settingsIn(configFile);
   if (!("order" in settings) || settings.order !== "trustees")
@@ -196,7 +221,11 @@ async function admitAtMember({ directory, takesOlder }: AdmitOptions, card: Card
 }
 
 /** An entry without a date takes the address that the trustee has written into `consensus.peers`. */
-function withConfiguredAddress(member: ClusterMember, peers: readonly string[], joined: readonly ClusterMember[]): ClusterMember {
+function withConfiguredAddress(
+  member: ClusterMember,
+  peers: readonly string[],
+  joined: readonly ClusterMember[],
+): ClusterMember {
   const suffix = `/p2p/${peerIdOf(member.publicKey)}`;
   const address = peers.findLast((one) => one.endsWith(suffix))?.slice(0, -suffix.length);
   if (member.asOf !== undefined || address === undefined) return member;
@@ -205,11 +234,16 @@ function withConfiguredAddress(member: ClusterMember, peers: readonly string[], 
 }
 
 /** The member's own entry, if `trustee set-address` has signed a card that the files may lack. */
-async function readOwnMove(directory: string, listed: readonly ClusterMember[]): Promise<readonly ClusterMember[]> {
+async function readOwnMove(
+  directory: string,
+  listed: readonly ClusterMember[],
+): Promise<readonly ClusterMember[]> {
   const file = join(directory, "card.json");
   if (!existsSync(file)) return [];
   const card = await readCard(file);
-  return card.issuedAt !== undefined && card.address !== null && hasNewAddress(card, listed) ? [memberOf(card)] : [];
+  return card.issuedAt !== undefined && card.address !== null && hasNewAddress(card, listed)
+    ? [memberOf(card)]
+    : [];
 }
 
 /**

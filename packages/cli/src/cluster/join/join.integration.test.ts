@@ -368,7 +368,10 @@ it("a copy that a second process has refused does not start, and its log and doc
   await admitted("twin");
   await join("twin");
   await startAndStop("twin");
-  const mark = createStaleMark(at("twin/outcomes.journal"), { clock: systemClock(), logger: SILENT });
+  const mark = createStaleMark(at("twin/outcomes.journal"), {
+    clock: systemClock(),
+    logger: SILENT,
+  });
   mark.set("a missing vote");
   await startAndStop("twin");
   mark.setRefused("another process runs with this key");
@@ -526,34 +529,46 @@ describe("a trustee's new address", () => {
   it("stays in a member's next file, after an older one was saved over its copy", async () => {
     copy("sara/joined.json", "uwe/cluster.json");
     await admit("uwe", "xena/card.json");
-    expect([listedIn("uwe", "sara")?.address, listedIn("uwe", "wim")?.nodeId]).toEqual([ADDRESS, "wim"]);
+    expect([listedIn("uwe", "sara")?.address, listedIn("uwe", "wim")?.nodeId]).toEqual([
+      ADDRESS,
+      "wim",
+    ]);
     await admit("sara", "xena/card.json");
     expect(listedIn("sara", "sara")?.address).toBe(ADDRESS);
   });
 
-  it.each(["ours", "uwe"])("is not undone by an older card at %s, unless that is asked for", async (directory) => {
-    const name = `yuri-${directory}`;
-    await create(name, `spare-${name}`);
-    await admitted(name);
-    await join(name);
-    copy(`${name}/card.json`, "old.json");
-    await setAddress(name, ADDRESS);
-    await admit(directory, `${name}/card.json`);
-    const before = contentOf(directory);
-    expect(await admit(directory, "old.json")).toEqual(failure(1, `replace the address ${ADDRESS}`));
-    expect(await admit(directory, `spare-${name}/card.json`)).toEqual(failure(1, "replace the keys"));
-    expect(contentOf(directory)).toEqual(before);
+  it.each(["ours", "uwe"])(
+    "is not undone by an older card at %s, unless that is asked for",
+    async (directory) => {
+      const name = `yuri-${directory}`;
+      await create(name, `spare-${name}`);
+      await admitted(name);
+      await join(name);
+      copy(`${name}/card.json`, "old.json");
+      await setAddress(name, ADDRESS);
+      await admit(directory, `${name}/card.json`);
+      const before = contentOf(directory);
+      expect(await admit(directory, "old.json")).toEqual(
+        failure(1, `replace the address ${ADDRESS}`),
+      );
+      expect(await admit(directory, `spare-${name}/card.json`)).toEqual(
+        failure(1, "replace the keys"),
+      );
+      expect(contentOf(directory)).toEqual(before);
 
-    expect((await admit(directory, "old.json", "--older")).code).toBe(0);
-    await admit(directory, "xena/card.json");
-    expect(listedIn(directory, name)?.address).toBe(readJson(at("old.json")).address);
-  });
+      expect((await admit(directory, "old.json", "--older")).code).toBe(0);
+      await admit(directory, "xena/card.json");
+      expect(listedIn(directory, name)?.address).toBe(readJson(at("old.json")).address);
+    },
+  );
 
   it("is not undone by a card of version 1, and no card from the future blocks it", async () => {
     await create("zoe");
     const keys = {
       node: createVoteSigner(readSeed(at("zoe/node.key"))),
-      evm: createCertificateSigner({ privateKey: fs.readFileSync(at("zoe/evm.key"), "utf8").trim() }),
+      evm: createCertificateSigner({
+        privateKey: fs.readFileSync(at("zoe/evm.key"), "utf8").trim(),
+      }),
     };
     const admitWith = (address: string, issuedAt?: Date) => {
       const card = makeCard({ nodeId: unwrap(parseNodeId("zoe")), address, issuedAt }, keys);
@@ -567,7 +582,9 @@ describe("a trustee's new address", () => {
     expect(await admitWith(first)).toEqual(failure(1, "no date, against"));
     const redated = { ...readJson(at("zoe/card.json")), issuedAt: new Date().toISOString() };
     fs.writeFileSync(at("zoe.json"), JSON.stringify(redated));
-    expect(await admit("ours", "zoe.json")).toMatchObject({ stderr: expect.stringContaining("is not signed") });
+    expect(await admit("ours", "zoe.json")).toMatchObject({
+      stderr: expect.stringContaining("is not signed"),
+    });
   });
 
   it("keeps a listening address that the trustee has chosen", async () => {

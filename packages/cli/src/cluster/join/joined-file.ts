@@ -18,7 +18,10 @@ export const JOINED_FILE = "joined.json";
 /** The file of the last `join`. Null if there was none. */
 export function readJoinedFile(directory: string, charter: Charter): ClusterFile | null {
   // Release 0.6.0 kept only cluster.json.
-  return readKeptFile(join(directory, JOINED_FILE), charter) ?? readKeptFile(join(directory, CLUSTER_FILE), charter);
+  return (
+    readKeptFile(join(directory, JOINED_FILE), charter) ??
+    readKeptFile(join(directory, CLUSTER_FILE), charter)
+  );
 }
 
 /** @throws CliError if `file`, or an entry in it, may be older than what the directory keeps */

@@ -30,11 +30,15 @@ export function isEarlierEntry(one: ClusterMember, other: ClusterMember, first: 
 }
 
 /** Each trustee's latest entry. If the order of two is not known, the later in the list counts. */
-export function latestMembers(entries: readonly ClusterMember[], first: Charter): readonly ClusterMember[] {
+export function latestMembers(
+  entries: readonly ClusterMember[],
+  first: Charter,
+): readonly ClusterMember[] {
   const latest = new Map<string, ClusterMember>();
   for (const entry of entries) {
     const known = latest.get(entry.nodeId);
-    if (known === undefined || !isEarlierEntry(entry, known, first)) latest.set(entry.nodeId, entry);
+    if (known === undefined || !isEarlierEntry(entry, known, first))
+      latest.set(entry.nodeId, entry);
   }
   return [...latest.values()];
 }

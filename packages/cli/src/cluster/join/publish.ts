@@ -3,7 +3,9 @@ import { existsSync, readdirSync } from "node:fs";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes32, type Card, type Charter, isRecord, type NodeId } from "@quorate/core";
-import { makeDirectory, type ClusterChain,
+import {
+  makeDirectory,
+  type ClusterChain,
   type ClusterFile,
   type ClusterMember,
   type ClusterServers,
@@ -12,7 +14,8 @@ import { makeDirectory, type ClusterChain,
   formatClusterFile,
   loadClusterFile,
   parseClusterFile,
-  readText, } from "@quorate/platform/files";
+  readText,
+} from "@quorate/platform/files";
 import { type NodeSettings, replaceFile, type SubmitterSettings } from "@quorate/platform/settings";
 import { systemClock } from "@quorate/platform/telemetry";
 import { CliError, must } from "../../shell/failure.ts";
@@ -72,7 +75,12 @@ export async function publishClusterFile(
   const entries = [earlier?.members ?? [], cards.map(memberOf), options.admitted ?? []].flat();
   const latest = latestMembers(entries, charter);
   if ("nodeId" in settings)
-    return await issueClusterFile(path, earlier, { charter, chain, servers: null, members: latest });
+    return await issueClusterFile(path, earlier, {
+      charter,
+      chain,
+      servers: null,
+      members: latest,
+    });
   const members = latest.map((member): ClusterMember => {
     const { nodeId } = member;
     const card = cards.find(({ trustee }) => trustee.nodeId === nodeId);

@@ -116,7 +116,9 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     await checkSignsTransactions(signer, joined.chain.chainId);
   const issuedAt = new Date(systemClock().nowMs());
   const member =
-    signer === null ? makeMember(nodeId, address, { issuedAt }) : await memberOfSigner({ nodeId, address: address ?? null, issuedAt }, signer);
+    signer === null
+      ? makeMember(nodeId, address, { issuedAt })
+      : await memberOfSigner({ nodeId, address: address ?? null, issuedAt }, signer);
   const evmSigner = signer === null ? undefined : signerSettings(signer, (_, { copy }) => copy);
   const { trustee, files } =
     joined === null || address === undefined
@@ -143,11 +145,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   await writeMarker(keysMarker(join(out, "node.key"), trustee.peerId));
   if (joined !== null) await copyHeaders(out, terminal.note);
   // A node of a migrated cluster needs the list of old ids, and verifies it against the charter.
-  if (joined !== null && existsSync(joined.oldIdsFile))
-    {
-await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
-giveToOwner(join(out, LIST_FILE));
-}
+  if (joined !== null && existsSync(joined.oldIdsFile)) {
+    await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
+    giveToOwner(join(out, LIST_FILE));
+  }
   const hasCharter = joined?.order === "trustees" && (await copyFirstCharter(joined, out));
   const { peerId, evmAddress } = trustee;
   const card = join(out, "card.json");
@@ -192,10 +193,7 @@ giveToOwner(join(out, LIST_FILE));
  * Creates a trustee whose EVM key is in a remote signer. The signer's credential files are copied,
  * so that the node's directory is self-contained.
  */
-async function memberOfSigner(
-  content: CardContent,
-  signer: RemoteSource,
-): Promise<Member> {
+async function memberOfSigner(content: CardContent, signer: RemoteSource): Promise<Member> {
   const { trustee, files } = await makeRemoteMember(content, {
     address: signer.address,
     signMessage: (message) => signCard(signer, message),

@@ -58,7 +58,9 @@ const REPEATABLE = ["dbname", "user", "password", "options", "application_name",
 
 function checkRepeats(url: string): DoctorCheck[] {
   const parameters = postgresParameters(url);
-  const changed = REPEATABLE.filter((name) => (parameters.getAll(name).at(-1) ?? null) !== parameters.get(name));
+  const changed = REPEATABLE.filter(
+    (name) => (parameters.getAll(name).at(-1) ?? null) !== parameters.get(name),
+  );
   if (changed.length === 0) return [];
   return [
     warn(

@@ -133,7 +133,10 @@ test("an @ in a parameter's text needs no encoding", () => {
 
 test.each([
   ["host=a&host=b&port=1&port=2", { hosts: [{ host: "b", port: 2 }] }],
-  ["dbname=a&user=a&password=a&dbname=b&user=b&password=b", { database: "b", user: "b", password: "b" }],
+  [
+    "dbname=a&user=a&password=a&dbname=b&user=b&password=b",
+    { database: "b", user: "b", password: "b" },
+  ],
   ["ssl=true&ssl=false", { tls: "full" }],
   ["sslrootcert=system&sslrootcert=", { tls: "full" }],
 ])("the last of a repeated parameter counts, unless it lowers TLS: %s", (query, value) => {

@@ -121,7 +121,7 @@ async function start(
     charters,
     signer,
     journal,
-staleMark: memoryStaleMark(),
+    staleMark: memoryStaleMark(),
     clock,
     chain: reads,
     isOld,

@@ -485,9 +485,7 @@ export class Cosigner implements BatchListener {
     const { journal, staleMark } = this.#deps;
     const unknown = signedAborts.find((txId) => journal.get(txId) === undefined);
     if (unknown !== undefined)
-      staleMark.set(
-        `this key has signed the abort of ${unknown}, which its outcome journal lacks`,
-      );
+      staleMark.set(`this key has signed the abort of ${unknown}, which its outcome journal lacks`);
   }
 
   onSignature(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {

@@ -29,7 +29,12 @@ function stage() {
       await announcer.run([`host-${startedAtMs}`], over);
     };
     const end = peek(life().catch(String));
-    return { announcer, refusals: staleMark.refusals, state: () => [hasStarted, end.value()], stop: () => over.abort() };
+    return {
+      announcer,
+      refusals: staleMark.refusals,
+      state: () => [hasStarted, end.value()],
+      stop: () => over.abort(),
+    };
   };
   const stored = async () => (await store.readPresence())[0] ?? expect.unreachable();
   return { clock, store, start, stored };

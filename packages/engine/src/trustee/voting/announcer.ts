@@ -1,5 +1,11 @@
 import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
-import { type AbortOptions, type Presence, STALE_JOURNAL_ADVICE, type StaleMark, type TallyStore } from "@quorate/core/ports";
+import {
+  type AbortOptions,
+  type Presence,
+  STALE_JOURNAL_ADVICE,
+  type StaleMark,
+  type TallyStore,
+} from "@quorate/core/ports";
 import { News } from "@quorate/core/runtime";
 import { signFormats } from "../../shared/tally/announced-formats.ts";
 import type { NodeUses } from "../uses.ts";
@@ -142,7 +148,8 @@ export class Announcer {
     const known = this.#second?.presence;
     const isLater = presence.startedAtMs > (known ?? this.#options).startedAtMs;
     const addsAddress =
-      presence.startedAtMs === known?.startedAtMs && presence.addresses.length > known.addresses.length;
+      presence.startedAtMs === known?.startedAtMs &&
+      presence.addresses.length > known.addresses.length;
     if (!isLater && !addsAddress) return;
     this.#second = { presence, seenAtMs: this.#deps.clock.monotonicMs() };
     const { addresses, apiUrl, startedAtMs } = presence;

@@ -89,7 +89,8 @@ export class EarlierIds {
   /** Loads the ids that are still being voted on into the in-memory tally cache. */
   async load(options: AbortOptions): Promise<void> {
     const { journal } = this.#deps;
-    if (journal.wholeSinceMs() === null) journal.setWholeSince(journal.hasGaps ? this.#nextMs() : 0);
+    if (journal.wholeSinceMs() === null)
+      journal.setWholeSince(journal.hasGaps ? this.#nextMs() : 0);
     for await (const page of pagesAtStart(this.#deps.store, options)) {
       await this.#completeJournal(page, options);
       const voting = page.filter(({ status }) => !isSettled(status));
