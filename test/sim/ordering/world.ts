@@ -13,6 +13,7 @@ import {
   testCluster,
   txIdOf,
   valueOf,
+  memoryStaleMark,
 } from "@quorate/testkit";
 import { bftMode, etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { memoryStorage } from "@quorate/testkit/log";
@@ -113,6 +114,14 @@ export async function openWorld(
   const fatal = [];
   /** Proofs of stale journals. A test that expects one takes it out. */
   const staleProofs = [];
+  const newStaleMark = () => {
+    const mark = memoryStaleMark();
+    const set = (proof) => {
+      if (mark.read() === null) staleProofs.push(proof);
+      mark.set(proof);
+    };
+    return { ...mark, read: () => null, set };
+  };
 
   /** Lets time pass until the promise has settled. */
   async function finish<T>(promise: Promise<T>): Promise<T> {

@@ -23,7 +23,9 @@ export async function replaceFile(path: string, text: string | Iterable<string>)
 
 async function writeDraft(path: string, text: string | Iterable<string>): Promise<void> {
   const present = await stat(path).catch(() => null);
-  await using fresh = await openForWriting(`${path}.new`, "w", 0o600);
+  // The draft of an existing file must not belong to the directory's owner even briefly.
+  const openDraft = present === null ? openForWriting : open;
+  await using fresh = await openDraft(`${path}.new`, "w", 0o600);
   await fresh.chmod(present?.mode ?? 0o600);
   // Keep the owner when root edits a file of the user that the processes run as.
   if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);

@@ -503,6 +503,8 @@ describe("a trustee's new address", () => {
   ];
 
   it("is not undone by a later file of a member that has not heard of it, and the advice works", async () => {
+    // An earlier test has dated the operator's file far ahead.
+    fs.rmSync(at("ours/cluster.json"));
     for (const name of ["sara", "tom", "uwe"]) await admitted(name);
     for (const name of ["sara", "tom", "uwe"]) await join(name);
     await setAddress("sara", ADDRESS);
