@@ -28,7 +28,6 @@ import {
   SimClock,
   testCertifier,
   testRecover,
-  memoryStaleMark,
 } from "@quorate/testkit";
 import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { offlineRouter } from "../../../packages/node/src/network/testing/offline-router.ts";

@@ -141,7 +141,7 @@ export async function openWorld(
       metrics: memoryMetrics(),
       feedFile: feedFileOf(index),
       journal: newVoteJournal(seats[index] !== undefined),
-      staleMark: { read: () => null, set: (proof) => staleProofs.push(proof) },
+      staleMark: newStaleMark(),
       onFatal: (error) => fatal.push(error),
     };
     const ports = order.portsOf(index, parts.chain);

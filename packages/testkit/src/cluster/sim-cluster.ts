@@ -9,6 +9,7 @@ import {
   memoryAccusationJournal,
   memoryCharterFile,
   memoryOutcomeJournal,
+  memoryStaleMark,
   memoryVoteJournal,
 } from "../memory-journals.ts";
 import { memoryLogger } from "../memory-logger.ts";
@@ -120,6 +121,7 @@ export class SimCluster<Ports, Order extends NodeOrder> {
       gossip: own.gossip ?? new MemoryGossip(identity, this.gossipNetwork),
       journal: memoryVoteJournal(),
       outcomes: memoryOutcomeJournal(),
+      staleMark: memoryStaleMark(),
       accusations: memoryAccusationJournal(),
       bans: memoryAccusationJournal(),
       feed: feedFile && { ...lists, file: feedFile, sources: [] },

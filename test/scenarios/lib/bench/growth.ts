@@ -8,7 +8,6 @@ import {
   testCluster,
   txIdOf,
   valueOf,
-  memoryStaleMark,
 } from "@quorate/testkit";
 import { etcdMode, SimCluster } from "@quorate/testkit/cluster";
 import { type Part, rounded, table, thresholdOf } from "./part.ts";

@@ -14,7 +14,6 @@ import {
   type TallyClient,
   type TestNode,
   txIdOf,
-  memoryStaleMark,
 } from "@quorate/testkit";
 import { isRewindMessage } from "../../../kit/chain-troubles.ts";
 import { withNodeFaultPoints } from "../../../kit/hooks/faults/faulty-ports.ts";
@@ -85,7 +84,6 @@ export class NodeSeat extends Seat<TrusteeNode> {
       gossip: this.#watchedGossip(gossip, process),
       journal: this.#watchedJournal(simVoteJournal(this.disk, process), process),
       outcomes: this.#outcomes.restarted(),
-      staleMark: memoryStaleMark(),
       accusations: simAccusationJournal(this.disk, process, "accusations"),
       bans: simAccusationJournal(this.disk, process, "bans"),
       verify: simVerify,
