@@ -95,7 +95,7 @@ async function blockedSeconds(stage: Stage): Promise<number> {
   const stop = new AbortController();
   while ((await relay.read(stop.signal)) === 0);
   const task = relay.tasks()["comparing the channel's nonces"](stop);
-  const hasPolled = () => connections.health.checks().some(({ name }) => name === "channel");
+  const hasPolled = () => connections.problems.checks().some(({ name }) => name === "channel");
   await Promise.race([task, waitUntil(hasPolled, { what: "the relay's poll", timeoutMs: 60_000 })]);
   stop.abort();
   relay.measure();

@@ -19,7 +19,6 @@ export {
   searchGuardEvents,
 } from "./guard/search-events.ts";
 export { judgeSettlement, type SettlementRefusal } from "./guard/settlement.ts";
-export { Health } from "./health.ts";
 export { describeMissingGuard } from "./pause/channel.ts";
 export { type Paused, sendPause } from "./pause/send-pause.ts";
 export { decimalOf, formatAmount, inCoins, isAmount, parseAmount } from "./rules/amount.ts";

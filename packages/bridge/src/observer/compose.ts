@@ -1,9 +1,9 @@
 import { createNodeClient, type NodeClient } from "@quorate/api";
 import type { Hex } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { roleOfToken } from "@quorate/platform/http";
 import { type ObserverSettings, readSecret } from "@quorate/platform/settings";
 import type { Route } from "../chain/consumer/ids.ts";
-import { Health } from "../deposits/health.ts";
 import { routeOf } from "../deposits/rules/route.ts";
 import type { AgreedSource } from "../deposits/source/agreed-source.ts";
 import { composeSource, type Environment, filterOf } from "../deposits/source/compose-source.ts";
@@ -24,7 +24,7 @@ export interface Connections extends RouteEnvironment {
   readonly endBlock?: number | undefined;
   readonly source: AgreedSource;
   readonly node: NodeClient;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly counters: ObserverCounters;
 }
 
@@ -38,11 +38,11 @@ export function composeConnections(
 ): Connections {
   refuseSoleProvider("source", settings.source);
   const { node } = settings;
-  const health = new Health(environment, ["source", "node"]);
+  const problems = new Problems(environment);
   const counters = observerCounters(environment.metrics);
   const { topic, source } = composeSource(
     { ...settings.source, filter: filterOf(settings.source) },
-    { ...environment, health, counters },
+    { ...environment, problems, counters },
   );
   const token = readSecret(node.tokenFile, "token file");
   if (roleOfToken(token) === null)
@@ -56,7 +56,7 @@ export function composeConnections(
     endBlock: settings.source.endBlock,
     source,
     node: createNodeClient({ url: node.url, token }),
-    health,
+    problems,
     counters,
   };
 }

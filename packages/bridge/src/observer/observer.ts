@@ -1,10 +1,10 @@
 import { ApiError } from "@quorate/api";
-import type { Task } from "@quorate/core/runtime";
+import type { Step, Task } from "@quorate/core/runtime";
 import { StallMonitor, stallGauges } from "@quorate/evm";
 import type { ObserverSettings } from "@quorate/platform/settings";
 import { isDoubt } from "../deposits/errors.ts";
 import { ScanDriver } from "../deposits/source/scan-driver.ts";
-import { type Step, tasksOf } from "../deposits/steps.ts";
+import { jobsOf } from "../deposits/jobs.ts";
 import type { Connections } from "./compose.ts";
 import { OBSERVER_LIMITS } from "./limits.ts";
 import { observerGauges } from "./metrics.ts";
@@ -27,12 +27,12 @@ export class Observer {
   readonly #stalls: StallMonitor;
 
   constructor({ source }: ObserverSettings, state: ObserverState, connections: Connections) {
-    const { clock, metrics, health } = connections;
+    const { clock, metrics, problems } = connections;
     const agenda = new Agenda(clock);
     agenda.add(state.openEvents());
     this.#connections = connections;
     const withheld = state.describeWithheld();
-    if (withheld !== null) health.report("withheld", withheld);
+    if (withheld !== null) problems.set("withheld", withheld);
     const sink = new Intake({ ...connections, state, agenda });
     const whyFull = (): string | null =>
       agenda.size < OBSERVER_LIMITS.openEventsMax
@@ -49,7 +49,7 @@ export class Observer {
     this.#stalls = new StallMonitor("source", source, {
       ...connections,
       gauges: stallGauges(metrics),
-      report: (problem) => health.report("source heads", problem),
+      report: (problem) => problems.set("source heads", problem),
     });
     const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;
     observerGauges(metrics, {
@@ -73,7 +73,7 @@ export class Observer {
       voting: (signal) => this.vote(signal),
       listening: (signal) => this.#listen(signal),
     };
-    return tasksOf(steps, this.#connections.clock);
+    return jobsOf(steps, this.#connections);
   }
 
   read(signal: AbortSignal): Promise<number> {
@@ -85,13 +85,13 @@ export class Observer {
   }
 
   async vote(signal: AbortSignal): Promise<number> {
-    const { health } = this.#connections;
-    const outcome = await health.attempt("node", isOutage, () => this.#voter.round(signal));
+    const { problems } = this.#connections;
+    const outcome = await problems.attempt("node", isOutage, () => this.#voter.round(signal));
     return outcome === null ? RETRY_MS : OBSERVER_LIMITS.roundPauseMs;
   }
 
   async #listen(signal: AbortSignal): Promise<number> {
-    await this.#connections.health.attempt("feed", isOutage, () => this.#voter.listen(signal));
+    await this.#connections.problems.attempt("feed", isOutage, () => this.#voter.listen(signal));
     return RETRY_MS;
   }
 }

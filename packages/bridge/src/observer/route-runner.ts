@@ -26,6 +26,8 @@ import type { Runner } from "./runner.ts";
 import { explainStateError, ObserverState } from "./state.ts";
 import { readStatus } from "./voting/standing.ts";
 
+/** The observer is not ready while one of these checks of a route fails. */
+const ESSENTIAL = ["source", "node"];
 type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"]>[0][number];
 
 /**
@@ -107,7 +109,7 @@ export class RouteRunner implements Runner {
 
   checks(): readonly Check[] {
     const stopped = { name: "route", ok: false, detail: `stopped: ${messageOf(this.fault)}` };
-    const checks = this.#open?.connections.health.checks() ?? [stopped];
+    const checks = this.#open?.connections.problems.checks(ESSENTIAL) ?? [stopped];
     if (this.name === null) return checks;
     return checks.map((check) => ({ ...check, name: `${this.name} ${check.name}` }));
   }
@@ -143,7 +145,7 @@ export class RouteRunner implements Runner {
   }
 
   #followScope(
-    { route, topic, endBlock, source, health, logger }: Connections,
+    { route, topic, endBlock, source, problems, logger }: Connections,
     state: ObserverState,
   ): void {
     const { scope } = state;
@@ -152,7 +154,7 @@ export class RouteRunner implements Runner {
     const settings = { route: nameOfRoute(route, topic), endBlock, filter };
     const hasNewFilter = scope.follow({ ...settings, liftEnd: this.#liftEnd });
     this.#endBlock = scope.endBlock;
-    if (scope.problem !== null) health.report("end", scope.problem);
+    if (scope.problem !== null) problems.set("end", scope.problem);
     if (!hasNewFilter) return;
     const ofRoute = this.name === null ? "" : ` --route ${this.name}`;
     logger.warn("source.where has changed, and applies only to blocks after the cursor", {
@@ -233,7 +235,7 @@ export class RouteRunner implements Runner {
     state: ObserverState,
     signal: AbortSignal,
   ): Promise<RouteVerdict> {
-    const { route, node, health, clock } = connections;
+    const { route, node, problems, clock } = connections;
     for (let before: RouteVerdict | null = null; ; await clock.sleep(ASK_MS, { signal })) {
       const verdict = await this.#verify(connections, before, signal);
       const wasReadBefore = state.firstSourceBlockOf(route.consumer) !== null;
@@ -244,7 +246,7 @@ export class RouteRunner implements Runner {
       // Only checks the cluster: `readStatus` throws if its values are too narrow for a hash, which
       // ends the wait.
       await unlessRefused(readStatus(node, signal));
-      health.report(
+      problems.set(
         "node",
         `no log gets a vote until the consumer contract has been read once: ${verdict.detail}`,
       );
@@ -366,7 +368,7 @@ export class RouteRunner implements Runner {
    * @throws ObserverError if they do not match
    */
   async #verify(
-    { node, health, logger }: Connections,
+    { node, problems, logger }: Connections,
     before: RouteVerdict | null,
     signal: AbortSignal,
   ): Promise<RouteVerdict> {
@@ -375,7 +377,7 @@ export class RouteRunner implements Runner {
     if (kind === "wrong") throw new ObserverError(detail);
     if (before?.kind === "verified") return before;
     const { startBlock } = this.#route.settings.source;
-    health.report("route", kind === "suspect" ? detail : skippedBlocksProblem(startBlock, verdict));
+    problems.set("route", kind === "suspect" ? detail : skippedBlocksProblem(startBlock, verdict));
     if (kind !== "suspect" && kind !== before?.kind)
       logger.info("the route was checked against its consumer contract", { verdict: kind, detail });
     return verdict;
@@ -393,7 +395,7 @@ export class RouteRunner implements Runner {
     first: RouteVerdict,
     signal: AbortSignal,
   ): Promise<RouteVerdict> {
-    const { clock, node, health, source } = connections;
+    const { clock, node, problems, source } = connections;
     const knownMs = await knownSpreadMs(this.#route.settings.source, clock, signal);
     const { idlePollMs } = this.#route.settings.source;
     const guardTurns = idlePollMs === undefined ? GUARD_TURNS.usual : GUARD_TURNS.idle;
@@ -403,12 +405,12 @@ export class RouteRunner implements Runner {
       reorgs.storeOwn();
       const isGuard = verdict.consumer.kind === "guard";
       const overlap = isGuard ? this.#admission.problemOf(this.#coverage(state)) : null;
-      if (overlap !== null) health.report("overlap", overlap.detail);
+      if (overlap !== null) problems.set("overlap", overlap.detail);
       const report = this.#reportOf(connections, state, verdict, overlap);
       await unlessRefused(node.reportRoutes([report], { signal }));
       const status = await unlessRefused(node.status({ signal }));
       if (status !== null) {
-        health.report("deadline", deadlineProblem(status.rules.deadlineMs, spreadMs));
+        problems.set("deadline", deadlineProblem(status.rules.deadlineMs, spreadMs));
         reorgs.storeReported(status);
         reorgs.refuseReplacedBlocks(clock.monotonicMs());
       }
@@ -424,7 +426,7 @@ export class RouteRunner implements Runner {
   }
 
   #reportOf(
-    { route, topic, health, source }: Connections,
+    { route, topic, problems, source }: Connections,
     state: ObserverState,
     verdict: RouteVerdict,
     overlap: OverlapProblem | null,
@@ -437,7 +439,7 @@ export class RouteRunner implements Runner {
       topic,
       finality: finality.kind === "confirmations" ? String(finality.blocks) : finality.kind,
       block: state.cursor().block,
-      isReading: health.checks().some(({ name, ok }) => name === "source" && ok),
+      isReading: problems.checks().some(({ name, ok }) => name === "source" && ok),
       endBlock: this.#endBlock,
       where: source.filter && reportedFilter(source.filter),
       reorgedBlock: this.#reorgMemory(state).block,

@@ -1,8 +1,8 @@
 import { keccak256 } from "@quorate/core";
+import { Problems } from "@quorate/core/runtime";
 import { AgreedChain } from "@quorate/evm";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { Health } from "../deposits/health.ts";
 import { ChannelMonitor } from "./channel-monitor.ts";
 
 const [DVN, LIBRARY, ENDPOINT] = ["d1", "d2", "d3"].map((byte) => `0x${byte.repeat(20)}`);
@@ -41,16 +41,16 @@ function setUp(changes) {
   const tools = { clock, logger: memoryLogger(), post };
   const open = () =>
     new AgreedChain({ rpcUrls: ["http://127.0.0.1:1"], chainId: 1, timeoutMs: 1_000 }, tools, 1);
-  const health = new Health(tools);
+  const problems = new Problems(tools);
   const cursor = () => ({ block: 7, timeMs: clock.nowMs() - world.lagMs });
   const monitor = new ChannelMonitor(
     { source: DVN, consumer: DVN },
-    { source: open(), destination: open(), cursor, health, clock },
+    { source: open(), destination: open(), cursor, problems, clock },
   );
   const checkAfter = async (minutes) => {
     for (let polls = 0; polls < 2 * minutes; polls++)
       await clock.advance(await monitor.poll(new AbortController().signal));
-    return health.checks()[0].detail;
+    return problems.checks()[0].detail;
   };
   return { world, monitor, checkAfter };
 }

@@ -1,8 +1,8 @@
 import { ChainError, type Clock } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import type { AgreedChain } from "@quorate/evm";
 import { type LayerZeroChannel, openChannel } from "../chain/adapters/layerzero-channel.ts";
 import type { Route } from "../chain/consumer/ids.ts";
-import type { Health } from "../deposits/health.ts";
 import type { Cursor } from "../deposits/source/scan-state.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 
@@ -14,7 +14,7 @@ export interface ChannelMonitorDependencies {
   readonly destination: AgreedChain;
   /** The last final block of the source that the relay has read. */
   readonly cursor: () => Cursor;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly clock: Clock;
 }
 
@@ -50,14 +50,14 @@ export class ChannelMonitor {
 
   /** @returns the pause before the next poll, in ms */
   async poll(signal: AbortSignal): Promise<number> {
-    const { health, clock } = this.#deps;
+    const { problems, clock } = this.#deps;
     const problem = await this.#compareNonces(signal).catch((error: unknown) => {
       if (!(error instanceof ChainError)) throw error;
       return `the LayerZero channel can't be read: ${error.message}`;
     });
     if (problem === null) this.#blockedSinceMs = null;
     else this.#blockedSinceMs ??= clock.monotonicMs();
-    health.report(CHANNEL_CHECK, this.blockedMs >= RELAY_LIMITS.channelGraceMs ? problem : null);
+    problems.set(CHANNEL_CHECK, this.blockedMs >= RELAY_LIMITS.channelGraceMs ? problem : null);
     return RELAY_LIMITS.channelPollMs;
   }
 

@@ -1,10 +1,10 @@
 import type { EvmAddress } from "@quorate/core";
 import { type AbortOptions, distinctEndpoints } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { AgreedChain, CallSender, openKey, outlastingLag, paymentPolicy } from "@quorate/evm";
 import { payerKeySourceOf, type RelaySettings, weiOfGwei } from "@quorate/platform/settings";
 import { type ConsumerFacts, readConsumerFacts } from "../chain/consumer/consumer-state.ts";
 import type { Route } from "../chain/consumer/ids.ts";
-import { Health } from "../deposits/health.ts";
 import { routeOf } from "../deposits/rules/route.ts";
 import {
   composeSource,
@@ -28,12 +28,9 @@ export interface Connections extends Environment, SourceConnection {
    * @throws SignerError
    */
   readonly probeSigner: (options?: AbortOptions) => Promise<void>;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly counters: RelayCounters;
 }
-
-/** The relay is not ready while one of these checks fails. */
-const ESSENTIAL = ["source", "destination", "sending"];
 
 /** Opens the key, and makes the clients of both chains. It sends no request. @throws RelayError, KeyError */
 export function composeRelay(settings: RelaySettings, environment: Environment): Connections {
@@ -42,7 +39,7 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
   if (keySource === null)
     throw new RelayError("a relay needs a key that pays for gas: set payerKeyFile or payerSigner");
   const { signer, probe } = openKey(keySource, environment);
-  const health = new Health(environment, ESSENTIAL);
+  const problems = new Problems(environment);
   const counters = relayCounters(environment.metrics);
   const sending = {
     ...destination,
@@ -59,7 +56,7 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
     ...environment,
     ...composeSource(
       { ...settings.source, filter: filterOf(settings.source) },
-      { ...environment, health, counters },
+      { ...environment, problems, counters },
     ),
     route: routeOf(settings),
     chain: new AgreedChain(destination, reading, "pair"),
@@ -71,7 +68,7 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
     sender: new CallSender(sending, environment),
     payer: signer.address,
     probeSigner: probe,
-    health,
+    problems,
     counters,
   };
 }

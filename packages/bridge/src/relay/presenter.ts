@@ -144,7 +144,7 @@ export class Presenter {
     payments.sort(([, a], [, b]) => Number(b.isRelease) - Number(a.isRelease));
     for (const [entry, payment] of payments) await this.#present(entry, payment, options);
     const failure = looks.find((look) => look.failure !== null)?.failure ?? null;
-    this.#deps.health.report("logs", failure);
+    this.#deps.problems.set("logs", failure);
     const hasBacklog = pages.some((page) => {
       const last = page[RELAY_LIMITS.pageEntriesMax - 1];
       return last !== undefined && !UNHURRIED.includes(last.stage);

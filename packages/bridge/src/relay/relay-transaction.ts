@@ -50,7 +50,7 @@ export async function relayTransaction(
   connections: Connections,
   request: TransactionRequest,
 ): Promise<readonly LogReport[]> {
-  const { route, clock, health, sender } = connections;
+  const { route, clock, problems, sender } = connections;
   const { signal, repeats } = request;
   const { block, logs } = await finalLogsOf(settings, connections, request);
   const keyed = logs.map((log) => ({ ...log, key: logKeyOf(route, log) }));
@@ -77,7 +77,7 @@ export async function relayTransaction(
     for (let badRounds = 0; ; await clock.sleep(settings.destination.pollMs, { signal })) {
       const offer = sender.oldest?.hash;
       const problem = await presenter.round({ signal }).then(
-        () => presenter.problem ?? health.checks().find(isFailedLook)?.detail ?? null,
+        () => presenter.problem ?? problems.checks().find(isFailedLook)?.detail ?? null,
         (error: unknown) => (isRetryable(error) ? error.message : Promise.reject(error)),
       );
       if (!keyed.some(isUnderWay)) return keyed.flatMap(({ key }) => reports.get(key) ?? []);

@@ -1,6 +1,6 @@
 import { backoffMs } from "@quorate/core";
 import { ChainError, SignerError } from "@quorate/core/ports";
-import type { Task } from "@quorate/core/runtime";
+import type { Step, Task } from "@quorate/core/runtime";
 import { StallMonitor, stallGauges } from "@quorate/evm";
 import type { RelaySettings } from "@quorate/platform/settings";
 import { JOB_TOPIC } from "../chain/adapters/open-adapter.ts";
@@ -12,7 +12,7 @@ import { formatAmount } from "../deposits/rules/amount.ts";
 import { nameOfRoute, withIds } from "../deposits/rules/route.ts";
 import { ScanDriver } from "../deposits/source/scan-driver.ts";
 import type { TransactionSink } from "../deposits/source/scanner.ts";
-import { type Step, tasksOf } from "../deposits/steps.ts";
+import { jobsOf } from "../deposits/jobs.ts";
 import { ChannelMonitor } from "./channel-monitor.ts";
 import type { Connections } from "./compose.ts";
 import { type Entry, type Finding, STAGES } from "./entry.ts";
@@ -86,7 +86,7 @@ export class Relay {
       new StallMonitor(chain, settings[chain], {
         ...connections,
         gauges,
-        report: (problem) => connections.health.report(`${chain} heads`, problem),
+        report: (problem) => connections.problems.set(`${chain} heads`, problem),
       });
     this.#stalls = { source: monitorOf("source"), destination: monitorOf("destination") };
     if (connections.topic === JOB_TOPIC)
@@ -110,7 +110,7 @@ export class Relay {
     const channel = this.#channel;
     if (channel !== null)
       steps["comparing the channel's nonces"] = (signal) => channel.poll(signal);
-    return tasksOf(steps, this.#connections.clock);
+    return jobsOf(steps, this.#connections);
   }
 
   read(signal: AbortSignal): Promise<number> {
@@ -139,11 +139,11 @@ export class Relay {
    * @returns the pause before the next round, in ms
    */
   async pay(signal: AbortSignal): Promise<number> {
-    const { chain, payer, health, clock } = this.#connections;
+    const { chain, payer, problems, clock } = this.#connections;
     const { pollMs } = this.#settings.destination;
     const isBalanceDue = clock.monotonicMs() - this.#balanceReadMs >= RELAY_LIMITS.idleMs;
     if (this.#presenter.isIdle && !isBalanceDue && this.#failedRounds === 0) return pollMs;
-    const hasMore = await health.attempt("destination", isOutage, async () => {
+    const hasMore = await problems.attempt("destination", isOutage, async () => {
       const isDue = await this.#presenter.round({ signal });
       if (isBalanceDue) {
         this.#gauges.balanceWei.set({}, Number(await chain.balanceWei(payer, { signal })));
@@ -152,9 +152,9 @@ export class Relay {
       return isDue;
     });
     const { problem } = this.#presenter;
-    health.report("sending", problem);
+    problems.set("sending", problem);
     const delays = this.#presenter.delays.problems(this.#state.census("parked").count);
-    for (const [check, delay] of Object.entries(delays)) health.report(check, delay);
+    for (const [check, delay] of Object.entries(delays)) problems.set(check, delay);
     this.#gauges.blocked.set({}, Number(hasMore === null || problem !== null));
     if (hasMore === null) return backoffMs(this.#failedRounds++, pollMs, RELAY_LIMITS.retryMsMax);
     this.#failedRounds = 0;
@@ -181,7 +181,7 @@ export class Relay {
   }
 
   #followScope(liftEnd: number | undefined): void {
-    const { route, topic, source, health, logger } = this.#connections;
+    const { route, topic, source, problems, logger } = this.#connections;
     const { scope, scan } = this.#state;
     const { filter } = source;
     const { endBlock } = this.#settings.source;
@@ -191,7 +191,7 @@ export class Relay {
       filter,
       liftEnd,
     });
-    if (scope.problem !== null) health.report("end", scope.problem);
+    if (scope.problem !== null) problems.set("end", scope.problem);
     if (hasNewFilter)
       logger.warn("source.where has changed, and applies only to blocks after the cursor", {
         where: filter?.text ?? null,

@@ -9,6 +9,9 @@ import { composeRelay } from "./compose.ts";
 import { Relay } from "./relay.ts";
 import { explainStateError, RelayState } from "./state.ts";
 
+/** The relay is not ready while one of these checks fails. */
+const ESSENTIAL = ["source", "destination", "sending"];
+
 export interface RelayOptions {
   /**
    * The value of `--lift-end`: an end block that the cursor has passed, and that the settings may
@@ -31,7 +34,7 @@ export async function runRelay(settings: RelaySettings, options: RelayOptions): 
   refuseExposures(settings, hasRpcHeaders);
   countRpcCalls({ source: settings.source, destination: settings.destination }, environment);
   const connections = composeRelay(settings, environment);
-  const { route, topic, payer, health } = connections;
+  const { route, topic, payer, problems } = connections;
   const subject = nameOfRoute(route, topic);
   const state = new RelayState(settings.stateFile, settings.source.startBlock, subject);
   let relay: Relay;
@@ -44,7 +47,7 @@ export async function runRelay(settings: RelaySettings, options: RelayOptions): 
     metrics: { contentType: metrics.contentType, text, vitals: () => metrics.vitals() },
     logger,
     version: VERSION,
-    checks: () => health.checks(),
+    checks: () => problems.checks(ESSENTIAL),
     problems: () => [],
     tokens: () => [],
   });

@@ -34,7 +34,7 @@ test.each(["source", "destination"])(
       await setImmediate();
       await clock.advance(15_000);
     }
-    expect(connections.health.checks()).toContainEqual({
+    expect(connections.problems.checks()).toContainEqual({
       name: `${chain} heads`,
       ok: false,
       advisory: true,

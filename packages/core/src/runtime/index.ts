@@ -8,8 +8,10 @@ export {
   type JobDependencies,
   type JobPlan,
   type Options,
+  paced,
   type Running,
   runTogether,
+  type Step,
   untilDone,
 } from "./job.ts";
 export { News } from "./news.ts";

@@ -2,7 +2,7 @@ import { memoryLogger, SimClock } from "@quorate/testkit";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { ReadableProblems } from "./testing/readable-problems.ts";
 import { FencedError } from "./fenced-error.ts";
-import { eachAlone, Job, runTogether } from "./job.ts";
+import { eachAlone, Job, paced, runTogether } from "./job.ts";
 
 let clock: SimClock;
 let problems: ReadableProblems;
@@ -102,4 +102,22 @@ test("one item that fails holds up no other, and is told when all had their turn
   });
   await expect(all).rejects.toThrow("item 0");
   expect(done).toHaveLength(16);
+});
+
+test("a step sets the delay until its next run, and the plan the delay after a failure", async () => {
+  const delaysMs = [300, null, null, 0, 5_000];
+  const step = async () => {
+    runs.push(clock.monotonicMs());
+    return delaysMs.shift() ?? Promise.reject(new Error("offline"));
+  };
+  const plan = { name: "counting", ...paced(step), retryMs: (failures) => 1_000 * failures };
+  void new Job(plan, { clock, problems }).run(stop);
+  await clock.advance(4_000);
+  expect(runs).toEqual([0, 300, 1_300, 3_300, 3_300]);
+});
+
+test("a fatal job ends with its first failure", async () => {
+  const step = () => Promise.reject(new Error("the file is damaged"));
+  const job = new Job({ name: "counting", ...paced(step), fatal: true }, { clock, problems });
+  await expect(job.run(stop)).rejects.toThrow("the file is damaged");
 });

@@ -24,6 +24,27 @@ export interface JobPlan {
   readonly work: (options: Options) => Promise<void>;
   /** The process stays ready while this job fails. */
   readonly advisory?: boolean;
+  /** The delay after this many consecutive failures, in ms. Default: a back-off of up to 5 s. */
+  readonly retryMs?: (failures: number) => number;
+  /**
+   * A failure is not retried, and ends `run`. This is for work that reports outages itself, and
+   * throws only if it is unsafe to continue.
+   */
+  readonly fatal?: boolean;
+}
+
+/** Work that chooses its own pace. It resolves to the delay until its next run, in ms. */
+export type Step = (signal: AbortSignal) => Promise<number>;
+
+/** The part of a plan that makes a job repeat this step. */
+export function paced(step: Step): Pick<JobPlan, "everyMs" | "work"> {
+  let delayMs = 0;
+  return {
+    everyMs: () => delayMs,
+    work: async ({ signal }) => {
+      delayMs = await step(signal);
+    },
+  };
 }
 
 export interface JobDependencies {
@@ -55,7 +76,10 @@ export class Job implements Running {
     this.#news.tell();
   }
 
-  /** Resolves when aborted. Rejects with FencedError when another process leads. */
+  /**
+   * Resolves when aborted. Rejects with FencedError when another process leads, and with any error
+   * of a `fatal` job.
+   */
   async run(options: Options): Promise<void> {
     const { signal } = options;
     for (let failures = 0; !signal.aborted; ) {
@@ -70,7 +94,7 @@ export class Job implements Running {
 
   /** @returns the run's error, or null if it succeeded */
   async #try(options: Options): Promise<Error | null> {
-    const { name, work, advisory } = this.#plan;
+    const { name, work, advisory, fatal } = this.#plan;
     const { problems } = this.#deps;
     const note = (error: Error | null): void =>
       advisory ? problems.advise(name, error) : problems.noteTask(name, error);
@@ -81,7 +105,7 @@ export class Job implements Running {
     } catch (thrown) {
       const error = errorOf(thrown);
       if (options.signal.aborted) return error;
-      if (error instanceof FencedError) throw error;
+      if (fatal || error instanceof FencedError) throw error;
       note(error);
       return error;
     }
@@ -93,8 +117,9 @@ export class Job implements Running {
    */
   async #waitAfter(failures: number, options: Options): Promise<void> {
     await this.#deps.clock.sleep(RETRY_MS.first, options).catch(() => {});
-    const retryMs = backoffMs(failures, RETRY_MS.first, RETRY_MS.most);
-    if (!options.signal.aborted) await this.#wait(retryMs - RETRY_MS.first, options);
+    const retryMs =
+      this.#plan.retryMs?.(failures) ?? backoffMs(failures, RETRY_MS.first, RETRY_MS.most);
+    if (!options.signal.aborted) await this.#wait(Math.max(0, retryMs - RETRY_MS.first), options);
   }
 
   async #wait(ms: number | null, options: Options): Promise<void> {

@@ -91,3 +91,20 @@ test("advice on a server does not hide the same outage from the work that needs 
   problems.noteTask("sending", postgres(refused));
   expect(problems.text).toBe(refused);
 });
+
+test("each kind is a check, and an essential one fails until it has been cleared", () => {
+  problems.set("audit", "it lags");
+  problems.set("node", null);
+  problems.noteTask("reading", null);
+  expect(problems.checks(["source", "node"])).toEqual([
+    { name: "source", ok: false, detail: "not checked yet", advisory: false },
+    { name: "node", ok: true, detail: "works", advisory: false },
+    { name: "audit", ok: false, detail: "it lags", advisory: true },
+  ]);
+});
+
+test("a problem whose figures change is logged once a minute for each kind", () => {
+  for (const seconds of [1, 2, 3])
+    for (const kind of ["endpoint 1", "endpoint 2"]) problems.set(kind, `it lags ${seconds} s`);
+  expect(logger.records.map(({ fields }) => fields.problem)).toEqual(["endpoint 1", "endpoint 2"]);
+});

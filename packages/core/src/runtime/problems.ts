@@ -47,6 +47,8 @@ export class Problems {
   readonly #found = new Map<string, Found>();
   /** When each problem began, by the monotonic clock. */
   readonly #sinceMs = new Map<string, number>();
+  /** Every kind that `set` has been called with, in the order of the first calls. */
+  readonly #kinds = new Set<string>();
   readonly #pace = new LogPace();
   readonly #deps: { readonly clock: Clock; readonly logger: Logger };
 
@@ -60,10 +62,32 @@ export class Problems {
    * @param need the dependency that the problem concerns, if any
    */
   set(kind: string, text: string | null, need?: Need, diagnosis?: Diagnosis): void {
+    this.#kinds.add(kind);
     const name = need ?? kind;
     // An account without funds is one problem, however many tasks notice it.
     const isOutage = need === "account";
     this.#note(kind, text === null ? null : { name, text, diagnosis, isOutage });
+  }
+
+  /**
+   * Runs `work`. An outage sets the problem of this kind, and a success clears it.
+   * @returns null in an outage
+   * @throws any other error
+   */
+  async attempt<T>(
+    kind: string,
+    isOutage: (error: unknown) => error is Error,
+    work: () => Promise<T>,
+  ): Promise<T | null> {
+    try {
+      const result = await work();
+      this.set(kind, null);
+      return result;
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+      this.set(kind, error.message);
+      return null;
+    }
   }
 
   /**
@@ -92,6 +116,18 @@ export class Problems {
   /** The problems of these tasks only. */
   ofTasks(tasks: readonly string[]): readonly Problem[] {
     return distinct(tasks.flatMap((task) => this.#found.get(task) ?? []));
+  }
+
+  /**
+   * Builds one readiness check for each kind that has been set or cleared.
+   * @param essential the kinds that decide readiness. Each fails until it is first cleared. All
+   *   other checks are advisory
+   */
+  checks(essential: readonly string[] = []): readonly Check[] {
+    return Array.from(new Set([...essential, ...this.#kinds]), (kind) => {
+      const text = this.#kinds.has(kind) ? this.#found.get(kind)?.text : "not checked yet";
+      return { ...checkOf(kind, text ?? null, "works"), advisory: !essential.includes(kind) };
+    });
   }
 
   /**
@@ -134,7 +170,7 @@ export class Problems {
     }
     const present = distinct([...this.#found.values()]);
     const isDue = (key: string): boolean => this.#pace.isDue(key, clock.monotonicMs());
-    if (found !== null && present.includes(found) && isDue(keyOf(found)))
+    if (found !== null && present.includes(found) && isDue(logKeyOf(found)))
       logger.warn("a problem is blocking some of this process's work", {
         problem: found.name,
         reason: found.text,
@@ -180,6 +216,11 @@ function reports(check: Check, found: Found): boolean {
  */
 function keyOf({ name, text, diagnosis = "", isOutage }: Found): string {
   return `${name}: ${isOutage ? diagnosis : text}`;
+}
+
+/** A problem whose text differs only in its figures, such as a growing delay, is not logged anew. */
+function logKeyOf(found: Found): string {
+  return keyOf({ ...found, text: found.text.replaceAll(/0x[0-9a-f]+|\d+/g, "") });
 }
 
 function withAdvice(need: Need, text: string): string {

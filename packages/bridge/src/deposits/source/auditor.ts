@@ -1,9 +1,9 @@
 import type { Clock, Hex } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import { isKept } from "../../chain/source/argument-filter.ts";
 import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
 import type { SourceReceipt } from "../../chain/source/source-shapes.ts";
 import { messageOf } from "../errors.ts";
-import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import type { AgreedSource } from "./agreed-source.ts";
 import type { Lead } from "./lead.ts";
@@ -12,7 +12,7 @@ import type { ScanState } from "./scan-state.ts";
 export interface AuditorDependencies {
   readonly source: AgreedSource;
   readonly state: ScanState;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly clock: Clock;
   /**
    * The name of the setting that paces `run`. The `audit` health check mentions it in its advice.
@@ -139,7 +139,7 @@ export class Auditor {
   }
 
   #report(): void {
-    const { state, clock, health, pollSetting } = this.#deps;
+    const { state, clock, problems, pollSetting } = this.#deps;
     const { blocks, failed } = state.unaudited();
     const nowMs = clock.monotonicMs();
     if (blocks === 0) this.#caughtUpMs = nowMs;
@@ -151,7 +151,7 @@ export class Auditor {
       problem = `blocks ${failed.first} to ${failed.last} may have omitted logs, and no endpoint serves their receipts: ${failed.problem}`;
     else if (behind !== null)
       problem = `${blocks} blocks are known only from eth_getLogs so far, between blocks ${behind.first} and ${behind.last}. If this number keeps growing, lower ${pollSetting}, which paces the audit`;
-    health.report("audit", problem);
+    problems.set("audit", problem);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Clock, Hex } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import { Doubt } from "../errors.ts";
-import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import type { AgreedSource } from "./agreed-source.ts";
 import { polledHashOf } from "./polled-heads.ts";
@@ -8,7 +8,7 @@ import type { Cursor } from "./scan-state.ts";
 
 export interface CursorCheckDependencies {
   readonly source: AgreedSource;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly clock: Clock;
 }
 
@@ -59,7 +59,7 @@ export class CursorCheck {
   }
 
   #reportShorter(head: number, { block, hash }: Cursor): void {
-    const { health, clock } = this.#deps;
+    const { problems, clock } = this.#deps;
     const nowMs = clock.monotonicMs();
     const isShorter = hash !== null && head < block;
     this.#shorterSinceMs = isShorter ? (this.#shorterSinceMs ?? nowMs) : null;
@@ -68,7 +68,7 @@ export class CursorCheck {
       `blocks ${head + 1} to ${block} were read as final, but the endpoints' final block is now ${head}. ` +
       "The endpoints lag, or the chain has gone back. Compare them with a block explorer";
     this.#hasReported ||= isOverdue;
-    if (this.#hasReported) health.report("cursor", isOverdue ? problem : null);
+    if (this.#hasReported) problems.set("cursor", isOverdue ? problem : null);
   }
 }
 

@@ -1,8 +1,8 @@
 import type { Clock, Counter } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import { type Answer as AnswerOf, Panel as PanelOf, type Question } from "@quorate/evm";
 import type { LogEndpoint } from "../../chain/source/log-endpoint.ts";
 import { Doubt } from "../errors.ts";
-import type { Health } from "../health.ts";
 
 export type Answer<T> = AnswerOf<LogEndpoint, T>;
 
@@ -30,7 +30,7 @@ export interface Panel {
 
 export interface PanelDependencies {
   readonly clock: Clock;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly counters: { readonly endpointFaults: Counter<"kind"> };
 }
 
@@ -41,14 +41,14 @@ export interface PanelDependencies {
 export function openPanel(
   endpoints: readonly LogEndpoint[],
   quorum: number,
-  { clock, health, counters }: PanelDependencies,
+  { clock, problems, counters }: PanelDependencies,
 ): Panel {
   const panel: Panel = new PanelOf(endpoints, quorum, {
     clock,
     errorOf: (message) => new Doubt(message),
     onHealth: (endpoint, fault) => {
       if (fault !== null) counters.endpointFaults.inc({ kind: fault.kind });
-      health.report(panel.nameOf(endpoint), fault?.problem ?? null);
+      problems.set(panel.nameOf(endpoint), fault?.problem ?? null);
     },
   });
   return panel;

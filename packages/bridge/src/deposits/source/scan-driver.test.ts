@@ -1,8 +1,8 @@
 import { DatabaseSync } from "node:sqlite";
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { Health } from "../health.ts";
-import { tasksOf } from "../steps.ts";
+import { jobsOf } from "../jobs.ts";
 import { EVENT, postTo, Provider, rawLog, VAULT } from "../testing/entry.ts";
 import { composeSource } from "./compose-source.ts";
 import { ScanDriver } from "./scan-driver.ts";
@@ -45,9 +45,9 @@ function startChain(blockMs: number | null) {
       ...own,
     };
     const tools = { clock, logger: memoryLogger(), post: postTo(() => providers, clock) };
-    const health = new Health(tools);
+    const problems = new Problems(tools);
     const counters = { endpointFaults: quietMetrics.counter({}) };
-    const { source } = composeSource(settings, { ...tools, health, counters });
+    const { source } = composeSource(settings, { ...tools, problems, counters });
     const database = new DatabaseSync(":memory:");
     database.exec(SCAN_TABLES);
     database.exec(LEAD_QUEUE_INDEX);
@@ -57,14 +57,14 @@ function startChain(blockMs: number | null) {
       has: (hash) => foundMs.has(hash),
       accept: ({ transactionHash }) => foundMs.set(transactionHash, clock.monotonicMs()),
     };
-    const parts = { ...tools, health, source, state, sink };
+    const parts = { ...tools, problems, source, state, sink };
     const driver = new ScanDriver(settings, { check: "source", ...policy }, parts);
     const steps = {
       read: (signal) => driver.read(signal),
       audit: (signal) => driver.audit(signal),
     };
-    for (const task of Object.values(tasksOf(steps, clock))) task(stop).catch(() => {});
-    const failing = () => health.checks().filter(({ ok }) => !ok);
+    for (const task of Object.values(jobsOf(steps, parts))) task(stop).catch(() => {});
+    const failing = () => problems.checks().filter(({ ok }) => !ok);
     return { state, foundMs, failing };
   }
 

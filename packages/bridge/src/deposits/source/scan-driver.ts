@@ -72,9 +72,9 @@ export class ScanDriver {
   }
 
   async read(signal: AbortSignal): Promise<number> {
-    const { health } = this.#deps;
+    const { problems } = this.#deps;
     const whyFull = this.#policy.whyFull?.() ?? null;
-    const isBehind = await health.attempt(this.#policy.check, isDoubt, async () => {
+    const isBehind = await problems.attempt(this.#policy.check, isDoubt, async () => {
       if (whyFull !== null) throw new Doubt(whyFull);
       if (!this.#maySkipPoll()) return await this.#scan(signal);
       this.#scanner.grantAuditCalls();
@@ -82,7 +82,7 @@ export class ScanDriver {
     });
     const hasRecheck =
       isBehind === false &&
-      (await health.attempt("recheck", isDoubt, () => this.#scanner.recheck(signal)));
+      (await problems.attempt("recheck", isDoubt, () => this.#scanner.recheck(signal)));
     // Verify stored candidate transactions even if the endpoints disagree on the next block range,
     // which does not affect them.
     const leads = whyFull === null ? await this.#scanner.verify(signal) : "done";

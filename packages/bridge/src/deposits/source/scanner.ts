@@ -1,8 +1,8 @@
 import { backoffMs } from "@quorate/core";
 import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import type { SourceLog } from "../../chain/source/source-shapes.ts";
 import { Doubt, isDoubt } from "../errors.ts";
-import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { type AgreedSource, describeDoubt, type Survey } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
@@ -57,7 +57,7 @@ export interface ScannerDependencies {
    */
   readonly scope?: RouteScope;
   readonly sink: TransactionSink;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -218,14 +218,14 @@ export class Scanner {
    * `scan`.
    */
   async verify(signal: AbortSignal): Promise<Backlog> {
-    const { state, health, clock } = this.#deps;
+    const { state, problems, clock } = this.#deps;
     state.clampLeadTimes(clock.nowMs());
     let backlog: Backlog = state.cursor().isReorged ? "done" : "more";
     for (let pages = 0; backlog === "more" && pages < SCAN_LIMITS.leadPagesMax; pages++)
       backlog = await this.#verifyPage(signal);
     if (backlog === "done") this.#falseLeads.clear();
     const { count, first } = state.doubts();
-    health.report(
+    problems.set(
       "receipts",
       first
         ? `${count} transactions wait for verification: ${describeDoubt(first, first.problem ?? "")}`

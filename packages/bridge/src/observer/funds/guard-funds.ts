@@ -1,5 +1,6 @@
 import type { createNodeClient } from "@quorate/api";
 import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
+import { Job, type Options, paced, Problems, type Step } from "@quorate/core/runtime";
 import { AgreedChain, outlastingLag } from "@quorate/evm";
 import type { ObserverSettings, WatchSettings } from "@quorate/platform/settings";
 import type { AssetUnit } from "../../chain/guard/assets.ts";
@@ -7,7 +8,6 @@ import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
 import { type AssetBalance, readAssetBalance } from "../../chain/guard/guard-assets.ts";
 import { messageOf } from "../../deposits/errors.ts";
 import type { OpenHold } from "../../deposits/guard/open-holds.ts";
-import { Health } from "../../deposits/health.ts";
 import { decimalOf, formatAmount } from "../../deposits/rules/amount.ts";
 import { isLowBalance } from "../../deposits/rules/balance.ts";
 import type { Claim } from "../../deposits/rules/verdict.ts";
@@ -69,7 +69,7 @@ export class GuardFunds {
   readonly #environment: Environment;
   readonly #isVerified: (hold: Claim) => boolean;
   readonly #announced: AnnouncedCalls;
-  readonly #health: Health;
+  readonly #problems: Problems;
   readonly #metrics: FundsMetrics;
   readonly #list: PaymentList;
   #chain: AgreedChain | null = null;
@@ -93,7 +93,7 @@ export class GuardFunds {
     this.#environment = environment;
     this.#isVerified = isVerified;
     this.#announced = announced;
-    this.#health = new Health(environment);
+    this.#problems = new Problems(environment);
     this.#readMs = clock.monotonicMs();
     this.#metrics = fundsMetrics(metrics, () => (clock.monotonicMs() - this.#readMs) / 1_000);
     this.#list = new PaymentList(watch.startBlock, ({ asset, amount }) =>
@@ -107,26 +107,21 @@ export class GuardFunds {
   }
 
   /** @param countTransactions returns a number that grows with each transaction of the guard */
-  async run(
-    { signal }: { readonly signal: AbortSignal },
-    countTransactions: () => number = () => 0,
-  ): Promise<void> {
+  run(options: Options, countTransactions: () => number = () => 0): Promise<void> {
     const { clock } = this.#environment;
     const idleMs = this.#watch.idlePollMs === undefined ? 0 : IDLE_MS;
     const usualMs = Math.min(PAUSE.ms, PAUSE.polls * this.#watch.pollMs);
-    for (;;) {
-      const transactions = countTransactions();
+    let transactions = 0;
+    const step: Step = async (signal) => {
+      const isIdle = this.#isSettled && countTransactions() === transactions;
+      if (isIdle && clock.monotonicMs() - this.#readMs < idleMs - usualMs / 2) return usualMs;
+      transactions = countTransactions();
       this.#isSettled = false;
-      const hasMore = await this.#read({ signal }).catch((error: unknown) => {
-        signal.throwIfAborted();
-        this.#health.report("the guard's funds", messageOf(error));
-        return false;
-      });
-      const pauseMs = hasMore ? Math.min(usualMs, PAUSE.whileBehindMs) : usualMs;
-      const isIdle = (): boolean => this.#isSettled && countTransactions() === transactions;
-      do await clock.sleep(pauseMs, { signal });
-      while (isIdle() && clock.monotonicMs() - this.#readMs < idleMs - pauseMs / 2);
-    }
+      const hasMore = await this.#read({ signal });
+      return hasMore ? Math.min(usualMs, PAUSE.whileBehindMs) : usualMs;
+    };
+    const plan = { name: "reading the guard's funds", ...paced(step), retryMs: () => usualMs };
+    return new Job(plan, { clock, problems: this.#problems }).run(options);
   }
 
   /** @returns whether events or holds are left to read */
@@ -155,7 +150,7 @@ export class GuardFunds {
     // If the endpoints serve no old events, still show the balances.
     const { hasMore, isComplete } = await this.#list.update(past).catch((error: unknown) => {
       options.signal?.throwIfAborted();
-      this.#health.report("the guard's payments", messageOf(error));
+      this.#problems.set("the guard's payments", messageOf(error));
       return { hasMore: false, isComplete: false };
     });
     const { holds, payments } = this.#list;

@@ -1,9 +1,7 @@
 import { createNodeClient } from "@quorate/api";
 import type { BridgeExchange } from "@quorate/api/internal";
-import type { Task } from "@quorate/core/runtime";
+import { Job, paced, Problems, type Task } from "@quorate/core/runtime";
 import { readSecret } from "@quorate/platform/settings";
-import { messageOf } from "../../deposits/errors.ts";
-import { Health } from "../../deposits/health.ts";
 import type { Environment } from "../../deposits/source/compose-source.ts";
 import type { TrackerRunner } from "../tracker/tracker-runner.ts";
 import { answerQuery, bridgeIdOf, bridgeReportOf } from "./deposit-report.ts";
@@ -24,9 +22,8 @@ export function bridgeReporter(tracking: TrackerRunner, environment: Environment
   const { route } = tracking;
   const { url, tokenFile } = route.settings.node;
   const id = bridgeIdOf(route);
-  const health = new Health(environment);
   let answers: BridgeExchange["answers"] = [];
-  const exchange = async (signal: AbortSignal): Promise<void> => {
+  const exchange = async (signal: AbortSignal): Promise<number> => {
     const node = createNodeClient({ url, token: readSecret(tokenFile, "token file") });
     const body = { answers, bridge: bridgeReportOf(tracking) };
     answers = [];
@@ -34,18 +31,9 @@ export function bridgeReporter(tracking: TrackerRunner, environment: Environment
     const { book } = tracking;
     if (book !== null)
       answers = queries.map((query) => ({ id: query.id, deposits: answerQuery(book, id, query) }));
+    return PAUSE_MS;
   };
-  return async ({ signal }) => {
-    for (;;) {
-      let pauseMs = PAUSE_MS;
-      try {
-        await exchange(signal);
-      } catch (error) {
-        signal.throwIfAborted();
-        health.report("report of the deposits", messageOf(error));
-        pauseMs = RETRY_MS;
-      }
-      await environment.clock.sleep(pauseMs, { signal });
-    }
-  };
+  const plan = { name: "reporting the deposits", ...paced(exchange), retryMs: () => RETRY_MS };
+  const job = new Job(plan, { ...environment, problems: new Problems(environment) });
+  return (options) => job.run(options);
 }

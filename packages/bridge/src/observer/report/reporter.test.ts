@@ -27,10 +27,11 @@ test("a change is sent at once and the same report every 10 s, whatever fails", 
   world.failure = new ApiError("NOT_A_NODE", "a proxy answers", { httpStatus: 404 });
   expect(await sentWithin(20_000)).toEqual(["calm", "calm"]);
   expect(JSON.stringify(environment.logger)).toContain("a proxy answers");
+  expect(JSON.stringify(environment.logger)).not.toContain("a problem is over");
   Object.assign(world, { report: "theft", failure: null });
   expect(await sentWithin(1_000)).toEqual(["theft"]);
   stop.abort();
-  await expect(running).rejects.toThrow("aborted");
+  await running;
 });
 
 test("any state of a watch makes a report that a node takes, and that names no endpoint", () => {

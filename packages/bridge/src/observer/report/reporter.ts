@@ -1,8 +1,6 @@
 import { createNodeClient } from "@quorate/api";
-import type { Task } from "@quorate/core/runtime";
+import { Job, type Options, Problems, type Task } from "@quorate/core/runtime";
 import { type ObserverSettings, readSecret } from "@quorate/platform/settings";
-import { messageOf } from "../../deposits/errors.ts";
-import { Health } from "../../deposits/health.ts";
 import type { Environment } from "../../deposits/source/compose-source.ts";
 
 /** How often a report is built, in ms. An unchanged report is sent only every `REPEAT_MS`. */
@@ -31,24 +29,22 @@ export function reporter<Report>(
   { subject, make, send }: Reporting<Report>,
 ): Task {
   const { clock } = environment;
-  const health = new Health(environment);
-  let sent = { text: "", atMs: Number.NEGATIVE_INFINITY };
-  const sendIfDue = async (signal: AbortSignal): Promise<void> => {
-    const report = make();
-    const now = { text: JSON.stringify(report), atMs: clock.monotonicMs() };
-    if (report === null || (now.text === sent.text && now.atMs - sent.atMs < REPEAT_MS)) return;
-    sent = now;
+  const deliver = async (report: Report, signal: AbortSignal): Promise<void> => {
     const token = readSecret(tokenFile, "token file");
     await send(createNodeClient({ url, token }), report, signal);
   };
-  return async ({ signal }) => {
-    for (; ; await clock.sleep(LOOK_MS, { signal })) {
-      try {
-        await sendIfDue(signal);
-      } catch (error) {
-        signal.throwIfAborted();
-        health.report(`report of ${subject}`, messageOf(error));
-      }
-    }
+  let last = { text: "", atMs: Number.NEGATIVE_INFINITY, delivery: Promise.resolve() };
+  const work = async ({ signal }: Options): Promise<void> => {
+    const report = make();
+    const text = JSON.stringify(report);
+    const atMs = clock.monotonicMs();
+    const isDue = text !== last.text || atMs - last.atMs >= REPEAT_MS;
+    if (report !== null && isDue) last = { text, atMs, delivery: deliver(report, signal) };
+    // A failed delivery remains the job's failure until the next one is due.
+    await last.delivery;
   };
+  const pace = { everyMs: () => LOOK_MS, retryMs: () => LOOK_MS };
+  const problems = new Problems(environment);
+  const job = new Job({ name: `reporting ${subject}`, work, ...pace }, { clock, problems });
+  return (options) => job.run(options);
 }

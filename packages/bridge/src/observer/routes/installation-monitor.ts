@@ -1,13 +1,13 @@
 import type { Answer, NODE_API, NodeClient } from "@quorate/api";
 import type { Hex, MetricsFactory } from "@quorate/core/ports";
-import type { Task } from "@quorate/core/runtime";
+import type { Problems, Step, Task } from "@quorate/core/runtime";
 import { AgreedChain } from "@quorate/evm";
 import type { ObserverSettings } from "@quorate/platform/settings";
 import { Installation, isAdapterTopic } from "../../chain/adapters/installation/installation.ts";
 import { JOB_TOPIC } from "../../chain/adapters/open-adapter.ts";
 import type { Route } from "../../chain/consumer/ids.ts";
 import { messageOf } from "../../deposits/errors.ts";
-import type { Health } from "../../deposits/health.ts";
+import { jobsOf } from "../../deposits/jobs.ts";
 import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
 import type { Environment } from "../../deposits/source/compose-source.ts";
 
@@ -17,7 +17,7 @@ interface Connections extends Environment {
   readonly topic: Hex;
   readonly source: AgreedSource;
   readonly node: NodeClient;
-  readonly health: Health;
+  readonly problems: Problems;
 }
 
 /**
@@ -120,28 +120,27 @@ export class InstallationMonitor {
     this.#problem = problems.length === 0 ? null : problems.join("; ");
   }
 
-  /** @param hasEnded whether the route has passed its end, after which its adapter may be replaced */
+  /**
+   * Repeats the check, and shows the result in `/ready` and in the metrics.
+   * @param hasEnded whether the route has passed its end, after which its adapter may be replaced
+   */
   tasks(hasEnded: () => boolean): Record<string, Task> {
-    return { "checking the installation": ({ signal }) => this.#run(hasEnded, signal) };
-  }
-
-  /** Checks until the signal aborts, and shows the result in `/ready` and in the metrics. */
-  async #run(hasEnded: () => boolean, signal: AbortSignal): Promise<never> {
-    const { clock, health, metrics } = this.#connections;
+    const { clock, problems, metrics } = this.#connections;
     let readMs = clock.monotonicMs();
     installationGauges(metrics, {
       faults: () => this.faults.length,
       ageSeconds: () => (clock.monotonicMs() - readMs) / 1_000,
     });
-    for (;;) {
+    const step: Step = async (signal) => {
       if (hasEnded()) this.#forget();
       else await this.check(signal);
       if (this.#problem === null) readMs = clock.monotonicMs();
       const unread = this.#problem === null ? [] : [`not checked: ${this.#problem}`];
-      const problems = [...this.faults.map(({ name, detail }) => `${name}: ${detail}`), ...unread];
-      health.report("installation", problems.length === 0 ? null : problems.join("; "));
-      await clock.sleep(this.#problem === null ? CHECK_MS : RETRY_MS, { signal });
-    }
+      const texts = [...this.faults.map(({ name, detail }) => `${name}: ${detail}`), ...unread];
+      problems.set("installation", texts.length === 0 ? null : texts.join("; "));
+      return this.#problem === null ? CHECK_MS : RETRY_MS;
+    };
+    return jobsOf({ "checking the installation": step }, this.#connections);
   }
 
   /**

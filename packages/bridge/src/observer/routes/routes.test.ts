@@ -265,7 +265,7 @@ describe("a guard's route", () => {
     await runUntil(world, route, () => world.reports.at(-1)?.block === 100);
     Object.assign(world.chain, { fork: 1, final: 110 });
     await runUntil(world, route, () =>
-      world.logger.records.some(({ fields }) => /has replaced/.test(fields.problem)),
+      world.logger.records.some(({ fields }) => /has replaced/.test(fields.reason)),
     );
     rmSync(route.settings.stateFile);
     await expect(world.run([route])).rejects.toThrow("replaced the final block 100");
@@ -301,7 +301,7 @@ describe("a guard's route", () => {
       await expect(running).rejects.toThrow("replaced the final block 100");
       world.status = {};
       await runUntil(world, route, () =>
-        world.logger.records.some(({ fields }) => /has replaced/.test(fields.problem)),
+        world.logger.records.some(({ fields }) => /has replaced/.test(fields.reason)),
       );
     });
   });

@@ -71,7 +71,7 @@ export async function playProviders(
     state.scope.follow({ route: "", endBlock, filter: source.filter });
     return {
       state,
-      health: connections.health,
+      problems: connections.problems,
       observer: new Observer(settings, state, connections),
     };
   };
@@ -105,7 +105,9 @@ export async function playProviders(
     for (let steps = 0; steps < STEPS.settling && missed().length > 0; steps++) await step();
     await clock.advance(SCAN_LIMITS.auditBehind.ms);
     for (let steps = 0; steps < 3; steps++) await step();
-    const isReported = run.health.checks().some(({ name, ok }) => !ok && REPORTING.includes(name));
+    const isReported = run.problems
+      .checks()
+      .some(({ name, ok }) => !ok && REPORTING.includes(name));
     if (missed().length > 0 && !isReported) broken.add("a log is missed without a failing check");
     providers = providers.map(newProvider);
     for (let steps = 0; steps < STEPS.healing && missed().length > 0; steps++) await step();

@@ -76,7 +76,7 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
     metric: (name: string, labels?: Record<string, string>) =>
       run.metrics.value(`observer_${name}`, labels),
     check: (name: string) =>
-      run.connections.health.checks().find((check) => check.name.startsWith(name))?.detail,
+      run.connections.problems.checks().find((check) => check.name.startsWith(name))?.detail,
     restart: (fromBlock?: number): void => {
       run.state.close();
       run = open(fromBlock);

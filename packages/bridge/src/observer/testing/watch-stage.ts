@@ -98,7 +98,7 @@ export class WatchStage {
 
   /** The detail of one of the watch's own checks. */
   check(name: string): string | undefined {
-    return this.running.health.checks().find((one) => one.name === name)?.detail;
+    return this.running.problems.checks().find((one) => one.name === name)?.detail;
   }
 
   /** In each step time passes, each chain gets a block, and the watch polls twice. */

@@ -1,9 +1,9 @@
 import { createNodeClient } from "@quorate/api";
 import type { Hex } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { AgreedChain, outlastingLag } from "@quorate/evm";
 import { type ObserverSettings, readSecret } from "@quorate/platform/settings";
 import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
-import { Health } from "../../deposits/health.ts";
 import { routeOf, withIds } from "../../deposits/rules/route.ts";
 import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
 import { composeSource, type Environment } from "../../deposits/source/compose-source.ts";
@@ -31,9 +31,9 @@ export function composeChains(
   const readLog: TrackerChains["readLog"] = async (deposit, options) => {
     const { signal = AbortSignal.any([]) } = options;
     const { block, transactionHash, logHash } = deposit;
-    const health = new Health(environment);
+    const problems = new Problems(environment);
     const counters = { endpointFaults: UNCOUNTED };
-    source ??= composeSource(settings.source, { ...environment, health, counters }).source;
+    source ??= composeSource(settings.source, { ...environment, problems, counters }).source;
     const rulings = await source.verify([{ block, transactionHash, listings: {} }], "all", signal);
     const logs = rulings.flatMap(({ verdict }) =>
       verdict.kind === "included" ? verdict.logs : [],

@@ -85,7 +85,7 @@ test.each([
   const sinceMs = clock.nowMs();
   arrange(world);
   for (let rounds = 0; rounds < 2; rounds++) {
-    expect(await runner.round(signal)).toBeNull();
+    await expect(runner.round(signal)).rejects.toThrow();
     await clock.advance(5_000);
   }
   expect([runner.failure.sinceMs, metric("failing_seconds")]).toEqual([sinceMs, 10]);
@@ -102,7 +102,7 @@ test("failed rounds back off until one succeeds", async () => {
   const times = [];
   vi.spyOn(runner, "round").mockImplementation(async () => {
     times.push(clock.monotonicMs());
-    return pauses.shift() ?? null;
+    return pauses.shift() ?? Promise.reject(new Error("the round fails"));
   });
   const stop = new AbortController();
   const ended = runner.run(stop).catch(() => {});

@@ -1,8 +1,8 @@
 import { backoffMs } from "@quorate/core";
+import { Job, type Options, paced, Problems } from "@quorate/core/runtime";
 import type { RouteSettings } from "@quorate/platform/settings";
 import { eventTopicOf } from "../../chain/source/event-topic.ts";
 import { messageOf } from "../../deposits/errors.ts";
-import { Health } from "../../deposits/health.ts";
 import { nameOfRoute, routeOf } from "../../deposits/rules/route.ts";
 import type { Environment } from "../../deposits/source/compose-source.ts";
 import { ObserverError } from "../errors.ts";
@@ -27,7 +27,6 @@ export class TrackerRunner {
   readonly route: RouteSettings;
   readonly #environment: Environment;
   readonly #feeds: { readonly inbox: Inbox; readonly voterState: () => ObserverState | null };
-  readonly #health: Health;
   readonly #metrics: TrackerMetrics;
   #open: { readonly book: DepositBook; readonly tracker: Tracker } | null = null;
   #failure: Failure | null = null;
@@ -40,7 +39,6 @@ export class TrackerRunner {
     this.route = route;
     this.#feeds = feeds;
     this.#environment = environment;
-    this.#health = new Health(environment);
     this.#metrics = trackerMetrics(environment.metrics, () =>
       this.#secondsSince(this.#failure?.sinceMs ?? null),
     );
@@ -64,22 +62,26 @@ export class TrackerRunner {
     return this.#feeds.voterState()?.scan.oldestLeadMs() ?? null;
   }
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock } = this.#environment;
+  async run(options: Options): Promise<void> {
     const { min, max } = TRACKER_LIMITS.retryMs;
+    const plan = {
+      name: "tracking deposits",
+      ...paced((signal) => this.round(signal)),
+      retryMs: (failures: number) => backoffMs(failures - 1, min, max),
+    };
+    const problems = new Problems(this.#environment);
     try {
-      for (let failures = 0; ; ) {
-        const pauseMs = await this.round(signal);
-        failures = pauseMs === null ? failures + 1 : 0;
-        await clock.sleep(pauseMs ?? backoffMs(failures - 1, min, max), { signal });
-      }
+      await new Job(plan, { ...this.#environment, problems }).run(options);
     } finally {
       this.close();
     }
   }
 
-  /** @returns the pause before the next round, or null after a failure */
-  async round(signal: AbortSignal): Promise<number | null> {
+  /**
+   * @returns the pause before the next round, in ms
+   * @throws what `failure` then describes
+   */
+  async round(signal: AbortSignal): Promise<number> {
     try {
       this.#open ??= this.#openTracker();
       const { book, tracker } = this.#open;
@@ -96,8 +98,7 @@ export class TrackerRunner {
       if (explained !== error) this.close();
       const sinceMs = this.#failure?.sinceMs ?? Math.floor(this.#environment.clock.nowMs());
       this.#failure = { sinceMs, cause: messageOf(explained) };
-      this.#health.report("tracking deposits", this.#failure.cause);
-      return null;
+      throw explained;
     }
   }
 

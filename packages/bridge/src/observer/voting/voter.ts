@@ -2,8 +2,8 @@ import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
 import { castBatch } from "@quorate/api/internal";
 import { backoffMs, formatValueHex } from "@quorate/core";
 import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import { FIRST_ATTEMPT, type Route } from "../../chain/consumer/ids.ts";
-import type { Health } from "../../deposits/health.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { ObserverCounters } from "../metrics.ts";
 import { NO_ATTEMPT, type ObserverState } from "../state.ts";
@@ -18,7 +18,7 @@ export interface VoterDependencies {
   readonly node: NodeClient;
   readonly agenda: Agenda;
   readonly state: ObserverState;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly counters: ObserverCounters;
@@ -89,10 +89,10 @@ export class Voter {
    * @throws ApiError if the feed can't be opened
    */
   async listen(signal: AbortSignal): Promise<void> {
-    const { node, agenda, health } = this.#deps;
+    const { node, agenda, problems } = this.#deps;
     for await (const message of node.events({ signal, retryMs: 0 })) {
       if (message.type === "hello") {
-        health.report("feed", null);
+        problems.set("feed", null);
         for (const entry of agenda.entries()) agenda.lookUpNow(entry);
         continue;
       }
@@ -304,10 +304,10 @@ export class Voter {
   }
 
   #reportWaits(): void {
-    const { agenda, health, clock } = this.#deps;
+    const { agenda, problems, clock } = this.#deps;
     const entries = agenda.entries();
     const refused = entries.filter(({ problem }) => problem !== null);
-    health.report(
+    problems.set(
       "votes",
       refused[0] ? `the node refuses ${refused.length} ids: ${refused[0].problem}` : null,
     );
@@ -318,12 +318,12 @@ export class Voter {
       : null;
     if (givenUp !== undefined)
       conflict = `${this.#givenUp.size} transactions get no votes, because the contract holds another hash for one of their logs, first ${givenUp}`;
-    health.report("conflicts", conflict);
+    problems.set("conflicts", conflict);
     const beforeMs = clock.monotonicMs() - OBSERVER_LIMITS.abortPatienceMs;
     const waiting = entries.filter(
       (entry) => entry.phase === "aborted" && entry.phaseSinceMs < beforeMs,
     );
-    health.report(
+    problems.set(
       "aborts",
       waiting[0]
         ? `${waiting.length} events wait for their abort to become final, first ${idOf(waiting[0])}. After a change of charter that takes a day. In other cases, see \`quorate status\``

@@ -31,7 +31,7 @@ function setUp(logs) {
     await inSimulatedTime(clock, async () => void (await follower.read(signal)));
   };
   const audit = () => inSimulatedTime(clock, async () => void (await follower.audit(signal)));
-  const check = (name) => chain.health.checks().find((one) => one.name === name)?.detail;
+  const check = (name) => chain.problems.checks().find((one) => one.name === name)?.detail;
   return { source, provider: sourceProviders[0], follower, onRewind, poll, audit, check };
 }
 

@@ -1,8 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Clock, Hex, Logger } from "@quorate/core/ports";
+import type { Problems } from "@quorate/core/runtime";
 import { atomically } from "@quorate/platform/sqlite";
 import { isDoubt } from "../../deposits/errors.ts";
-import type { Health } from "../../deposits/health.ts";
 import { SCAN_LIMITS } from "../../deposits/limits.ts";
 import type { FinalTransaction } from "../../deposits/rules/verdict.ts";
 import type { AgreedSource } from "../../deposits/source/agreed-source.ts";
@@ -14,7 +14,7 @@ import { WATCH_LIMITS } from "../limits.ts";
 /** One chain's endpoints, and the health checks that report their problems. */
 export interface WatchedChain {
   readonly source: AgreedSource;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -212,7 +212,7 @@ export class ChainFollower {
   }
 
   endRelisting(reason: Relisting): void {
-    if (this.#relistings.delete(reason)) this.#deps.health.report(reason, null);
+    if (this.#relistings.delete(reason)) this.#deps.problems.set(reason, null);
   }
 
   isRelisting(reason: Relisting): boolean {
@@ -272,7 +272,7 @@ export class ChainFollower {
   async #continueRelistings(signal: AbortSignal): Promise<void> {
     for (const [reason, range] of this.#relistings) {
       const last = Math.min(range.last, this.cursor.block);
-      const listed = await this.#deps.health.attempt(reason, isDoubt, async () =>
+      const listed = await this.#deps.problems.attempt(reason, isDoubt, async () =>
         range.from <= last ? await this.#scanner.relist(range.from, last, signal) : last,
       );
       if (listed === null) this.#skipIfStuck(reason, range, last);

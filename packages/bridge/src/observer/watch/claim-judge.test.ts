@@ -1,9 +1,9 @@
 // The judge's rounds, with scripted witnesses. pausing.test.ts covers it in a whole watch.
 
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, memoryMetrics, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Doubt } from "../../deposits/errors.ts";
-import { Health } from "../../deposits/health.ts";
 import { word } from "../../deposits/testing/entry.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { ClaimBook } from "./claim-book.ts";
@@ -38,13 +38,13 @@ function setUp(count, settings = {}) {
     return { examined, isSourceUp: true, wasCrowdedOut: source.wasCrowdedOut };
   });
   const guardian = { pause: vi.fn(async () => ({ kind: "paused" })) };
-  const health = new Health({ clock, logger });
+  const problems = new Problems({ clock, logger });
   const judge = new ClaimJudge(
     { pollMs: POLL_MS, marginMs: 0, ...settings },
     {
       clock,
       logger,
-      health,
+      problems,
       claims,
       guard,
       guardian,
@@ -70,7 +70,7 @@ function setUp(count, settings = {}) {
       const pauseMs = await judge.judgeDue();
       return [examine.mock.lastCall[0].length, pauseMs];
     },
-    failing: () => health.checks().flatMap(({ name, ok }) => (ok ? [] : name)),
+    failing: () => problems.checks().flatMap(({ name, ok }) => (ok ? [] : name)),
     lapses: () => fitnessOf(judge.duties(), []).lapses.map(({ reason }) => reason),
   };
 }

@@ -120,13 +120,13 @@ export class ClaimJudge {
    * checking every payment and hold.
    */
   duties(): readonly Duty[] {
-    const { clock, health } = this.#deps;
+    const { clock, problems } = this.#deps;
     const behind = { reason: "behind", blindAfterMs: WATCH_LIMITS.behindMsMax } as const;
     const hindrance = this.#presentHindrance();
     return [
       {
         reason: "destination",
-        detail: `the guard's state can't be read: ${problemOf(health, "guard") ?? "it takes too long"}`,
+        detail: `the guard's state can't be read: ${problemOf(problems, "guard") ?? "it takes too long"}`,
         lateMs: this.lookLateMs,
         blindAfterMs: WATCH_LIMITS.lapseMs,
       },
@@ -149,7 +149,7 @@ export class ClaimJudge {
    * @returns the pause before the next round, in ms
    */
   async judgeDue(signal: AbortSignal): Promise<number> {
-    const { clock, counters, health } = this.#deps;
+    const { clock, counters, problems } = this.#deps;
     const hasAllClaims = this.#deps.hasAllClaims();
     const isCatchingUp = this.#deps.isCatchingUp();
     if (this.#look !== null) this.#claims.clampAges(this.#nowMs(this.#look));
@@ -183,7 +183,7 @@ export class ClaimJudge {
       this.#hasCaughtUp ||= hasAllClaims && this.#claims.unexaminedSinceMs() === null;
     } catch (error) {
       if (!(error instanceof Doubt)) throw error;
-      health.report("guard", error.message);
+      problems.set("guard", error.message);
       isHurried = false;
     }
     this.#reportClaims();
@@ -227,7 +227,7 @@ export class ClaimJudge {
    * @throws Doubt if the read is inconclusive
    */
   async #lookAtGuard(signal: AbortSignal): Promise<GuardLook> {
-    const { guard, clock, health } = this.#deps;
+    const { guard, clock, problems } = this.#deps;
     const overdueBlock = this.#deps.overdueBlock();
     const look = await guard.look(signal);
     this.#hasEvent = false;
@@ -240,7 +240,7 @@ export class ClaimJudge {
     this.#look = look;
     this.#lookedMs = clock.monotonicMs();
     this.#lookAge = { ms: clock.nowMs() - look.timeMs, isPassed: look.block < overdueBlock };
-    health.report(
+    problems.set(
       "guard",
       look.isPaused ? "the guard is paused: see `quorate guard status`" : null,
     );
@@ -358,19 +358,19 @@ export class ClaimJudge {
   }
 
   #reportClaims(): void {
-    const { health, clock } = this.#deps;
+    const { problems, clock } = this.#deps;
     const describe = ({ count, first: [first] }: ReturnType<ClaimBook["judged"]>): string | null =>
       first === undefined
         ? null
         : `${count} payments or holds, first that of ordinal ${first.ordinal} of ${first.transactionHash}: ${first.why ?? "it has not been checked yet"}`;
-    health.report("refuted", describe(this.#claims.judged("refuted")));
+    problems.set("refuted", describe(this.#claims.judged("refuted")));
     const unverified = this.#claims.judged("unverified");
     const isLate =
       clock.nowMs() - (unverified.first[0]?.sinceMs ?? Infinity) >= WATCH_LIMITS.lookMsMax;
     const overdue = describe(this.#claims.judged("overdue"));
-    health.report("unverified", overdue ?? (isLate ? describe(unverified) : null));
+    problems.set("unverified", overdue ?? (isLate ? describe(unverified) : null));
     const problem = this.#pauseProblem;
-    health.report("pause", problem && `the guard must be paused, but is not: ${problem}`);
+    problems.set("pause", problem && `the guard must be paused, but is not: ${problem}`);
   }
 }
 

@@ -1,11 +1,11 @@
 import type { Hex } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { majorityOf } from "@quorate/evm";
 import type { ObserverSettings, WatchSettings } from "@quorate/platform/settings";
 import type { Route } from "../../chain/consumer/ids.ts";
 import { NOTICE_TOPICS, PAYMENT_TOPICS } from "../../chain/guard/guard-events.ts";
 import type { GuardOrigin } from "../../chain/guard/guard-reader.ts";
 import { LogEndpoint } from "../../chain/source/log-endpoint.ts";
-import { Health } from "../../deposits/health.ts";
 import { mismatchesOf, routeOf } from "../../deposits/rules/route.ts";
 import { AgreedSource } from "../../deposits/source/agreed-source.ts";
 import { composeSource, type Environment } from "../../deposits/source/compose-source.ts";
@@ -26,7 +26,7 @@ export interface WatchConnections extends Environment {
   readonly destination: WatchedChain;
   readonly guard: GuardWitness;
   readonly guardian: ApprovingGuardian;
-  readonly health: Health;
+  readonly problems: Problems;
   readonly counters: WatchCounters;
 }
 
@@ -41,7 +41,7 @@ export function composeWatch(
   const counters = watchCounters(environment.metrics);
   const partOf = (watch: string) => {
     const own = { ...environment, logger: environment.logger.child({ watch }), counters };
-    return { ...own, health: new Health(own) };
+    return { ...own, problems: new Problems(own) };
   };
   const ofSource = partOf("source");
   // Fall back to `eth_getLogs` for oversized receipts, because a thief can name a transaction whose

@@ -9,7 +9,7 @@ const FOLLOWER = { silentMs: 0, lagSeconds: 0, hasCaughtUp: true, oldestLeadMs: 
 const STALLS = { isCurrent: true, isDisputed: false, isQuorumStalled: false };
 
 const readersWith = (changes) => ({
-  health: { checks: () => [] },
+  problems: { checks: () => [] },
   clock: { nowMs: () => NOW },
   follower: { ...FOLLOWER, ...changes },
   stalls: { ...STALLS, ...changes },

@@ -1,5 +1,5 @@
+import type { Problems } from "@quorate/core/runtime";
 import type { StallMonitor } from "@quorate/evm";
-import type { Health } from "../../deposits/health.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { ChainFollower, WatchedChain } from "./chain-follower.ts";
 import type { Duty } from "./watch-state.ts";
@@ -22,8 +22,8 @@ export interface LookAge {
 
 const { lapseMs, behindMsMax } = WATCH_LIMITS;
 
-export const problemOf = (health: Health, name: string): string | undefined =>
-  health.checks().find((check) => check.name === name && !check.ok)?.detail;
+export const problemOf = (problems: Problems, name: string): string | undefined =>
+  problems.checks().find((check) => check.name === name && !check.ok)?.detail;
 
 /**
  * How long a stall may last before it raises a critical alert. There is no limit if the only
@@ -38,9 +38,9 @@ const blindAfterStallMs = (stalls: StallMonitor): number =>
  */
 export function dutiesOnChain(
   chain: "source" | "destination",
-  { health, follower, stalls }: ChainReaders,
+  { problems, follower, stalls }: ChainReaders,
 ): readonly Duty[] {
-  const reading = problemOf(health, "reading");
+  const reading = problemOf(problems, "reading");
   return [
     {
       reason: chain,
@@ -50,7 +50,7 @@ export function dutiesOnChain(
     },
     {
       reason: chain,
-      detail: problemOf(health, "heads") ?? "",
+      detail: problemOf(problems, "heads") ?? "",
       lateMs: stalls.isCurrent ? 0 : lapseMs,
       blindAfterMs: blindAfterStallMs(stalls),
     },
@@ -70,17 +70,17 @@ export function dutiesOnChain(
  * The watch's health conditions for the guard's events: their receipts must be read promptly, so
  * that each payment and hold gets checked.
  */
-export function dutiesOnEvents({ health, follower, clock }: ChainReaders): readonly Duty[] {
+export function dutiesOnEvents({ problems, follower, clock }: ChainReaders): readonly Duty[] {
   const behind = { reason: "behind", blindAfterMs: behindMsMax } as const;
   return [
     {
       ...behind,
-      detail: `events of the guard await their receipts: ${problemOf(health, "receipts") ?? "there is a backlog"}`,
+      detail: `events of the guard await their receipts: ${problemOf(problems, "receipts") ?? "there is a backlog"}`,
       lateMs: clock.nowMs() - (follower.oldestLeadMs ?? Infinity),
     },
     {
       ...behind,
-      detail: `the guard's ${problemOf(health, "audit") ?? "blocks await their audit"}`,
+      detail: `the guard's ${problemOf(problems, "audit") ?? "blocks await their audit"}`,
       lateMs: follower.hiddenMs,
     },
   ];

@@ -1,7 +1,7 @@
+import { Problems } from "@quorate/core/runtime";
 import { SimClock } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { Doubt } from "../../deposits/errors.ts";
-import { Health } from "../../deposits/health.ts";
 import { AgreedSource } from "../../deposits/source/agreed-source.ts";
 import { GuardWitness } from "./guard-witness.ts";
 
@@ -23,9 +23,9 @@ function endpointOf(label: string, head: number, says: string) {
 
 async function witnessOf(...endpoints: ReturnType<typeof endpointOf>[]) {
   const clock = new SimClock();
-  const health = new Health({ clock, logger: { info() {}, warn() {} } });
+  const problems = new Problems({ clock, logger: { info() {}, warn() {} } });
   const counters = { endpointFaults: { inc: vi.fn() } };
-  const source = new AgreedSource(endpoints, 2, { clock, health, counters });
+  const source = new AgreedSource(endpoints, 2, { clock, problems, counters });
   const { signal } = new AbortController();
   const block = await source.finalBlock(signal);
   const witness = new GuardWitness(source, { guard: ACCOUNT, guardian: ACCOUNT });

@@ -1,6 +1,6 @@
 import type { Logger } from "@quorate/core/ports";
+import type { Step } from "@quorate/core/runtime";
 import { messageOf } from "../../deposits/errors.ts";
-import type { Step } from "../../deposits/steps.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { Duty } from "./watch-state.ts";
 

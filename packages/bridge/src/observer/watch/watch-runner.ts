@@ -2,14 +2,13 @@ import type { DatabaseSync } from "node:sqlite";
 import type { Check } from "@quorate/api";
 import { backoffMs } from "@quorate/core";
 import type { Hex } from "@quorate/core/ports";
-import { runTasks } from "@quorate/core/runtime";
+import { type Problems, runTasks } from "@quorate/core/runtime";
 import type { GuardOrigin } from "../../chain/guard/guard-reader.ts";
 import { Doubt, messageOf } from "../../deposits/errors.ts";
-import type { Health } from "../../deposits/health.ts";
 import { SCAN_LIMITS } from "../../deposits/limits.ts";
 import type { Claim } from "../../deposits/rules/verdict.ts";
 import type { Environment } from "../../deposits/source/compose-source.ts";
-import { tasksOf } from "../../deposits/steps.ts";
+import { jobsOf } from "../../deposits/jobs.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { Runner } from "../runner.ts";
 import {
@@ -71,8 +70,8 @@ export class WatchRunner implements Runner {
     const idleMs = this.#environment.clock.monotonicMs() - this.#idleSinceMs;
     if (this.#connections === null)
       return idleState({ reason: "stopped", detail: messageOf(this.#fault) }, idleMs, null);
-    const { health, guardian } = this.#connections;
-    const problem = problemOf(health, "guard");
+    const { problems, guardian } = this.#connections;
+    const problem = problemOf(problems, "guard");
     const reason = problem === undefined ? "behind" : "destination";
     const detail = problem ?? "it has not read the guard yet";
     return idleState({ reason, detail }, idleMs, guardian.address as Hex);
@@ -90,17 +89,17 @@ export class WatchRunner implements Runner {
   checks(): readonly Check[] {
     if (this.#connections === null)
       return [{ name: this.name, ok: false, detail: `stopped: ${messageOf(this.#fault)}` }];
-    const { health, source, destination } = this.#connections;
-    const named = (prefix: string, part: Health): Check[] =>
+    const { problems, source, destination } = this.#connections;
+    const named = (prefix: string, part: Problems): Check[] =>
       part.checks().map((check) => ({ ...check, name: `${prefix} ${check.name}` }));
     // Until the guard has been read, the health check `guard` reports the reason.
     const details = this.#watch?.state().lapses.map(({ detail }) => detail);
     const counts = { name: `${this.name} counts`, ok: details?.length === 0, advisory: true };
     return [
       ...(details ? [{ ...counts, detail: details.join("; ") || "works" }] : []),
-      ...named(this.name, health),
-      ...named(`${this.name} source`, source.health),
-      ...named(`${this.name} destination`, destination.health),
+      ...named(this.name, problems),
+      ...named(`${this.name} source`, source.problems),
+      ...named(`${this.name} destination`, destination.problems),
     ];
   }
 
@@ -157,7 +156,7 @@ export class WatchRunner implements Runner {
     firstSourceBlock: number,
     signal: AbortSignal,
   ): Promise<void> {
-    const { route, topic, clock, logger } = connections;
+    const { route, topic, logger } = connections;
     const { startBlock, pollMs } = this.#settings.watch;
     const basic = { route, startBlock };
     const withHolds = { ...basic, hasHolds: true };
@@ -180,7 +179,7 @@ export class WatchRunner implements Runner {
     };
     const tasks = {
       ...watch.tasks(),
-      ...tasksOf({ "checking the guard's kind": checkKind }, clock),
+      ...jobsOf({ "checking the guard's kind": checkKind }, connections),
     };
     await runTasks(tasks, logger, { signal: AbortSignal.any([signal, mistaken.signal]) });
     this.#closeWatch();
@@ -212,13 +211,13 @@ export class WatchRunner implements Runner {
    * @throws ObserverError if the consumer is not a guard for this route
    */
   async #awaitGuard(connections: WatchConnections, signal: AbortSignal): Promise<GuardOrigin> {
-    const { clock, health } = connections;
+    const { clock, problems } = connections;
     for (let failures = 0; ; failures++) {
       try {
         return await readOwnGuard(connections, signal);
       } catch (error) {
         if (!(error instanceof Doubt)) throw error;
-        health.report("guard", error.message);
+        problems.set("guard", error.message);
       }
       const { pollMs } = this.#settings.watch;
       await clock.sleep(backoffMs(failures, pollMs, SCAN_LIMITS.retryMsMax), { signal });

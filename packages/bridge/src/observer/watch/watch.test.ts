@@ -32,7 +32,7 @@ test.each([
     for (const provider of providers.slice(0, count)) provider.finalAhead--;
     await stage.step();
   }
-  expect(stage.running[chain].health.checks()).toContainEqual({
+  expect(stage.running[chain].problems.checks()).toContainEqual({
     name: "heads",
     ok: false,
     advisory: true,

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Hex } from "@quorate/core/ports";
-import type { Task } from "@quorate/core/runtime";
+import type { Step, Task } from "@quorate/core/runtime";
 import { StallMonitor, stallGauges } from "@quorate/evm";
 import { atomically } from "@quorate/platform/sqlite";
 import { readPayment } from "../../chain/guard/guard-events.ts";
@@ -8,7 +8,7 @@ import { Doubt, isDoubt } from "../../deposits/errors.ts";
 import { withIds } from "../../deposits/rules/route.ts";
 import type { FinalTransaction } from "../../deposits/rules/verdict.ts";
 import type { VerifiedTransaction } from "../../deposits/source/scanner.ts";
-import { type Step, tasksOf } from "../../deposits/steps.ts";
+import { jobsOf } from "../../deposits/jobs.ts";
 import { WATCH_LIMITS } from "../limits.ts";
 import { Approver, type ApproverDependencies } from "./approvals/approver.ts";
 import type { Hold } from "./approvals/receipt-verifier.ts";
@@ -132,7 +132,7 @@ export class Watch {
       ...dependencies,
       gauges,
       label: `watch ${chain}`,
-      report: (problem: string | null) => dependencies[chain].health.report("heads", problem),
+      report: (problem: string | null) => dependencies[chain].problems.set("heads", problem),
     });
     const chainId = route.destinationChainId;
     this.#stalls = {
@@ -170,7 +170,7 @@ export class Watch {
   }
 
   tasks(): Record<string, Task> {
-    return tasksOf(this.steps(), this.#deps.clock);
+    return jobsOf(this.steps(), this.#deps);
   }
 
   state(): WatchState {
@@ -274,7 +274,7 @@ export class Watch {
   }
 
   async #checkGuardian(signal: AbortSignal): Promise<number> {
-    const { guard, guardian, health } = this.#deps;
+    const { guard, guardian, problems } = this.#deps;
     try {
       // While the guardian can't pause, read the guard's state again each time, to notice quickly
       // when its right to pause is restored.
@@ -287,18 +287,18 @@ export class Watch {
       if (!(error instanceof Doubt)) throw error;
       this.#obstacle = { reason: "destination", detail: error.message };
     }
-    health.report("guardian", this.#obstacle?.detail ?? null);
+    problems.set("guardian", this.#obstacle?.detail ?? null);
     const { pollMs, idlePollMs } = this.#settings;
     if (this.#obstacle !== null) return 5 * pollMs;
     return idlePollMs === undefined ? WATCH_LIMITS.idleLookMs : WATCH_LIMITS.restMs.pausing;
   }
 
   async #readAnnouncements(signal: AbortSignal): Promise<number> {
-    const { guard, health } = this.#deps;
+    const { guard, problems } = this.#deps;
     this.#notices.clampTimes();
     const due = this.#notices.dueAnnouncements();
     if (due.length > 0)
-      await health.attempt("announcements", isDoubt, async () => {
+      await problems.attempt("announcements", isDoubt, async () => {
         const look = await guard.look(signal);
         for (const callHash of due)
           this.#notices.noteAnnouncement(callHash, await guard.readyAtMsOf(callHash, look, signal));

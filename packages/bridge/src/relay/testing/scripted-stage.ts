@@ -274,8 +274,8 @@ export function setScriptedStage(changes = {}) {
       const request = { transactionHash, attemptsMax: 3, onProgress: () => {}, signal, ...more };
       return simulate(() => relayTransaction(settings, connections, request));
     },
-    failingChecks: () => connections.health.checks().flatMap(({ name, ok }) => (ok ? [] : name)),
-    problem: (name) => connections.health.checks().find((check) => check.name === name)?.detail,
+    failingChecks: () => connections.problems.checks().flatMap(({ name, ok }) => (ok ? [] : name)),
+    problem: (name) => connections.problems.checks().find((check) => check.name === name)?.detail,
     metric: (name, labels) => {
       relay.measure();
       return metrics.value(`relay_${name}`, labels);

@@ -188,7 +188,7 @@ export function openRelay(configured, liftEnd) {
       for (let left = count; left > 0; left--) await step();
     },
     inStage: (stage) => state.census(stage).count,
-    problem: (name) => connections.health.checks().find((check) => check.name === name)?.detail,
+    problem: (name) => connections.problems.checks().find((check) => check.name === name)?.detail,
     metrics: () => {
       relay.measure();
       return metrics.text();

@@ -15,7 +15,6 @@ import {
   describeMissingGuard,
   filterOf,
   type GuardSource,
-  Health,
   mismatchesOf,
   routeOf,
   type SourceConnection,
@@ -28,6 +27,7 @@ import {
   type Hex,
   lacksSecondProvider,
 } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { AgreedChain, HeadReader, majorityOf, outlastingLag } from "@quorate/evm";
 import { toolDependencies } from "@quorate/founding";
 import {
@@ -270,7 +270,7 @@ export function openSource(
   const tools = outlastingLag(toolDependencies());
   const counters = { endpointFaults: { inc: (): void => {} } };
   const filter = logs === "filtered" ? filterOf(source) : undefined;
-  const dependencies = { ...tools, health: new Health(tools), counters };
+  const dependencies = { ...tools, problems: new Problems(tools), counters };
   return composeSource({ ...source, topic, filter }, dependencies);
 }
 

@@ -1,6 +1,6 @@
 import { type FinalityMode, type Hex, SILENT } from "@quorate/core/ports";
+import { Problems } from "@quorate/core/runtime";
 import { Doubt } from "../../../deposits/errors.ts";
-import { Health } from "../../../deposits/health.ts";
 import type { AgreedSource } from "../../../deposits/source/agreed-source.ts";
 import { composeSource } from "../../../deposits/source/compose-source.ts";
 import type { WatchConnections, WatchedSettings } from "../compose-watch.ts";
@@ -33,10 +33,10 @@ export class ApprovalWitness {
     const chain = { ...source, ...watch, quorum: watch.quorum, chainId, address: consumer };
     // Discard these clients' health reports: the watch's other clients report faulty endpoints, and
     // a chain without `finalized` is not a fault.
-    const health = new Health({ clock: connections.clock, logger: SILENT });
+    const problems = new Problems({ clock: connections.clock, logger: SILENT });
     const counters = { endpointFaults: { inc: (): void => {} } };
     const open = (finality: FinalityMode): AgreedSource =>
-      composeSource({ ...chain, finality }, { ...connections, health, counters }).source;
+      composeSource({ ...chain, finality }, { ...connections, problems, counters }).source;
     this.#newest = open({ kind: "confirmations", blocks: 0 });
     this.#finalized = open({ kind: "finalized" });
     const accounts = { guard: consumer, guardian: connections.guardian.address };

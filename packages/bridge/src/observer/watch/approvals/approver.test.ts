@@ -350,7 +350,7 @@ test("assets take turns, so that a token with many decimals does not starve anot
 
 test("approvals that can't be read for two minutes are reported, until they can", async () => {
   const { stage, guard } = setUp();
-  const works = () => stage.running.health.checks().find(({ name }) => name === "approvals").ok;
+  const works = () => stage.running.problems.checks().find(({ name }) => name === "approvals").ok;
   await stage.step();
   // Zero required approvals is a malformed answer.
   guard.approvalsRequired = 0;

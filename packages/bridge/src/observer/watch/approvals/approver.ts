@@ -113,7 +113,7 @@ export class Approver {
 
   /** Checks the holds that are due. @returns the wait before the next round, in ms */
   async checkHolds(signal: AbortSignal): Promise<number> {
-    const { clock, health } = this.#deps;
+    const { clock, problems } = this.#deps;
     const isResting = clock.monotonicMs() < this.#restUntilMs && this.holds.isEmpty;
     try {
       if (!isResting && clock.monotonicMs() >= this.#ruleDueMs) await this.#readRule(signal);
@@ -127,7 +127,7 @@ export class Approver {
       this.#rule === null
         ? this.#lastingOutage()
         : (this.#obstacle() ?? this.holds.describeUnverified());
-    health.report("approvals", problem);
+    problems.set("approvals", problem);
     return this.#pollMs;
   }
 

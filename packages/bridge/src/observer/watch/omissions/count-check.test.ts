@@ -1,9 +1,9 @@
 // omissions.test.ts covers these checks in a whole watch.
 
+import { Problems } from "@quorate/core/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { Doubt } from "../../../deposits/errors.ts";
-import { Health } from "../../../deposits/health.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import { fitnessOf } from "../watch-state.ts";
 import { CountCheck } from "./count-check.ts";
@@ -13,7 +13,7 @@ const START = 3;
 /** `emitted` and `found` are the blocks of the guard's events, and of those that the watch has. */
 function setUp() {
   const clock = new SimClock();
-  const health = new Health({ clock, logger: memoryLogger() });
+  const problems = new Problems({ clock, logger: memoryLogger() });
   const world = { emitted: [4], found: [4], rereads: [], isRelisting: false, onRead: () => {} };
   const upTo = (blocks, last) => blocks.filter((block) => block <= last).length;
   const follower = {
@@ -28,7 +28,7 @@ function setUp() {
   const guard = { readAgreed: async (_, read) => read(reader) };
   const check = new CountCheck(
     { startBlock: START, pollMs: 2_000 },
-    { guard, follower, health, clock, isApprovalGuard: () => true },
+    { guard, follower, problems, clock, isApprovalGuard: () => true },
   );
   /** Compares at each of these blocks. @returns whether the watch is then healthy, or even blind */
   const compareAt = async (...blocks) => {
@@ -37,7 +37,7 @@ function setUp() {
     if (isBlind) return "blind";
     return lapses.length > 0 ? "behind" : "healthy";
   };
-  return Object.assign(world, { clock, health, follower, check, compareAt });
+  return Object.assign(world, { clock, problems, follower, check, compareAt });
 }
 
 test("a missing event is reported at the second comparison, and searched for with backoff", async () => {
@@ -45,7 +45,7 @@ test("a missing event is reported at the second comparison, and searched for wit
   world.emitted.push(12);
   expect(await world.compareAt(10, 20)).toBe("healthy");
   expect([await world.compareAt(30), world.rereads]).toEqual(["behind", [[11, 20]]]);
-  expect(world.health.checks()).toMatchObject([{ name: "event count", ok: false }]);
+  expect(world.problems.checks()).toMatchObject([{ name: "event count", ok: false }]);
   await world.compareAt(40, 50);
   expect(world.rereads).toEqual([
     [11, 20],
@@ -101,7 +101,7 @@ test("a count that stays unreadable makes the watch unhealthy, once it has caugh
   };
   world.follower.hasCaughtUp = false;
   await world.compareAt(5);
-  expect(world.health.checks()).toEqual([]);
+  expect(world.problems.checks()).toEqual([]);
   world.follower.hasCaughtUp = true;
   expect([await world.compareAt(5, 5, 5), await world.compareAt(5)]).toEqual(["healthy", "behind"]);
   world.onRead = () => {};

@@ -59,7 +59,7 @@ export class CountCheck {
 
   duties(): readonly Duty[] {
     const nowMs = this.#deps.clock.monotonicMs();
-    const problem = problemOf(this.#deps.health, "event count") ?? "the read takes too long";
+    const problem = problemOf(this.#deps.problems, "event count") ?? "the read takes too long";
     return [
       {
         reason: "behind",
@@ -86,7 +86,7 @@ export class CountCheck {
 
   /** @returns the pause before the next comparison, in ms */
   async compare(signal: AbortSignal): Promise<number> {
-    const { guard, follower, health, clock, isApprovalGuard } = this.#deps;
+    const { guard, follower, problems, clock, isApprovalGuard } = this.#deps;
     if (!isApprovalGuard() || !follower.hasCaughtUp) return this.#settings.pollMs;
     const rewinds = this.#rewinds;
     const { block } = follower.cursor;
@@ -99,10 +99,10 @@ export class CountCheck {
       );
       this.#askingSinceMs = null;
       if (rewinds === this.#rewinds) this.#judge({ block, count });
-      health.report("event count", this.#difference?.detail ?? null);
+      problems.set("event count", this.#difference?.detail ?? null);
     } catch (error) {
       if (!isDoubt(error)) throw error;
-      health.report("event count", error.message);
+      problems.set("event count", error.message);
     }
     return WATCH_LIMITS.idleLookMs;
   }

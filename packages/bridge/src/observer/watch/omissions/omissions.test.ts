@@ -224,7 +224,7 @@ describe("a guard that was deployed in block 3", () => {
     await stage.step();
     expect(stage.check("start block")).toContain(words);
     expect(lapsesOf(stage)).toEqual(words.startsWith("Set it") ? behind(words) : []);
-    expect(stage.running.destination.health.checks().filter(({ ok }) => !ok)).toEqual([]);
+    expect(stage.running.destination.problems.checks().filter(({ ok }) => !ok)).toEqual([]);
   });
 });
 
@@ -246,5 +246,5 @@ test("blocks that were pruned before a restart do not stop the third listing of 
   setAll(stage, ALL_LOGS);
   await stage.step(12);
   expect(stage.pauses).toBe(1);
-  expect(stage.running.destination.health.checks().filter(({ ok }) => !ok)).toEqual([]);
+  expect(stage.running.destination.problems.checks().filter(({ ok }) => !ok)).toEqual([]);
 });

@@ -29,7 +29,7 @@ function connectionsTo(chain) {
       return await read(null, { request }, {});
     },
   };
-  return { guard, route: ROUTE, health: { report: vi.fn() } };
+  return { guard, route: ROUTE, problems: { set: vi.fn() } };
 }
 
 test.each([
@@ -58,5 +58,5 @@ test("a late start stays reported through an outage, while the checks back off",
   connections.guard.origin = () => Promise.reject(new Doubt("it is down"));
   expect(await check.check()).toBe(idleLookMs);
   const { isLapsed, detail } = check.duty();
-  expect([isLapsed, connections.health.report.mock.lastCall[1]]).toEqual([true, detail]);
+  expect([isLapsed, connections.problems.set.mock.lastCall[1]]).toEqual([true, detail]);
 });

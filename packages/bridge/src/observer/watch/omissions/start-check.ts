@@ -113,7 +113,7 @@ export class StartCheck {
     try {
       const verdict = await judgeStartBlock(this.#startBlock, this.#connections, signal);
       if (verdict.kind !== "unknown") this.#known = verdict;
-      this.#connections.health.report("start block", (this.#known ?? verdict).problem);
+      this.#connections.problems.set("start block", (this.#known ?? verdict).problem);
     } catch (error) {
       if (!isDoubt(error)) throw error;
       // No need to report the outage here, because the health check `guard` does.
