@@ -107,7 +107,6 @@ export function memoryOutcomeJournal(
       known = new Map(kept);
     },
     get: (txId) => known.get(txId),
-    all: () => known,
     certifiedAborts: () =>
       [...known]
         .filter(([, outcome]) => outcome.kind === "abort" && outcome.certifiedUnder !== undefined)

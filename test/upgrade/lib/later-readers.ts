@@ -37,7 +37,10 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
     const { createOutcomeJournal } = await load("node/src/journals/outcome-journal.ts");
     const journal = createOutcomeJournal(path(`${NODE}/outcomes.journal`), ownerOf(path));
     await journal.open();
-    const reading = [journal.all(), journal.certifiedAborts(), journal.recordedAt];
+    const lines = readFileSync(path(`${NODE}/outcomes.journal`), "utf8").split("\n");
+    const ids = lines.map((line) => line.split(" ")[0]).filter((id) => id && journal.get(id));
+    const outcomes = new Map(ids.sort((a, b) => (a < b ? -1 : 1)).map((id) => [id, journal.get(id)]));
+    const reading = [outcomes, journal.certifiedAborts(), journal.recordedAt];
     await journal.close();
     return reading;
   },

@@ -133,12 +133,16 @@ describe("with its index", () => {
   const FINAL = { kind: "abort", final: true };
   const RESULT = { kind: "result", value: valueOf(7), epoch: 1 };
 
-  /** One run of a node. @returns all that the journal knows at its end */
+  const IDS = new Set(["a", "b", "c", "d"]);
+
+  /** One run of a node. @returns what the journal then knows of every id that these tests use */
   async function run(outcomes = {}) {
     const journal = createOutcomeJournal(path, OWNER);
     await journal.open();
     await journal.put(Object.entries(outcomes).map(([txId, outcome]) => ({ txId, outcome })));
-    const all = Object.fromEntries(journal.all());
+    for (const txId of Object.keys(outcomes)) IDS.add(txId);
+    const known = [...IDS].filter((txId) => journal.get(txId) !== undefined);
+    const all = Object.fromEntries(known.map((txId) => [txId, journal.get(txId)]));
     await journal.close();
     return all;
   }

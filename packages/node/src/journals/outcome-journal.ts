@@ -70,15 +70,6 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): Outcome
       recordedAt = files.recordedAt;
     },
     get,
-    all: () => {
-      const all = new Map<TxId, Outcome>();
-      for (const page of [...(files?.index.pages() ?? []), unwritten.values()])
-        for (const { txId, outcome } of page) {
-          if (outcome === null) all.delete(txId);
-          else all.set(txId, outcome);
-        }
-      return all;
-    },
     *results() {
       for (const page of files?.index.pages() ?? [])
         yield page.flatMap(({ txId, outcome }) =>

@@ -72,14 +72,13 @@ export class FeedReader {
    */
   difference(
     records: readonly ChainRecord[],
-    journal: Pick<OutcomeJournal, "all">,
+    journal: Pick<OutcomeJournal, "finalAborts">,
     mayLackIds: boolean,
   ): string | null {
     const wanted = new Map<string, bigint | null>();
     for (const { key, value } of records) wanted.set(`result ${key}`, value);
-    for (const [txId, outcome] of journal.all())
-      if (outcome.kind === "abort" && outcome.final)
-        wanted.set(`abort ${recordKeyOf(this.#clusterId, txId)}`, null);
+    for (const txId of [...journal.finalAborts()].flat())
+      wanted.set(`abort ${recordKeyOf(this.#clusterId, txId)}`, null);
     for (const name of wanted.keys()) if (!this.#entries.has(name)) return `lacks the ${name}`;
     for (const [name, { value, txId }] of this.#entries) {
       if (wanted.get(name) !== value) return `has invented the ${name}`;

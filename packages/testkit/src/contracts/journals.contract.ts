@@ -63,7 +63,7 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
       const next = open();
       await next.open();
       expect([one, two, three].map((txId) => next.get(txId))).toEqual([result, final, undefined]);
-      expect([next.all().size, next.get(four), next.recordedAt]).toEqual([3, certified, 17n]);
+      expect([next.get(four), next.recordedAt]).toEqual([certified, 17n]);
       expect(next.certifiedAborts()).toEqual([four]);
       expect([...next.results()].flat()).toEqual([{ txId: one, value: result.value }]);
       expect([...next.finalAborts()].flat()).toEqual([two]);

@@ -39,8 +39,6 @@ export interface OutcomeJournal {
   open(options?: AbortOptions): Promise<void>;
   /** The outcome most recently stored for this id. */
   get(txId: TxId): Outcome | undefined;
-  /** Reads the whole journal into memory, so a running node never calls it. */
-  all(): ReadonlyMap<TxId, Outcome>;
   /**
    * The ids whose abort enough trustees have signed (`certifiedUnder` is set), but is not final
    * yet.
