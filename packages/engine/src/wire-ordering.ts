@@ -40,5 +40,6 @@ export function wireOrdering(
   if ("wireOrdering" in ports) return ports.wireOrdering(options, node);
   const { ordering, inbox } = ports.log;
   const store = withVerifiedReads(ports.store, node.config, node.verify);
-  return { ordering, feed: store, store, inbox, repairs: null, delivery: ports, isOwnTally: true };
+  const ownTally = { connection: null, repairs: null, isOwnTally: true };
+  return { ordering, feed: store, store, inbox, delivery: ports, ...ownTally };
 }

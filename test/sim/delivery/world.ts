@@ -194,7 +194,8 @@ export class DeliveryWorld {
     };
     const all = { ...OPTIONS, clusterId: this.cluster.set.clusterId, ...options };
     const { outcomes } = deliverer;
-    const courier = new NodeCourier(all, { ...parts, outcomes, requests: exchange });
+    const heads = { onHead: () => {}, awaitsHead: () => false };
+    const courier = new NodeCourier(all, { ...heads, ...parts, outcomes, requests: exchange });
     deliverer.onDecided(() => courier.wake());
     return { self, address, exchange, deliverer, courier, metrics: parts.metrics };
   }

@@ -30,7 +30,7 @@ test("a node wakes its courier for a result, hears its new heads, and shows its 
 
   const onHead = vi.spyOn(Confirmations.prototype, "onHead");
   onTestFinished(() => onHead.mockRestore());
-  ports.onHead?.();
+  ports.onHead();
   expect.soft(onHead).toHaveBeenCalledOnce();
 
   expect.soft(seats[0].node.checks()).toContainEqual(CHECK);

@@ -61,9 +61,9 @@ export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   /** Makes the node watch the contract for this result. */
   readonly watchResult: (txId: TxId) => void;
   /** Called when the chain has a new head. Blocks may be skipped. */
-  readonly onHead?: () => void;
+  readonly onHead: () => void;
   /** Whether the node waits for a block, so that `onHead` must not be late. */
-  readonly awaitsHead?: () => boolean;
+  readonly awaitsHead: () => boolean;
   /** If omitted, the node notices only its own lost nonces, and delivers no lost result again. */
   readonly rollbacks?: Rollbacks | undefined;
 }
@@ -151,7 +151,7 @@ export class NodeCourier implements Courier {
     this.#knownRollbackMs = this.#deps.rollbacks?.lastAtMs() ?? null;
     const onHead = (): void => {
       this.#onHead();
-      this.#deps.onHead?.();
+      this.#deps.onHead();
     };
     const parts: Running[] = [
       this.#job("delivering", (call) => this.#deliver(call)),
@@ -191,7 +191,7 @@ export class NodeCourier implements Courier {
 
   #isIdle(): boolean {
     const { outcomes, awaitsHead } = this.#deps;
-    return outcomes.isEmpty && this.#isSenderIdle() && awaitsHead?.() !== true;
+    return outcomes.isEmpty && this.#isSenderIdle() && !awaitsHead();
   }
 
   async #deliver(options: Options): Promise<void> {

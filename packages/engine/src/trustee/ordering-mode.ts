@@ -70,7 +70,9 @@ export interface WiredOrdering {
    * The tally store, wrapped so that it hides forged violations and shows ids that were removed
    * from it as archived.
    */
-  readonly store: OrderedTally & Partial<Lifecycle>;
+  readonly store: OrderedTally;
+  /** The connection to the tally's server, which the node closes last. Null in BFT mode. */
+  readonly connection: Lifecycle | null;
   readonly inbox: SignatureAnswers;
   /** Null if only this node can write the tally. */
   readonly repairs: TallyRepairs | null;

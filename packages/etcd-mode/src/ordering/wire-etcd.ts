@@ -54,7 +54,7 @@ export function wireEtcd(ports: EtcdPorts, batching: Batching = BATCHING): WireO
       { nodeId, ...batching },
       { ...node, store, metrics: node.nodeMetrics },
     );
-    const parts = { repairs: store, hasSubmitter, retired, witness, rollbacks };
+    const parts = { repairs: store, connection: store, hasSubmitter, retired, witness, rollbacks };
     return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, ...parts };
   };
 }

@@ -52,7 +52,7 @@ export interface HistoryDependencies
 /** The garbage collector, as history runs it. */
 export interface Collector {
   run(options: Options): Promise<void>;
-  checks?(): readonly Check[];
+  checks(): readonly Check[];
 }
 
 /** The options and ports that only the ledger's writer needs. */
@@ -196,7 +196,7 @@ export class HistoryService implements History {
       checkOf("projector", null, describe(this.#mode, position)),
       ...recordedRollbackChecks(rollback, this.#deps.clock.nowMs()),
       ...(this.#writer && this.#hasBeenElected ? [this.#writer.check()] : []),
-      ...(this.#deps.collector?.checks?.() ?? []),
+      ...(this.#deps.collector?.checks() ?? []),
     ];
     return { position, isCatchingUp: this.#isCatchingUp, checks };
   }
