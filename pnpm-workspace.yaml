@@ -52,6 +52,7 @@ packageExtensions:
       etcd3: 1.1.2
       fast-check: 4.10.2
       it-length-prefixed: 11.0.1
+      knip: 6.59.0
       libp2p: 3.6.2
       node: 24.24.0
       oxlint: 1.94.0

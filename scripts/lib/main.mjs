@@ -66,7 +66,7 @@ export const COMMANDS = {
     },
   },
   check: {
-    about: "check format, types and lint",
+    about: "check format, types, lint and unused exports",
     run: runStaticChecks,
     parts: {
       gated: {
@@ -104,7 +104,7 @@ export const COMMANDS = {
     },
   },
   test: {
-    about: "run check and the quick tests, or only the named ones: npm test -- packages/core",
+    about: "run the quick checks and tests, or only named tests: npm test -- packages/core",
     hasOwnHelp: true,
     run: (args) => withServers((tools) => runTests({ ...tools, args, all: false })),
   },

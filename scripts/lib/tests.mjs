@@ -10,7 +10,9 @@ import { CACHE, ROOT } from "./paths.mjs";
 const FORMAT = { name: "format", command: "biome", args: ["format", "."] };
 const TYPES = { name: "types", command: "tsc", args: ["-b"] };
 const LINT = { name: "lint", command: "oxlint", args: ["--type-aware"] };
-const STATIC_CHECKS = [FORMAT, TYPES, LINT];
+/** It takes 7 s of a core, so `npm test` leaves it out. */
+const UNUSED = { name: "unused exports", command: "knip", args: ["--reporter", "compact"] };
+const STATIC_CHECKS = [FORMAT, TYPES, LINT, UNUSED];
 
 /** It counts as one test. */
 const BROWSER = { name: "browser", file: "test/e2e/browser/main.ts" };
@@ -124,6 +126,7 @@ async function runAll({ check, bundle, vitest, projects, program, gate }) {
   await Promise.all([projects(["servers", "long"]), projects(["waiting"], printAtEnd(capture))]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
+    await check(UNUSED, captureAtLowPriority);
     await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
   };
   const runOthers = async () => {
@@ -160,7 +163,7 @@ function printAtEnd(run) {
   };
 }
 
-/** Format, types and lint alone. Resolves to the exit code. */
+/** Format, types, lint and unused exports. Resolves to the exit code. */
 export async function runChecks({ env }) {
   let failed = 0;
   for (const check of STATIC_CHECKS) failed += (await runCheck(check, env)).failed;
