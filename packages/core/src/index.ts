@@ -172,9 +172,10 @@ export { explainFullDisk, FULL_DISK_ADVICE, hasNoRoom, isFullDisk } from "./full
 export {
   beginCard,
   type Card,
+  CARD_FORMAT,
   type CardContent,
   makeCard,
-  parseCardFile,
+  verifyCard,
 } from "./governance/card.ts";
 export {
   addTrustee,

@@ -3,12 +3,12 @@ import {
   err,
   hexToBytes,
   makeCard,
-  parseCardFile,
   parseCharterFile,
   parseClusterId,
   parseNodeId,
   peerIdOf,
   unwrap,
+  verifyCard,
 } from "@quorate/core";
 import { createCertificateSigner, recorderAddressOf, recoverSigner } from "@quorate/evm";
 import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
@@ -139,7 +139,7 @@ describe("a card", () => {
   const member = makeMember(nodeId);
   const card = (changes: object = {}): string =>
     JSON.stringify({ ...JSON.parse(contentOf(member, "card.json")), ...changes });
-  const read = (text: string) => parseCardFile(text, "card.json", VERIFIERS);
+  const read = (text: string) => verifyCard(JSON.parse(text), "card.json", VERIFIERS);
 
   it("reads back as the trustee that made it", () => {
     expect(unwrap(read(card()))).toEqual({ trustee: member.trustee, address: null });

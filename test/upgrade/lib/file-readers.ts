@@ -21,6 +21,15 @@ export async function cryptoOf({ load }: Release) {
   return { verify: verifyEd25519, recover: recoverSigner, signerOf: createVoteSigner };
 }
 
+/** Releases up to 0.6.0 read a card in `core`. */
+async function readCard(release: Release, file: string) {
+  const { parseCardFile } = await release.load("core/src/index.ts");
+  const crypto = await cryptoOf(release);
+  if (parseCardFile !== undefined) return parseCardFile(textOf(file), "card", crypto);
+  const { loadCard } = await release.load("platform/src/files/card-file.ts");
+  return loadCard(file, crypto);
+}
+
 /** The class that reads a node's blocks and state. Releases up to 0.6.0 export it as `LogReader`. */
 async function logFilesOf(load: Release["load"]) {
   const { LogReader } = await load("bft-mode/src/ordering/index.ts");
@@ -40,7 +49,7 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
     const core = await release.load("core/src/index.ts");
     const text = (name: string) => textOf(path(`etcd/${name}.json`));
     return {
-      card: unwrap(core.parseCardFile(text("trustee-1/card"), "card", await cryptoOf(release))),
+      card: unwrap(await readCard(release, path("etcd/trustee-1/card.json"))),
       charter: unwrap(core.parseCharterFile(text("charter"), "charter")),
       proposal: unwrap(core.parseCharterFile(text("proposal"), "proposal")),
       certificate: unwrap(core.parseJson(text("certificate"), "certificate", core.readCertificate)),

@@ -70,9 +70,12 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "signed files, as commands load them": async (release, path) => {
-    const { loadCard, loadCertificate, loadCharter } = await release.load(
-      "platform/src/files/index.ts",
-    );
+    const files = await release.load("platform/src/files/index.ts");
+    const { loadCertificate, loadCharter } = files;
+    // Releases up to 0.6.0 have one entry for all of them.
+    const { loadCard } = files.loadCard
+      ? files
+      : await release.load("platform/src/files/card-file.ts");
     return [
       unwrap(loadCard(path(`${NODE}/card.json`), await cryptoOf(release))),
       unwrap(loadCharter(path("etcd/charter.json"))),

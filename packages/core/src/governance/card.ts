@@ -1,34 +1,31 @@
 import { bytesToHex, concatBytes, hexToBytes, keccak256, lengthPrefixed, utf8 } from "../bytes.ts";
 import { peerIdOf, type Trustee } from "../charter/charter.ts";
-import { markedVersion } from "../format-mark.ts";
-import { type EvmAddress, type NodeId, parseEvmAddress, parseNodeId } from "../ids.ts";
+import type { EvmAddress, NodeId } from "../ids.ts";
 import { err, ok, type Result } from "../result.ts";
-import { parseSignature, type Recover, type Signature } from "../signature.ts";
-import {
-  nullable,
-  objectOf,
-  parsedBy,
-  parseJson,
-  publicKeyHex,
-  type ReadBy,
-  type Reader,
-  textLike,
-  wordOf,
-} from "../strict-json.ts";
+import type { Recover, Signature } from "../signature.ts";
 import type { Verify } from "../vote/verify.ts";
 
 /** Version 2 adds the date, which tells a trustee's later card from an earlier one. */
-const UNDATED = { format: "quorate-card/1", domain: "quorate/card/v1" } as const;
-const DATED = { format: "quorate-card/2", domain: "quorate/card/v2" } as const;
+export const CARD_FORMAT = { undated: "quorate-card/1", dated: "quorate-card/2" } as const;
+const DOMAIN = { undated: "quorate/card/v1", dated: "quorate/card/v2" } as const;
 
 /**
  * A card is the file that a trustee gives the others so that they can add it to a charter. Both of
  * its keys sign the card, so a trustee cannot register a key or an account that it does not own.
  */
-export type CardJson = Omit<ReadBy<typeof undatedJson>, "format"> & {
+export interface CardJson {
   readonly format: string;
+  readonly nodeId: NodeId;
+  /** The node's Ed25519 public key, in hex. */
+  readonly publicKey: string;
+  readonly evmAddress: EvmAddress;
+  /** The TCP multiaddr of the trustee's node, without its peer id. Null if it is not known yet. */
+  readonly address: string | null;
+  /** As `toISOString` writes it. Absent in version 1. */
   readonly issuedAt?: string;
-};
+  readonly nodeSignature: string;
+  readonly evmSignature: Signature;
+}
 
 /** What a trustee states in its card, apart from its keys. */
 export interface CardContent {
@@ -86,61 +83,22 @@ export function beginCard(
   };
   const message = signingBytes(said);
   const nodeSignature = bytesToHex(node.sign(message));
-  const { format } = issuedAt === undefined ? UNDATED : DATED;
+  const format = issuedAt === undefined ? CARD_FORMAT.undated : CARD_FORMAT.dated;
   return { message, card: { format, ...said, nodeSignature } };
 }
 
-const STATED_FIELDS = {
-  nodeId: parsedBy(parseNodeId),
-  publicKey: publicKeyHex,
-  evmAddress: parsedBy(parseEvmAddress),
-  /** The TCP multiaddr of the trustee's node, without its peer id. Null if it is not known yet. */
-  address: nullable(
-    textLike(/^\/(ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/, "like /dns4/node.example/tcp/4001"),
-  ),
-};
-
-const SIGNATURE_FIELDS = {
-  nodeSignature: textLike(/^[0-9a-f]{128}$/, "128 hexadecimal digits"),
-  evmSignature: parsedBy(parseSignature),
-};
-
-const time: Reader<string> = (input, at) =>
-  typeof input === "string" && new Date(input).toJSON() === input
-    ? ok(input)
-    : err(`${at} is not a time like 2030-01-31T12:00:00.000Z`);
-
-const undatedJson = objectOf({
-  format: wordOf([UNDATED.format]),
-  ...STATED_FIELDS,
-  ...SIGNATURE_FIELDS,
-});
-
-const datedJson = objectOf({
-  format: wordOf([DATED.format]),
-  ...STATED_FIELDS,
-  issuedAt: time,
-  ...SIGNATURE_FIELDS,
-});
-
-const cardJson: Reader<CardJson> = (input, at) =>
-  markedVersion(input, "card") === 1 ? undatedJson(input, at) : datedJson(input, at);
-
 /**
- * Parses a trustee's identity file (card), and verifies that its node key and its EVM key have both
- * signed it.
+ * Verifies that a card's node key and its EVM key have both signed it.
  * @param at names the file in the error
  */
-export function parseCardFile(
-  text: string,
+export function verifyCard(
+  card: CardJson,
   at: string,
   { verify, recover }: { readonly verify: Verify; readonly recover: Recover },
 ): Result<Card, string> {
-  const card = parseJson(text, at, cardJson);
-  if (!card.ok) return card;
-  const { nodeId, evmAddress, address, issuedAt, nodeSignature, evmSignature } = card.value;
-  const publicKey = hexToBytes(card.value.publicKey);
-  const message = signingBytes(card.value);
+  const { nodeId, evmAddress, address, issuedAt, nodeSignature, evmSignature } = card;
+  const publicKey = hexToBytes(card.publicKey);
+  const message = signingBytes(card);
   if (!verify(publicKey, message, hexToBytes(nodeSignature)))
     return err(`${at} is not signed by its own node key: ask ${nodeId} for its card again`);
   if (recover(keccak256(message), evmSignature) !== evmAddress)
@@ -162,6 +120,6 @@ function signingBytes(
   const { nodeId, publicKey, evmAddress, address, issuedAt } = said;
   const stated = [nodeId, publicKey, evmAddress, address ?? ""];
   const texts =
-    issuedAt === undefined ? [UNDATED.domain, ...stated] : [DATED.domain, ...stated, issuedAt];
+    issuedAt === undefined ? [DOMAIN.undated, ...stated] : [DOMAIN.dated, ...stated, issuedAt];
   return concatBytes(...texts.map((text) => lengthPrefixed(utf8(text))));
 }

@@ -3,7 +3,7 @@ import type { Card } from "@quorate/core";
 import { recoverSigner } from "@quorate/evm";
 import type { PlannedFile } from "@quorate/founding";
 import { verifyEd25519 } from "@quorate/platform/crypto";
-import { loadCard } from "@quorate/platform/files";
+import { loadCard } from "@quorate/platform/files/card-file";
 import { must, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
 import { type JournalFiles, type Journals, readJournals } from "../source/journals.ts";

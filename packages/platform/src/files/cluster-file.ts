@@ -5,40 +5,25 @@ import {
   charterToJson,
   err,
   type EvmAddress,
-  fieldsOf,
   hexToBytes,
   isRecord,
   LIMITS,
-  listOf,
-  newerFormatMessage,
   type NodeId,
-  nullable,
   ok,
   parseBytes32,
-  parsedBy,
-  parseEvmAddress,
   parseNodeId,
-  precharterMessage,
-  type Reader,
   type Result,
   sha256,
-  textLike,
-  trueOrFalse,
   unwrap,
   utf8,
 } from "@quorate/core";
+import { z } from "zod";
+import { FORMAT, readClusterCharter } from "./cluster-format.ts";
 import { parseMailedJson } from "./json.ts";
 import { FILE_BYTES_MAX } from "./limits.ts";
-import { asIs, hex, ordered, time } from "./normalise.ts";
 import { readText } from "./read-file.ts";
-import { readSavedCharter } from "./signed-files.ts";
+import { evmAddress, hex, parsed, publicKey, readWith, time } from "./schema.ts";
 
-/**
- * Version 2 adds the dates and the submitter's CA. A file of version 1 is copied as version 1, so
- * that it keeps the fingerprint that the trustees were told.
- */
-const FORMAT = { undated: "quorate-cluster/1", dated: "quorate-cluster/2" } as const;
-const VERSION = 2;
 /** Far above any real number of etcd members, CAs or submitters. */
 const ENTRIES_MAX = 256;
 /** Trustees that have left stay listed. */
@@ -163,153 +148,96 @@ export function loadClusterFile(path: string): Result<ClusterFile, string> {
 export function parseClusterFile(text: string, at: string): Result<ClusterFile, string> {
   const json = parseMailedJson(text);
   if (!json.ok) return err(`${at} ${json.error}`);
-  const otherFormat = whyOtherFormat(json.value, at);
-  if (otherFormat !== null) return err(otherFormat);
+  const charter = readClusterCharter(json.value, at);
+  if (!charter.ok) return charter;
   const isDated = isRecord(json.value) && json.value["format"] === FORMAT.dated;
-  const read = (isDated ? datedJson : undatedJson)(json.value, at);
-  // A parser quotes a wrong value, which might be a pasted secret.
-  if (!read.ok) return err(read.error.replace(/, but got .*$/s, ""));
-  const { issuedAt, charter, chain, servers, members } = read.value;
+  const read = readWith(isDated ? datedFile : undatedFile, json.value, at);
+  if (!read.ok) return read;
+  const { issuedAt, chain, servers, members } = read.value;
   const keys = new Set(members.map(({ publicKey }) => bytesToHex(publicKey)));
   const names = new Set(members.map(({ nodeId }) => nodeId));
   if (Math.min(keys.size, names.size) < members.length) return err(`${at} lists a trustee twice`);
   if (members.some(({ box }) => (box === null) !== (servers === null)))
     return err(`${at} must have a box for each member in etcd mode, and none in BFT mode`);
-  return ok({ issuedAt, charter, chain, servers, members });
+  return ok({ issuedAt, charter: charter.value, chain, servers, members });
 }
 
-function whyOtherFormat(json: unknown, at: string): string | null {
-  const fields = isRecord(json) ? json : {};
-  const mark = typeof fields["format"] === "string" ? fields["format"] : "";
-  if (mark === FORMAT.undated || mark === FORMAT.dated) return null;
-  const version = Number(/^quorate-cluster\/(\d{1,9})$/.exec(mark)?.[1]);
-  if (version > VERSION) return newerFormatMessage(at, version, VERSION);
-  if ("protocol" in fields && "trustees" in fields) return precharterMessage(at);
-  const found = /^quorate-[a-z-]{1,30}\/\d{1,9}$/.test(mark) ? `, but has ${mark}` : "";
-  return `${at} must have the format ${FORMAT.undated} or ${FORMAT.dated}${found}: ask the cluster's operator for cluster.json`;
-}
+const listOf = <Item extends z.ZodType>(item: Item, countMax = ENTRIES_MAX) =>
+  z.array(item).max(countMax, `has more than ${countMax} entries`);
 
-/** An object with exactly these keys, in any order. An unknown key would escape the fingerprint. */
-function exactly<T extends object>(fields: { readonly [K in keyof T]: Reader<T[K]> }): Reader<T> {
-  const checkKeys = ordered(Object.fromEntries(Object.keys(fields).map((key) => [key, asIs])));
-  return after(checkKeys, fieldsOf<T>(fields));
-}
+const amount = z.number().min(0, "is not a number of at least 0");
+const date = time.transform((text) => new Date(text));
 
-function after<From, To>(
-  first: Reader<From>,
-  second: (value: From, at: string) => Result<To, string>,
-): Reader<To> {
-  return (input, at) => {
-    const value = first(input, at);
-    return value.ok ? second(value.value, at) : value;
-  };
-}
+const url = z
+  .string()
+  .regex(/^https?:\/\/[\w.:[\]-]+(?:\/[\w.~%/-]*)?$/, "is not an HTTP URL without a password");
 
-const amount: Reader<number> = (input, at) =>
-  typeof input === "number" && Number.isFinite(input) && input >= 0
-    ? ok(input)
-    : err(`${at} is not a number of at least 0`);
+const multiaddr = z
+  .string()
+  .regex(
+    /^\/(?:ip4|ip6|dns|dns4|dns6)\/[^\p{C}\s/]+\/tcp\/\d+$/u,
+    "is not like /dns4/node.example/tcp/4001",
+  );
 
-const finality: Reader<ClusterChain["finality"]> = (input, at) =>
-  input === "finalized" || input === "safe" ? ok(input) : amount(input, at);
+const base64Lines = z
+  .array(z.string().regex(/^[A-Za-z0-9+/=]+$/, "is not base64"))
+  .transform((lines) => lines.join(""))
+  .refine((text) => Buffer.from(text, "base64").toString("base64") === text, "is not base64")
+  .transform((text) => new Uint8Array(Buffer.from(text, "base64")));
 
-const base64Lines: Reader<Uint8Array> = after(
-  listOf(textLike(/^[A-Za-z0-9+/=]+$/, "base64"), Number.POSITIVE_INFINITY),
-  (lines, at) => {
-    const bytes = Buffer.from(lines.join(""), "base64");
-    const isExact = bytes.toString("base64") === lines.join("");
-    return isExact ? ok(new Uint8Array(bytes)) : err(`${at} is not base64`);
-  },
-);
+// Every object is strict, because an unknown key would escape the fingerprint.
 
-const evmAddress: Reader<EvmAddress> = after(hex, parsedBy(parseEvmAddress));
-const url = textLike(/^https?:\/\/[\w.:[\]-]+(?:\/[\w.~%/-]*)?$/, "an HTTP URL without a password");
-const multiaddr = textLike(
-  /^\/(?:ip4|ip6|dns|dns4|dns6)\/[^\p{C}\s/]+\/tcp\/\d+$/u,
-  "like /dns4/node.example/tcp/4001",
-);
-
-const firstCharter: Reader<Charter> = after(readSavedCharter, (signed, at) =>
-  signed.charter.epoch === 1 && signed.signatures.length === 0
-    ? ok(signed.charter)
-    : err(`${at} is not a first charter`),
-);
-
-const MEMBER_FIELDS = {
-  nodeId: parsedBy(parseNodeId),
-  publicKey: after(textLike(/^[0-9a-f]{64}$/i, "64 hexadecimal digits"), (digits) =>
-    ok(hexToBytes(digits.toLowerCase())),
-  ),
+const undatedMember = z.strictObject({
+  nodeId: parsed(parseNodeId),
+  publicKey: publicKey.transform((digits) => hexToBytes(digits)),
   evmAddress,
-  address: nullable(multiaddr),
-  box: nullable(
-    exactly<MemberBox>({ sealed: base64Lines, digest: after(hex, parsedBy(parseBytes32)) }),
-  ),
-};
-
-const SERVER_FIELDS = {
-  etcdHosts: listOf(url, ENTRIES_MAX),
-  etcdAuthorities: listOf(base64Lines, ENTRIES_MAX),
-  submitterUrl: nullable(url),
-  ledgerSources: listOf(url, ENTRIES_MAX),
-};
-
-const serversWithoutCa: Reader<ClusterServers> = after(
-  exactly<Omit<ClusterServers, "submitterAuthorities">>(SERVER_FIELDS),
-  (servers) => ok({ ...servers, submitterAuthorities: [] }),
-);
-
-const serversWithCa: Reader<ClusterServers> = exactly<ClusterServers>({
-  ...SERVER_FIELDS,
-  submitterAuthorities: listOf(base64Lines, ENTRIES_MAX),
+  address: multiaddr.nullable(),
+  box: z.strictObject({ sealed: base64Lines, digest: hex.pipe(parsed(parseBytes32)) }).nullable(),
 });
 
-const date: Reader<Date> = after(time, (text, at) => {
-  const parsed = new Date(String(text));
-  return parsed.toJSON() === text && text !== null
-    ? ok(parsed)
-    : err(`${at} is not a time like 2030-01-31T12:00:00.000Z`);
+const datedMember = undatedMember
+  .extend({ asOf: date.nullable() })
+  .transform(({ asOf, ...member }) => ({ ...member, ...(asOf && { asOf }) }));
+
+const serversWithoutCa = z.strictObject({
+  etcdHosts: listOf(url),
+  etcdAuthorities: listOf(base64Lines),
+  submitterUrl: url.nullable(),
+  ledgerSources: listOf(url),
 });
-
-const undatedMember: Reader<ClusterMember> = exactly<Omit<ClusterMember, "asOf">>(MEMBER_FIELDS);
-
-const datedMember: Reader<ClusterMember> = after(
-  exactly<Omit<ClusterMember, "asOf"> & { readonly asOf: Date | null }>({
-    ...MEMBER_FIELDS,
-    asOf: nullable(date),
-  }),
-  ({ asOf, ...member }) => ok({ ...member, ...(asOf && { asOf }) }),
-);
 
 const SHARED_FIELDS = {
-  format: asIs,
-  charter: firstCharter,
-  chain: exactly<ClusterChain>({
+  // `readClusterCharter` reads these two.
+  format: z.unknown(),
+  charter: z.unknown(),
+  chain: z.strictObject({
     contractAddress: evmAddress,
     factoryAddress: evmAddress,
-    finality,
-    quiet: nullable(trueOrFalse),
-    pollMs: nullable(amount),
-    idlePollMs: nullable(amount),
-    leastTipGwei: nullable(amount),
-    feeCapGwei: nullable(amount),
+    finality: z.union(
+      [z.enum(["finalized", "safe"]), amount],
+      "is not finalized, safe or a number of at least 0",
+    ),
+    quiet: z.boolean().nullable(),
+    pollMs: amount.nullable(),
+    idlePollMs: amount.nullable(),
+    leastTipGwei: amount.nullable(),
+    feeCapGwei: amount.nullable(),
   }),
 };
 
-type Marked<T> = T & { readonly format: unknown };
-
-const datedJson: Reader<ClusterFile> = exactly<Marked<ClusterFile>>({
+const datedFile = z.strictObject({
   ...SHARED_FIELDS,
   issuedAt: date,
-  servers: nullable(serversWithCa),
+  servers: serversWithoutCa.extend({ submitterAuthorities: listOf(base64Lines) }).nullable(),
   members: listOf(datedMember, MEMBERS_MAX),
 });
 
-const undatedJson: Reader<ClusterFile> = after(
-  exactly<Marked<Omit<ClusterFile, "issuedAt">>>({
+const undatedFile = z
+  .strictObject({
     ...SHARED_FIELDS,
-    servers: nullable(serversWithoutCa),
+    servers: serversWithoutCa
+      .transform((servers) => ({ ...servers, submitterAuthorities: [] }))
+      .nullable(),
     members: listOf(undatedMember, MEMBERS_MAX),
-  }),
-  (file) => ok({ ...file, issuedAt: null }),
-);
+  })
+  .transform((file) => ({ ...file, issuedAt: null }));

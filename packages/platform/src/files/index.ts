@@ -1,14 +1,5 @@
-export {
-  type ClusterChain,
-  type ClusterFile,
-  clusterFingerprint,
-  type ClusterMember,
-  type ClusterServers,
-  formatClusterFile,
-  loadClusterFile,
-  type MemberBox,
-  parseClusterFile,
-} from "./cluster-file.ts";
+// Every command loads this entry, even for --help. So the readers that need zod have their own.
+export { readClusterCharter } from "./cluster-format.ts";
 export { lineOfKey, parseSavedJson, readJson } from "./json.ts";
 export { FILE_BYTES_MAX } from "./limits.ts";
 export {
@@ -21,4 +12,4 @@ export {
   saveFile,
 } from "./owners.ts";
 export { decodeText, type FileProblem, readBytes, readText } from "./read-file.ts";
-export { loadCard, loadCertificate, loadCharter, loadEvidence } from "./signed-files.ts";
+export { loadCertificate, loadCharter, loadEvidence } from "./signed-files.ts";

@@ -1,5 +1,4 @@
 import {
-  type Card,
   type Certificate,
   err,
   evidenceFile,
@@ -9,20 +8,16 @@ import {
   markedVersion,
   newerCharterError,
   ok,
-  parseCardFile,
   precharterMessage,
   type Reader,
-  type Recover,
   type Result,
   readCertificate,
   readCharter,
   type SignedCharter,
   utf8,
-  type Verify,
   whyNewer,
 } from "@quorate/core";
-import { readJson, readMailedJson } from "./json.ts";
-import { CARD } from "./layouts.ts";
+import { readJson } from "./json.ts";
 import { respell } from "./respell.ts";
 
 // A signed file is respelled, and then read by the same strict reader as data from the network.
@@ -77,17 +72,6 @@ function readSaved<T>(
   if (otherFormat !== null) return err(otherFormat);
   const respelled = respell(json, reader, at);
   return respelled.ok ? unquoted(reader(respelled.value, at)) : respelled;
-}
-
-/** Reads a trustee's public identity file (card), and verifies both of its signatures. */
-export function loadCard(
-  path: string,
-  crypto: { readonly verify: Verify; readonly recover: Recover },
-): Result<Card, string> {
-  const read = readMailedJson(path);
-  if (!read.ok) return err(`card ${path} ${read.error.why}`);
-  const json = CARD(read.value, path);
-  return json.ok ? unquoted(parseCardFile(JSON.stringify(json.value), path, crypto)) : json;
 }
 
 /** Reads a charter from the JSON of a saved file. Its signatures are not verified. */

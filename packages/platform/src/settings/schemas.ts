@@ -2,12 +2,10 @@ import {
   DEFAULT_RETENTION,
   isRecord,
   LIMITS,
-  type ParseError,
   parseBytes32,
   parseClusterId,
   parseEvmAddress,
   parseNodeId,
-  type Result,
 } from "@quorate/core";
 import {
   type FinalityMode,
@@ -17,6 +15,7 @@ import {
   withoutBrackets,
 } from "@quorate/core/ports";
 import { z } from "zod";
+import { parsed } from "../files/schema.ts";
 import {
   areMarksInOrder,
   NODE_TUNING,
@@ -29,18 +28,6 @@ import {
 // --help and docs/reference/settings.md, and `flag` is its command-line flag. Environment
 // variables, the parsing of text values and that page are all derived from the schemas
 // (settings-of.ts).
-
-/** A string schema that runs one of core's parsers, and yields its branded type. */
-function parsed<T>(parse: (input: unknown) => Result<T, ParseError>) {
-  return z.string().transform((text, context): T => {
-    const result = parse(text);
-    if (result.ok) return result.value;
-    // Don't quote the given value, because a secret may have been put in the wrong setting.
-    const message = result.error.message.replace(/, but got .*$/s, "");
-    context.addIssue({ code: "custom", message });
-    return z.NEVER;
-  });
-}
 
 /** An HTTP URL, normalised. See `parseHttpUrl` for the accepted spellings. */
 const httpUrl = z.string().transform((text, context) => {

@@ -2,7 +2,7 @@ import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readWords } from "@quorate/bridge/chain";
 import { type Charter, valueBitsOf } from "@quorate/core";
-import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
+import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files/cluster-file";
 import type { Bridge, BridgeProblem } from "@quorate/platform/settings";
 import { directoryOf, openClusterDirectory } from "../../cluster/create/cluster-directory.ts";
 import { check, type DoctorCheck, notChecked } from "../../doctor/check.ts";

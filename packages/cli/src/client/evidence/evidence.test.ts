@@ -40,6 +40,7 @@ beforeAll(async () => {
   await writeFile(at("bad.json"), BAD);
   const charter = charterToJson({ charter: set, signatures: [] });
   await writeFile(at("charter.json"), JSON.stringify(charter));
+  await writeFile(at("cluster.json"), JSON.stringify({ format: "quorate-cluster/1", charter }));
   await writeFile(at("other.json"), JSON.stringify({ ...charter, threshold: 3 }));
 });
 
@@ -55,6 +56,7 @@ describe("quorate evidence verify", () => {
   it.each([
     [[FINGERPRINT], 0, PINNED],
     [["charter.json"], 0, PINNED],
+    [["cluster.json"], 0, PINNED],
     [[NONE, FINGERPRINT], 0, PINNED],
     [[NONE], 1, OTHER],
     [["other.json"], 1, OTHER],
@@ -144,7 +146,7 @@ describe("quorate evidence verify", () => {
       "evidence",
       "verify",
       at("good.json"),
-      TRUST,
+      `--charter=${at("cluster.json")}`,
     ]);
     expect(code).toBe(0);
     // The start-up step of every command imports node:net only to set a default timeout.
@@ -157,8 +159,8 @@ describe("quorate evidence verify", () => {
     const reaching =
       /node:(?:net|http|https|tls|dgram|dns|http2)|libp2p|etcd3|\/pg\/|viem|fastify|store-|grpc/;
     expect(loaded.filter((url) => reaching.test(url))).toEqual([]);
-    // Nor the clients: their schemas would slow the start of every command.
-    expect(loaded.filter((url) => /\/packages\/api\//.test(url))).toEqual([]);
+    // Nor the clients or zod: schemas would slow the start of every command.
+    expect(loaded.filter((url) => /\/packages\/api\/|\/zod\//.test(url))).toEqual([]);
   });
 });
 

@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { type Bytes32, isRecord, parseBytes32 } from "@quorate/core";
-import { loadClusterFile, readJson } from "@quorate/platform/files";
+import { readClusterCharter, readJson } from "@quorate/platform/files";
 import type { CommandContext } from "../../shell/context.ts";
 import { must } from "../../shell/failure.ts";
 import { clusterConfigs, kindIn, namedConfig, peekConfig, urlIn } from "../../shell/find-tokens.ts";
@@ -73,6 +73,8 @@ export async function fingerprintOfFlag(text: string): Promise<Bytes32> {
   if (hash.ok) return hash.value;
   const json = readJson(text);
   const isClusterFile = json.ok && String(Object(json.value).format).startsWith("quorate-cluster/");
-  return (isClusterFile ? must(loadClusterFile(text)).charter : await readCharterFile(text))
-    .fingerprint;
+  const charter = isClusterFile
+    ? must(readClusterCharter(json.value, text))
+    : await readCharterFile(text);
+  return charter.fingerprint;
 }

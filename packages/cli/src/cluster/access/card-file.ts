@@ -1,7 +1,7 @@
 import type { Card } from "@quorate/core";
 import { recoverSigner } from "@quorate/evm";
 import { verifyEd25519 as verify } from "@quorate/platform/crypto";
-import { loadCard } from "@quorate/platform/files";
+import { loadCard } from "@quorate/platform/files/card-file";
 import { must } from "../../shell/failure.ts";
 
 /**

@@ -2,7 +2,8 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { err, isRecord, precharterMessage, type Result, whyNewer } from "@quorate/core";
 import { OPERATOR_FILE } from "@quorate/founding";
-import { loadClusterFile, readJson } from "@quorate/platform/files";
+import { readJson } from "@quorate/platform/files";
+import { loadClusterFile } from "@quorate/platform/files/cluster-file";
 import {
   describeProblems,
   loadSettings,

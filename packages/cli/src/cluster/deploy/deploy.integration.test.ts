@@ -15,7 +15,7 @@ import {
 } from "@quorate/dev/servers";
 import { WELL_KNOWN_FACTORY } from "@quorate/evm";
 import { withClusterStore } from "@quorate/founding";
-import { loadClusterFile } from "@quorate/platform/files";
+import { loadClusterFile } from "@quorate/platform/files/cluster-file";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { useEtcdMembers } from "../../testing/etcd-members.ts";
 import {

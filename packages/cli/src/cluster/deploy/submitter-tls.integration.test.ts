@@ -5,7 +5,11 @@ import { relative } from "node:path";
 import { unwrap } from "@quorate/core";
 import { askRpc, freePort, startAnvil, startEtcd, stopAll } from "@quorate/dev/servers";
 import { openAuthority } from "@quorate/founding/pki";
-import { clusterFingerprint, loadClusterFile, parseClusterFile } from "@quorate/platform/files";
+import {
+  clusterFingerprint,
+  loadClusterFile,
+  parseClusterFile,
+} from "@quorate/platform/files/cluster-file";
 import { loadSettings, nodeSchema, submitterSchema } from "@quorate/platform/settings";
 import { afterEach, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { checkSubmitterCertificate } from "../../doctor/tls/submitter-certificate.ts";

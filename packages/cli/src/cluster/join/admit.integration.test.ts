@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { unwrap } from "@quorate/core";
 import { freePort, startAnvil, startEtcd, stopAll } from "@quorate/dev/servers";
-import { loadClusterFile } from "@quorate/platform/files";
+import { loadClusterFile } from "@quorate/platform/files/cluster-file";
 import { holderOf, readTokensFile } from "@quorate/platform/http/api-tokens";
 import { readSeed } from "@quorate/platform/settings";
 import { beforeAll, expect, it } from "vitest";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Card, type Charter, peerIdOf } from "@quorate/core";
-import type { ClusterMember } from "@quorate/platform/files";
+import type { ClusterMember } from "@quorate/platform/files/cluster-file";
 import { readFirstCharter } from "@quorate/platform/settings";
 import { systemClock } from "@quorate/platform/telemetry";
 import { argument, command, flag, toggle, type ValuesOf } from "../../shell/command.ts";

@@ -14,7 +14,7 @@ import {
   utf8,
 } from "@quorate/core";
 import { openBox, sealBox } from "@quorate/platform/crypto";
-import type { MemberBox } from "@quorate/platform/files";
+import type { MemberBox } from "@quorate/platform/files/cluster-file";
 
 /**
  * What a trustee needs to use etcd and the submitter. A credential is null if etcd does not ask for

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { openKey } from "@quorate/evm";
 import { toolDependencies } from "@quorate/founding";
-import type { ClusterMember } from "@quorate/platform/files";
+import type { ClusterMember } from "@quorate/platform/files/cluster-file";
 import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/platform/settings";
 import type { ValuesOf } from "../../shell/command.ts";
 import { messageOf } from "../../shell/failure.ts";

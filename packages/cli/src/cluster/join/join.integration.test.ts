@@ -9,7 +9,7 @@ import { freePort, startAnvil, stopAll } from "@quorate/dev/servers";
 import { createCertificateSigner } from "@quorate/evm";
 import { composeNode } from "@quorate/node";
 import { createVoteSigner } from "@quorate/platform/crypto";
-import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
+import { clusterFingerprint, loadClusterFile } from "@quorate/platform/files/cluster-file";
 import { createStaleMark } from "@quorate/platform/journals";
 import { systemClock } from "@quorate/platform/telemetry";
 import { loadSettings, nodeSchema, readSeed } from "@quorate/platform/settings";

@@ -12,12 +12,8 @@ import {
 } from "@quorate/core";
 import { configFile, type PlannedFile } from "@quorate/founding";
 import { createVoteSigner } from "@quorate/platform/crypto";
-import {
-  type ClusterFile,
-  type ClusterMember,
-  FILE_BYTES_MAX,
-  readText,
-} from "@quorate/platform/files";
+import { FILE_BYTES_MAX, readText } from "@quorate/platform/files";
+import type { ClusterFile, ClusterMember } from "@quorate/platform/files/cluster-file";
 import {
   describeProblems,
   type NodeSettings,

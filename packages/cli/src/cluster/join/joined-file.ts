@@ -3,7 +3,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Charter } from "@quorate/core";
-import { type ClusterFile, clusterFingerprint, loadClusterFile } from "@quorate/platform/files";
+import {
+  type ClusterFile,
+  clusterFingerprint,
+  loadClusterFile,
+} from "@quorate/platform/files/cluster-file";
 import { COMMAND } from "../../shell/command-name.ts";
 import { dateOf, hasSameKeys, isEarlierEntry, isSameEntry } from "./members.ts";
 import { CLUSTER_FILE } from "./publish.ts";

@@ -2,7 +2,7 @@
 // from what it knows. So a file's own date does not show that its entries are the latest.
 
 import { type Card, type Charter, peerIdOf } from "@quorate/core";
-import type { ClusterMember } from "@quorate/platform/files";
+import type { ClusterMember } from "@quorate/platform/files/cluster-file";
 
 type Keys = Pick<ClusterMember, "publicKey" | "evmAddress">;
 

@@ -3,19 +3,17 @@ import { existsSync, readdirSync } from "node:fs";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { type Bytes32, type Card, type Charter, isRecord, type NodeId } from "@quorate/core";
+import { FILE_BYTES_MAX, makeDirectory, readText } from "@quorate/platform/files";
 import {
-  makeDirectory,
   type ClusterChain,
   type ClusterFile,
   type ClusterMember,
   type ClusterServers,
   clusterFingerprint,
-  FILE_BYTES_MAX,
   formatClusterFile,
   loadClusterFile,
   parseClusterFile,
-  readText,
-} from "@quorate/platform/files";
+} from "@quorate/platform/files/cluster-file";
 import { type NodeSettings, replaceFile, type SubmitterSettings } from "@quorate/platform/settings";
 import { systemClock } from "@quorate/platform/telemetry";
 import { CliError, must } from "../../shell/failure.ts";

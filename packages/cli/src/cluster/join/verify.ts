@@ -8,7 +8,7 @@ import {
   type ClusterMember,
   clusterFingerprint,
   loadClusterFile,
-} from "@quorate/platform/files";
+} from "@quorate/platform/files/cluster-file";
 import type { NodeSettings } from "@quorate/platform/settings";
 import { probe } from "../../doctor/check.ts";
 import { RPC_TIMEOUT_MS } from "../../doctor/submitter-look.ts";
