@@ -203,7 +203,6 @@ export {
   parseBytes32,
   parseClusterId,
   parseEpoch,
-  type ParseError,
   parseEvmAddress,
   parseNodeId,
   parsePeerId,

@@ -28,7 +28,7 @@ export interface VotingPlan {
 }
 
 /** The value that the honest nodes of a plan vote for. */
-export const HONEST_VALUE = 1;
+const HONEST_VALUE = 1;
 
 /**
  * A cluster of up to `trusteesMax` with t > N/2, where most nodes are honest and

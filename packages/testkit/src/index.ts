@@ -1,7 +1,6 @@
 export {
   deliveries,
   dnsLabels,
-  HONEST_VALUE,
   txIdTexts,
   u64s,
   type VotingPlan,
@@ -33,7 +32,7 @@ export { type MemoryTransaction, memoryChainSigner } from "./chain/memory-chain-
 export { MemoryReports, NO_ANCHORS } from "./chain/memory-reports.ts";
 export { realClock, SimClock } from "./clocks.ts";
 export { auditLogContract } from "./contracts/audit-log.contract.ts";
-export { CHAIN_CLUSTER, type ChainWorld, chainContract } from "./contracts/chain.contract.ts";
+export { CHAIN_CLUSTER, chainContract } from "./contracts/chain.contract.ts";
 export { gossipContract, Listener as GossipListener } from "./contracts/gossip.contract.ts";
 export {
   charterFileContract,

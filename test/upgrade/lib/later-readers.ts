@@ -39,7 +39,9 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
     await journal.open();
     const lines = readFileSync(path(`${NODE}/outcomes.journal`), "utf8").split("\n");
     const ids = lines.map((line) => line.split(" ")[0]).filter((id) => id && journal.get(id));
-    const outcomes = new Map(ids.sort((a, b) => (a < b ? -1 : 1)).map((id) => [id, journal.get(id)]));
+    const outcomes = new Map(
+      ids.sort((a, b) => (a < b ? -1 : 1)).map((id) => [id, journal.get(id)]),
+    );
     const reading = [outcomes, journal.certifiedAborts(), journal.recordedAt];
     await journal.close();
     return reading;

@@ -24,7 +24,6 @@ export { type Paused, sendPause } from "./pause/send-pause.ts";
 export { decimalOf, formatAmount, inCoins, isAmount, parseAmount } from "./rules/amount.ts";
 export { type ApprovalRule, type HoldApprovals, holdApprovalsOf } from "./rules/approvals.ts";
 export { isLowBalance } from "./rules/balance.ts";
-export { judge } from "./rules/judge.ts";
 export {
   accumulate,
   type Coverage,
@@ -34,7 +33,7 @@ export {
   undeclaredOverlaps,
 } from "./rules/overlap.ts";
 export { isRaise, paymentsToUnspend, slipOfAllowance, slipOfDelay } from "./rules/owner.ts";
-export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
+export { mismatchesOf, routeOf, withIds } from "./rules/route.ts";
 export type { CheckVerdict } from "./rules/theft.ts";
 export { AgreedSource } from "./source/agreed-source.ts";
 export {
@@ -44,7 +43,6 @@ export {
   type SourceConnection,
 } from "./source/compose-source.ts";
 export { findTransaction } from "./source/find-transaction.ts";
-export { ScanState } from "./source/scan-state.ts";
 export type { FoundDeposit, LogStanding, NoDeposit, Settlement } from "./standing/found-deposit.ts";
 export { DepositLookUp } from "./standing/look-up.ts";
 export { type FinalLog, readDeposits } from "./standing/read-deposits.ts";

@@ -20,8 +20,6 @@ function targetsOf(multiaddrs: readonly string[]) {
   });
 }
 
-export { isLoopback };
-
 /**
  * The URL at which this machine can reach another node's API. Null if there is none, as when the
  * API listens only on that node's loopback.
@@ -128,7 +126,7 @@ export async function askProcess(api: OwnApi): Promise<DoctorCheck[]> {
 }
 
 /** The problems that the running process reports at `/ready`, one check each. */
-export async function askProblems(api: OwnApi): Promise<DoctorCheck[]> {
+async function askProblems(api: OwnApi): Promise<DoctorCheck[]> {
   const answer = await probe(async (signal) =>
     problemList.parse(await (await fetchOwnReadiness(api, signal)).json()),
   );

@@ -9,7 +9,7 @@ export const HISTORY_FILE = "old-history.db";
  * Besides these tables, the file gets a copy of each PostgreSQL table, with values in PostgreSQL's
  * text form.
  */
-export const HISTORY: SqliteFormat = {
+const HISTORY: SqliteFormat = {
   name: "the pre-charter history",
   migrations: [
     `CREATE TABLE etcd (key TEXT PRIMARY KEY, value TEXT NOT NULL);

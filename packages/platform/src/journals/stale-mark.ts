@@ -8,7 +8,7 @@ import { ensureFile } from "../files/owners.ts";
 
 /** The marks lie beside the outcome journal, so that they move with it. */
 export const staleMarkPathOf = (outcomesFile: string): string => `${outcomesFile}.stale`;
-export const refusalPathOf = (outcomesFile: string): string => `${outcomesFile}.refused`;
+const refusalPathOf = (outcomesFile: string): string => `${outcomesFile}.refused`;
 
 /** The proof in a mark, or null if there is none. */
 export const readStaleMark = (outcomesFile: string): string | null =>

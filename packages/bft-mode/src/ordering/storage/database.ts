@@ -172,7 +172,7 @@ const V8_VERSION = serialize(null).readUInt8(1);
 /**
  * Thrown for a row that a newer Node version wrote. The file is intact, so it must not be replaced.
  */
-export class NewerV8Error extends Error {
+class NewerV8Error extends Error {
   override readonly name = "NewerV8Error";
 
   constructor(version: number) {

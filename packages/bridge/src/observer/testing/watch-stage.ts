@@ -24,9 +24,9 @@ import { ROUTE, signal } from "./stage.ts";
 
 export const GUARDIAN = `0x${"99".repeat(20)}`;
 export const STEP_MS = 20_000;
-export const MARGIN_MS = 3 * STEP_MS;
+const MARGIN_MS = 3 * STEP_MS;
 /** The source's final block is so many steps old. */
-export const FINALITY_STEPS = 2;
+const FINALITY_STEPS = 2;
 /** After so many steps the source's final block is later than a payment by more than the margin. */
 export const MARGIN_STEPS = FINALITY_STEPS + MARGIN_MS / STEP_MS + 1;
 const FIRST_FINAL = 3;

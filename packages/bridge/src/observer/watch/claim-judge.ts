@@ -240,10 +240,7 @@ export class ClaimJudge {
     this.#look = look;
     this.#lookedMs = clock.monotonicMs();
     this.#lookAge = { ms: clock.nowMs() - look.timeMs, isPassed: look.block < overdueBlock };
-    problems.set(
-      "guard",
-      look.isPaused ? "the guard is paused: see `quorate guard status`" : null,
-    );
+    problems.set("guard", look.isPaused ? "the guard is paused: see `quorate guard status`" : null);
     return look;
   }
 

@@ -38,7 +38,7 @@ export const key = command({
   },
 });
 
-export async function addressOfKey(file: string): Promise<EvmAddress> {
+async function addressOfKey(file: string): Promise<EvmAddress> {
   return createLocalSigner({ privateKey: await loadKeyFile(file) }).address;
 }
 

@@ -19,7 +19,7 @@ export interface TrustedCharter {
 }
 
 /** @param env overrides the file's settings, as it does for the process itself */
-export function charterIn(configFile: string, env: Env = {}): TrustedCharter | null {
+function charterIn(configFile: string, env: Env = {}): TrustedCharter | null {
   const json = readJson(configFile);
   const config = json.ok && isRecord(json.value) ? json.value : {};
   const fingerprint = parseBytes32(env["QUORATE_CHARTER"] ?? config["charter"]);
