@@ -37,10 +37,11 @@ export const LAYERS: Rules<readonly string[]> = {
   evm: [...CORE, "platform/files", "platform/http/status"],
   engine: [...CORE, ...LEDGER],
   "etcd-mode": [...CORE, ...LEDGER],
+  "etcd-mode/backup": [...CORE, ...LEDGER, "platform/files"],
   "etcd-mode/ordering": [...CORE, ...LEDGER, "engine"],
   "etcd-mode/submitter": [...CORE, ...LEDGER, "engine"],
   "etcd-mode/submitter-program": [...SERVICE, "ledger/*", "engine", "dashboard"],
-  "bft-mode": [...CORE, ...LEDGER, "platform/sqlite", "platform/journals"],
+  "bft-mode": [...CORE, ...LEDGER, "platform/files", "platform/sqlite", "platform/journals"],
   "bft-mode/consensus": ["core"],
   "bft-mode/ordering/replicated": ["core", "core/ports", "ledger"],
   bridge: SERVICE,
@@ -49,7 +50,7 @@ export const LAYERS: Rules<readonly string[]> = {
   node: [...NODE, "etcd-mode/etcd-store", "etcd-mode/ordering", "bft-mode/*"],
   "node/network": CORE,
   founding: [...SERVICE, "etcd-mode/etcd-store"],
-  "founding/pki": [],
+  "founding/pki": ["platform/files"],
   legacy: FOUNDING,
   // The demo's Byzantine trustee gossips as a node does.
   dev: [...FOUNDING, "node/network"],
@@ -125,7 +126,7 @@ export const DETERMINISTIC_PORTS: readonly string[] = [
 ];
 
 const LOG_BASE = ["replicated", "storage", "peers"];
-const DEPOSITS_BASE = ["errors.ts", "health.ts", "limits.ts"];
+const DEPOSITS_BASE = ["errors.ts", "limits.ts"];
 const OBSERVER_BASE = [
   "errors.ts",
   "limits.ts",
@@ -144,8 +145,8 @@ const amongThemselves = (files: readonly string[]) =>
 export const FOLDERS: Rules<Rules<readonly string[]>> = {
   platform: {
     crypto: [],
-    sqlite: [],
     files: [],
+    sqlite: ["files"],
     journals: ["sqlite", "files"],
     settings: ["files", "journals"],
     http: ["files"],

@@ -1,5 +1,5 @@
 import type { NodeSettings } from "@quorate/platform/settings";
-import { checkVitals } from "./ask-vitals.ts";
+import { checkVitals } from "./process/ask-vitals.ts";
 import { type DoctorCheck, verdicts } from "./check.ts";
 
 const MANUAL = "see docs/operate/hosting.md#behind-nat";

@@ -13,7 +13,7 @@ import {
 } from "../shell/find-tokens.ts";
 import { trustFor } from "../shell/find-trust.ts";
 import { type ApiKind, apiUrlFrom, type Env, NODE, SUBMITTER } from "../shell/options.ts";
-import { type Credentials, ownCredentials, UNVERIFIED } from "./own-api.ts";
+import { type Credentials, ownCredentials, UNVERIFIED } from "./process/own-api.ts";
 
 const TIMEOUT_MS = 5_000;
 

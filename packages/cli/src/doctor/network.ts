@@ -6,7 +6,7 @@ import { listenProblem } from "@quorate/dev/servers";
 import type { NodeSettings } from "@quorate/platform/settings";
 import type { ApiAddress } from "../shell/find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
-import { fetchOwn, fetchOwnReadiness, type OwnApi } from "./own-api.ts";
+import { fetchOwn, fetchOwnReadiness, type OwnApi } from "./process/own-api.ts";
 import { askStorage } from "./storage.ts";
 
 const TIMEOUT_MS = 3_000;

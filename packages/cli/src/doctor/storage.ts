@@ -1,5 +1,5 @@
 import type { ApiAddress } from "../shell/find-tokens.ts";
-import { checkVitals, type RunningProcess } from "./ask-vitals.ts";
+import { checkVitals, type RunningProcess } from "./process/ask-vitals.ts";
 import { type DoctorCheck, verdicts } from "./check.ts";
 
 const DAY_SECONDS = 86_400;

@@ -1,5 +1,5 @@
 import type { ApiAddress } from "../../shell/find-tokens.ts";
-import { fetchVitals, type RunningProcess } from "../ask-vitals.ts";
+import { fetchVitals, type RunningProcess } from "../process/ask-vitals.ts";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
 
 const MONTH_SECONDS = 30 * 86_400;

@@ -1,6 +1,6 @@
 import type { NodeSettings, SubmitterSettings } from "@quorate/platform/settings";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
-import { fetchOwn } from "../own-api.ts";
+import { fetchOwn } from "../process/own-api.ts";
 
 const READERS = "give each reader of the ledger a token, or publish it with api.open";
 

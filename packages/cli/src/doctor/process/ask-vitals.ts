@@ -1,6 +1,6 @@
 import { type Vitals, vitalsSchema } from "@quorate/platform/http/vitals";
-import type { ApiAddress } from "../shell/find-tokens.ts";
-import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
+import type { ApiAddress } from "../../shell/find-tokens.ts";
+import { type DoctorCheck, notChecked, probe, verdicts } from "../check.ts";
 import { fetchOwn } from "./own-api.ts";
 
 export interface RunningProcess extends Vitals {

@@ -3,7 +3,7 @@ import { plainTextRefusal } from "@quorate/core/ports";
 import { roleOfToken } from "@quorate/platform/http/api-tokens";
 import { fetchTrusting, type ServerTrust, trustOnly } from "@quorate/platform/http/trust";
 import { readSecret, readSettingFile } from "@quorate/platform/settings/setting-file";
-import { type ApiAddress, ownApiUrl } from "../shell/find-tokens.ts";
+import { type ApiAddress, ownApiUrl } from "../../shell/find-tokens.ts";
 
 /**
  * For probes of the process that a configuration describes. They send no token, and a submitter
