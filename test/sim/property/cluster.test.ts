@@ -54,13 +54,13 @@ const castOf = ({ node, value, atMs, txId = TX }: Word) => {
   return { node, value: BigInt(value), atMs, txId, mistake: null };
 };
 
-function publish({ cluster, clock, gossips }: World, word: Word): void {
+function publish({ keys, clock, gossips }: World, word: Word): void {
   const { node, value, txId = TX, by = node, to, signedAtMs = word.atMs } = word;
   const issuedAtMs = clock.nowMs() - clock.monotonicMs() + signedAtMs;
-  const frame = encodeFrame(signedFrame(cluster, node, [{ txId, value, issuedAtMs }]));
+  const frame = encodeFrame(signedFrame(keys, node, [{ txId, value, issuedAtMs }]));
   const bytes = word.isSpoilt ? tamper(frame, frame.length - 1) : frame;
   if (to === undefined) void gossips[by]!.publish(bytes);
-  else gossips[by]!.publishTo(new Set(to.map((one) => nodeAt(cluster, one).peerId)), bytes);
+  else gossips[by]!.publishTo(new Set(to.map((one) => nodeAt(keys, one).peerId)), bytes);
 }
 
 /** Plays votes without a submitter, until all deadlines have passed. No peer forwards. */
@@ -108,11 +108,11 @@ async function play({ honest, faulty, casts = [], said = [], ...terms }: Play) {
 
 /** Exactly these trustees are banned, by evidence that convicts them, and all have disconnected them. */
 function expectBanned(played: Awaited<ReturnType<typeof play>>, nodes: readonly number[]): void {
-  const { cluster, gossips, nodes: seats } = played.world;
+  const { keys, gossips, nodes: seats } = played.world;
   expect(played.findings).toEqual([]);
   expect(new Set(played.bans.keys())).toEqual(new Set(nodes));
   for (const { peerId, evidence } of played.bans.values()) {
-    const found = verifyEvidence(evidence, onlySet(cluster.set), simVerify);
+    const found = verifyEvidence(evidence, onlySet(keys.set), simVerify);
     expect(found).toMatchObject({ ok: true, value: { peerId } });
     for (const { index } of seats) expect(gossips[index]!.banned).toContain(peerId);
   }

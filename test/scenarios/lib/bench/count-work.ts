@@ -61,10 +61,10 @@ async function countWithEtcd(workload: Workload): Promise<Work> {
   const counter = new Counter();
   const shape = { trustees: nodes, threshold: thresholdOf(nodes), submitters: 1 };
   const plan = calmPlan({ ...shape, ...RULES, blockMs: 500, remoteSigner: false });
-  const node = (ports, { cluster }) => ({
+  const node = (ports, { keys }) => ({
     ...ports,
     verify: counter.verifying(ports.verify),
-    recover: counter.recovering(cluster.recover),
+    recover: counter.recovering(keys.recover),
   });
   const options = { hasLedger: true, forwards: false, mutant: { node } };
   const { witness } = await inEtcdWorld(plan, options, async (world) => {
@@ -100,7 +100,7 @@ async function countWithLog(workload: Workload): Promise<Work> {
     const { seats } = world;
     const [verify, recover] = [counter.verifying(keys.verify), counter.recovering(keys.recover)];
     world.keys = { ...keys, verify, recover };
-    world.network.gossip = new MemoryNetwork(world, {
+    world.gossipNetwork = new MemoryNetwork(world, {
       fault: () => ({ delayMs: GOSSIP_DELAY_MS }),
       onVerdict: (_, { data }) => counter.receive("votes", data),
     });
