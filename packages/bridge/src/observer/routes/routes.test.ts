@@ -80,6 +80,8 @@ async function setUp(look, logs = [rawLog(5, 1)]) {
     // The pauses between reports and restarts take a tenth of a second.
     const clock = Object.create(realClock, {
       sleep: { value: (ms, options) => realClock.sleep(Math.min(ms, 100), options) },
+      // So do a job's pauses of a minute or more. Shorter timers include the requests' deadlines.
+      schedule: { value: (ms, fire) => realClock.schedule(ms < 60_000 ? ms : 100, fire) },
     });
     const ended = runRoutes(routes, {
       logger: world.logger,
