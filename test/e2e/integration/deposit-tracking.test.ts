@@ -99,7 +99,7 @@ async function setUp(guard, { hasWatch = true } = {}) {
     bridges,
     runner: () => run.runner,
     metric: (name, labels) => run.environment.metrics.value(`observer_deposits_${name}`, labels),
-    problems: () => problemsOfBridges({ bridges: bridges() }, clock.nowMs()),
+    problems: () => problemsOfBridges({ bridges: bridges(), guards: [] }, clock.nowMs()),
     entryOf: (deposit) => run.runner.book.get(keyOf(deposit)),
     /** A deposit as the voter stores it. With `isOld` the tracker does not hear of it. */
     deposit: async (amount, { isOld = false, ...options } = {}) => {

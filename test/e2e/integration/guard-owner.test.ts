@@ -9,8 +9,10 @@ import {
   logKeyOf,
 } from "@quorate/bridge/chain";
 import { observerSchema } from "@quorate/platform/settings";
+import { systemClock } from "@quorate/platform/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { readConsumer } from "../../../packages/bridge/src/chain/consumer/read-consumer.ts";
 import { runObserver } from "../../../packages/bridge/src/observer/run-observer.ts";
 import { ScriptedNode } from "../../../packages/bridge/src/observer/testing/scripted-node.ts";
 import { startBridgeChains } from "../../../packages/cli/src/testing/bridge-stage.ts";
@@ -33,6 +35,9 @@ test("after a move, observers start at the printed block, and an earlier held de
   /** The votes of an observer that keeps its file, up to that on the last deposit. */
   const votesFrom = async (startBlock) => {
     const node = await new ScriptedNode().start();
+    const chain = { rpcUrls: [destination.rpcUrl], chainId: route.destinationChainId };
+    const look = await readConsumer(chain, route.consumer, { clock: systemClock() });
+    node.consumer = { chainId: chain.chainId, ...look };
     const settings = observerSchema.parse({
       ...config,
       source: sourceFrom(startBlock),

@@ -1,4 +1,5 @@
 import type { NodeStatus, TrusteeView } from "@quorate/api";
+import { NODE_STATUS } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { problemsOf } from "./problems.ts";
 
@@ -23,6 +24,7 @@ function said(
     ...changes[i],
   }));
   const status = {
+    ...NODE_STATUS,
     nodeId: "t0",
     peerId: "p0",
     threshold: 4,

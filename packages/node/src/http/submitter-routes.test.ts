@@ -25,6 +25,7 @@ const STATUS = {
   leading: true,
   counts: null,
   projectorRevision: null,
+  balanceWei: null,
   checks: [],
 };
 

@@ -1,21 +1,36 @@
 import { runObserver } from "@quorate/bridge/observer";
 import { runRelay } from "@quorate/bridge/relay";
 import { observerSchema, relaySchema } from "@quorate/platform/settings";
+import { toEventSelector } from "viem";
 import { expect } from "vitest";
 import { payableLogs } from "../../../../packages/bridge/src/consumer/kit.ts";
 import { ScriptedNode } from "../../../../packages/bridge/src/observer/testing/scripted-node.ts";
-import { resultOf } from "../chain/bridge.ts";
+import { CLUSTER, resultOf } from "../chain/bridge.ts";
 import type { Stage } from "../stage.ts";
 import { observerConfig, relayConfig, startService, watchConfig } from "./programs.ts";
 
 /** Time for a mistake to show, after the work is done. */
 const AFTERWARDS_MS = 15_000;
 
+/** What a node reads at the stage's guard. */
+const lookAtGuard = ({ route, recorder, sourceSettings }: Stage): ScriptedNode["consumer"] => ({
+  chainId: route.destinationChainId,
+  found: "views",
+  views: {
+    recorder,
+    clusterId: CLUSTER.set.clusterId,
+    sourceChainId: String(route.sourceChainId),
+    source: route.source,
+  },
+  guard: { firstSourceBlock: "0", sourceEvent: toEventSelector(sourceSettings.event) },
+});
+
 /** Votes once on each deposit, old or new, with its hash. */
 export async function observer(stage: Stage): Promise<void> {
   stage.playPast({ arePaid: false });
   stage.open();
   const node = new ScriptedNode();
+  node.consumer = lookAtGuard(stage);
   const running = await startService(
     stage,
     runObserver,

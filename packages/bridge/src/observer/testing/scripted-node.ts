@@ -27,6 +27,8 @@ const COLLECTING = {
 export class ScriptedNode {
   url = "";
   valueBits = 256;
+  /** What it reads at every consumer. Its own cluster is the one that these views name. */
+  consumer: Awaited<ReturnType<NodeClient["consumer"]>> | null = null;
   parksVote = (_txId: string): boolean => false;
   /** The votes that it took, in order. */
   readonly votes: { readonly txId: string; readonly value: string }[] = [];
@@ -67,7 +69,8 @@ export class ScriptedNode {
   }
 
   #answer(path: string, body: string): object {
-    if (path === "/v1/status") return { ...STATUS, valueBits: this.valueBits };
+    if (path === "/v1/status") return this.#status();
+    if (this.consumer !== null && /^\/v1\/consumers\/\w+$/.test(path)) return this.consumer;
     if (path === "/v1/votes/batch") return this.#take(JSON.parse(body).votes);
     const txId = decodeURIComponent(path.slice("/v1/transactions/".length));
     const view = this.views.get(txId);
@@ -77,6 +80,12 @@ export class ScriptedNode {
       .map(({ value }) => ({ nodeId: "self", value, issuedAt: "" }));
     if (view === undefined && votes.length === 0) return refuse("TX_UNKNOWN", { txId });
     return { ...COLLECTING, txId, votes, ...view };
+  }
+
+  #status(): object {
+    const views = this.consumer?.views;
+    const cluster = views && { clusterId: views.clusterId, contractAddress: views.recorder };
+    return { ...STATUS, ...cluster, valueBits: this.valueBits };
   }
 
   #take(votes: ScriptedNode["votes"]): object {
