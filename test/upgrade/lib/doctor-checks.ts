@@ -5,9 +5,12 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const TEXT = '(?:"([^"]+)"|`([^`]+)`)';
-/** The functions that give a check its name, such as `check` and `verdicts`, take it first. */
+/**
+ * The functions that give a check its name, such as `check` and `verdicts`, take it first. One that
+ * maps a name to a string, such as a reader of a metric's labels, makes no check.
+ */
 const NAMING_FUNCTION =
-  /(?:function (\w+)|const (\w+) = (?:async )?)\(\s*name: (?:string|Finding\[)/g;
+  /(?:function (\w+)|const (\w+) = (?:async )?)\(\s*name: (?:string(?!\): string\b)|Finding\[)/g;
 const SOURCES = [
   "packages/cli/src/doctor/**/*.ts",
   "packages/cli/src/bridge/doctor/**/*.ts",

@@ -232,5 +232,8 @@ function* metricsOf({ catalogue }): Iterable<string> {
     }
 }
 
-const alertsOf = ({ readAlerts }, root: string): string[] =>
-  readAlerts(root).map(({ alert }) => `alert ${alert}`);
+/** Release 0.6.0 also ships the pre-charter alerts, and lists them apart. */
+function alertsOf({ readAlerts, readPrecharterAlerts }, root: string): string[] {
+  const alerts = [...readAlerts(root), ...(readPrecharterAlerts?.(root) ?? [])];
+  return alerts.map(({ alert }) => `alert ${alert}`);
+}
