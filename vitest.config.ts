@@ -71,7 +71,6 @@ const WAITING = [
   "packages/cli/src/cluster/deploy/{deploy,recipes,submitter-tls}.integration.test.ts",
   "packages/cli/src/{doctor/doctor,operator-view}.integration.test.ts",
   "packages/etcd-mode/src/**/{given-servers,ranges,waits}.integration.test.ts",
-  "packages/node/src/network/libp2p-gossip.integration.test.ts",
   "test/e2e/integration/{failing-jobs,late-servers,stalled-log}.test.ts",
 ];
 /** Each starts `dev up`, and the package on the usual ports, which other tests expect to be free. */

@@ -138,13 +138,14 @@ it("one deploy and a repeated join move a plain submitter to HTTPS", async () =>
 it("the fingerprint covers the CA, and no version hides or adds one", () => {
   const { issuedAt, ...json } = readJson(at("prod/cluster.json"));
   const { submitterAuthorities: _, ...withoutCa } = json.servers;
+  const undatedMembers = json.members.map(({ asOf: _date, ...member }) => member);
   const parse = (version: number, servers: unknown) =>
     parseClusterFile(
       JSON.stringify({
         ...json,
         format: `quorate-cluster/${version}`,
         servers,
-        ...(version > 1 && { issuedAt }),
+        ...(version > 1 ? { issuedAt } : { members: undatedMembers }),
       }),
       "file",
     );
