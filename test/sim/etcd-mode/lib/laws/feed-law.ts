@@ -20,7 +20,9 @@ export class SeatFeed {
   constructor(world: World, seat: NodeSeat, { kept }: MemoryOutcomeJournal) {
     this.#world = world;
     this.#seat = seat;
-    this.journal = { get: (txId) => kept.get(txId), all: () => kept };
+    const finalAborts = () =>
+      [...kept].filter(([, { kind, final }]) => kind === "abort" && final).map(([txId]) => [txId]);
+    this.journal = { get: (txId) => kept.get(txId), finalAborts };
     this.reader = new FeedReader(world.first.clusterId, (text) =>
       world.witness.accuse("feed", `${seat.name} ${text}`),
     );
