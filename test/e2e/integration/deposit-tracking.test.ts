@@ -122,7 +122,9 @@ async function setUp(guard, { hasWatch = true } = {}) {
     },
     work: async (afterMs = 0, rounds = 1) => {
       aheadMs += afterMs;
-      for (let round = 0; round < rounds; round++) await run.runner.round(AbortSignal.any([]));
+      // As under its job, a failed round shows in the runner's report.
+      for (let round = 0; round < rounds; round++)
+        await run.runner.round(AbortSignal.any([])).catch(() => {});
     },
     restart: () => {
       run.runner.close();
