@@ -9,6 +9,8 @@ type Branded<T, Name extends string> = T & { readonly [brand]: Name };
  * URLs.
  */
 export type TxId = Branded<string, "TxId">;
+/** The name of a question. With a colon and an attempt's number, it is an id. */
+export type QuestionName = Branded<string, "QuestionName">;
 /** An operator's name for a trustee's node; a DNS label. */
 export type NodeId = Branded<string, "NodeId">;
 /** A libp2p peer id in base58btc text form. */
@@ -31,6 +33,7 @@ export type Bytes32 = Branded<`0x${string}`, "Bytes32">;
 export interface ParseError {
   readonly code:
     | "TX_ID_INVALID"
+    | "NAME_INVALID"
     | "NODE_ID_INVALID"
     | "PEER_ID_INVALID"
     | "CLUSTER_ID_INVALID"
@@ -83,6 +86,12 @@ export const parseTxId = textParser<TxId>(
   /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
   "TX_ID_INVALID",
   `transaction id must be 1 to ${LIMITS.txIdCharsMax} characters of A-Z a-z 0-9 . _ : - and begin with a letter or digit`,
+);
+
+export const parseQuestionName = textParser<QuestionName>(
+  /^[A-Za-z0-9][A-Za-z0-9._:-]{0,124}$/,
+  "NAME_INVALID",
+  `a question's name must be 1 to ${LIMITS.questionNameCharsMax} characters of A-Z a-z 0-9 . _ : - and begin with a letter or digit`,
 );
 
 export const parseNodeId = textParser<NodeId>(

@@ -210,6 +210,8 @@ export {
   parseValue,
   parseWideValue,
   type PeerId,
+  parseQuestionName,
+  type QuestionName,
   type TxId,
   type Value,
 } from "./ids.ts";
@@ -217,6 +219,16 @@ export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
 export { messageOf } from "./message-of.ts";
+export { attemptId, attemptOf } from "./question/attempt-id.ts";
+export {
+  type AttemptRecord,
+  isAlarming,
+  isOpenQuestion,
+  QUESTION_STATES,
+  type Question,
+  type QuestionState,
+  stateOf,
+} from "./question/question.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";

@@ -80,6 +80,12 @@ export { VoteTurn } from "./trustee/monitoring/vote-turn.ts";
 export type { RemovedIds, WireOrdering } from "./trustee/ordering-mode.ts";
 export type { Standing } from "./trustee/outcomes/confirmations.ts";
 export type { FinalEvents } from "./trustee/outcomes/final-events.ts";
+export type {
+  Asked,
+  QuestionRequest,
+  Questions,
+  QuestionView,
+} from "./trustee/questions/questions.ts";
 export { ReceiptBook, receiptMetrics } from "./trustee/receipts/receipt-book.ts";
 export type { CastOutcome } from "./trustee/receipts/refusal.ts";
 export { checksumJob } from "./trustee/records/checksum-job.ts";

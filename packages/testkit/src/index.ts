@@ -39,6 +39,7 @@ export {
   outcomeJournalContract,
   voteJournalContract,
 } from "./contracts/journals.contract.ts";
+export { questionStoreContract } from "./contracts/question-store.contract.ts";
 export { retentionContract } from "./contracts/retention.contract.ts";
 export {
   certifiedBatch,
@@ -84,6 +85,7 @@ export {
   memoryStaleMark,
   memoryVoteJournal,
 } from "./memory-journals.ts";
+export { memoryQuestionStore } from "./memory-question-store.ts";
 export { MemoryLinks } from "./memory-links.ts";
 export { type LogRecord, type MemoryLogger, memoryLogger } from "./memory-logger.ts";
 export { type MemoryMetrics, memoryMetrics, quietMetrics } from "./memory-metrics.ts";

@@ -13,6 +13,7 @@ import {
   outcomeJournalContract,
   voteJournalContract,
 } from "./contracts/journals.contract.ts";
+import { questionStoreContract } from "./contracts/question-store.contract.ts";
 import { retentionContract } from "./contracts/retention.contract.ts";
 import { SENDER } from "./contracts/submission-fixture.ts";
 import { submissionStoreContract } from "./contracts/submission-store.contract.ts";
@@ -22,6 +23,7 @@ import { createMemoryAuditLog } from "./database/memory-audit-log.ts";
 import { MemoryRetentionStore } from "./database/memory-retention-store.ts";
 import { createMemorySubmissionStore } from "./database/memory-submission-store.ts";
 import { memoryCharterFile, memoryOutcomeJournal, memoryVoteJournal } from "./memory-journals.ts";
+import { memoryQuestionStore } from "./memory-question-store.ts";
 import * as sim from "./simulation/sim-clients.ts";
 import { SimLink, type SimLinkOptions, SimServer } from "./simulation/sim-link.ts";
 import { SimProcess } from "./simulation/sim-process.ts";
@@ -174,6 +176,10 @@ const [file, outcomes, votes] = [memoryCharterFile(), memoryOutcomeJournal(), me
 charterFileContract("memory", () => file);
 outcomeJournalContract("memory", () => outcomes.restarted());
 voteJournalContract("memory", () => votes);
+questionStoreContract("memory", () => {
+  const store = memoryQuestionStore();
+  return () => store.restarted();
+});
 
 test("receipts in memory are gone after their time, without anything being shown", async () => {
   const clock = new SimClock();

@@ -65,6 +65,13 @@ export type {
   FinalRecord,
 } from "./journals/feed-file.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
+export type {
+  FeedProgress,
+  QuestionPage,
+  QuestionStore,
+  QuestionWrites,
+  UnaskedRecord,
+} from "./journals/question-store.ts";
 export type { ReviewFile, ReviewProgress, SuspectRecord } from "./journals/review-file.ts";
 export type { SpentCoverage, SpentIndex, SpentKey } from "./journals/spent-index.ts";
 export { STALE_JOURNAL_ADVICE, type StaleMark } from "./journals/stale-mark.ts";

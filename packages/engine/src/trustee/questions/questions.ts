@@ -1,0 +1,77 @@
+import type { NodeId, Question, QuestionName, QuestionState, TxId, Value } from "@quorate/core";
+import type { QuestionPage } from "@quorate/core/ports";
+import type { Options } from "../../shared/uses.ts";
+
+export interface QuestionOptions {
+  /** How long the node votes on a question after it was asked or resumed, in ms. */
+  readonly expireAfterMs: number;
+  /** Maximum questions that are waiting or disputed. */
+  readonly openMax: number;
+}
+
+export interface QuestionRequest {
+  readonly name: QuestionName;
+  /** It must fit the cluster's width. */
+  readonly value: Value;
+  /** Names the attempt that the value is for. Only such a request ends a dispute. */
+  readonly attempt?: number | undefined;
+}
+
+/** A question as a backend sees it. Times are in ms since the Unix epoch. */
+export interface QuestionView
+  extends Pick<
+    Question,
+    "name" | "value" | "result" | "secondRecord" | "askedAtMs" | "expiresAtMs" | "changedAtMs"
+  > {
+  readonly state: QuestionState;
+  /** The result's attempt, or else the current one. While disputed, the last one that was made. */
+  readonly attempt: number;
+  /** Set while the question is disputed. */
+  readonly dispute: Question["dispute"];
+  /** The attempt that a new value must name. Null unless the question is disputed. */
+  readonly nextAttempt: number | null;
+  /** While waiting: the trustees with no vote on the current attempt, or on the one it waits after. */
+  readonly awaited: readonly NodeId[];
+  /** When the node votes on the current attempt at the latest. Null unless it waits for that. */
+  readonly retryAtMs: number | null;
+}
+
+/** The answer to one request. A refusal has stored nothing. */
+export type Asked =
+  | { readonly kind: "ASKED"; readonly question: QuestionView }
+  /** This trustee has given, or voted for, another value. */
+  | { readonly kind: "ALREADY_VOTED"; readonly value: Value; readonly attempt: number }
+  /** The request names an attempt that takes no value. `nextAttempt` is null without a dispute. */
+  | { readonly kind: "ATTEMPT_INVALID"; readonly nextAttempt: number | null }
+  | { readonly kind: "QUESTIONS_FULL"; readonly openMax: number };
+
+/**
+ * The questions of this node's backend. Every method throws or rejects if the store fails, and
+ * while the node starts or stops. The error's message is meant for the caller.
+ */
+export interface Questions {
+  /**
+   * Gives values, in one transaction, and resolves once they are durable. Idempotent.
+   * @returns an answer for each request, in order
+   */
+  ask(requests: readonly QuestionRequest[]): Promise<readonly Asked[]>;
+  /**
+   * Stops this node's further votes, and resolves once that is durable. Idempotent, and without
+   * effect on a question that is not open.
+   * @returns null for an unknown name
+   */
+  withdraw(name: QuestionName): Promise<QuestionView | null>;
+  get(name: QuestionName): QuestionView | null;
+  list(page: QuestionPage): readonly QuestionView[];
+  /** Resolves when the stored question changes, when the node stops, or when the signal aborts. */
+  nextChange(name: QuestionName, options: Options): Promise<void>;
+  /** The question of which the id is an attempt, or null if this node's backend has not asked it. */
+  nameOf(txId: TxId): QuestionName | null;
+  counts(): Readonly<Record<QuestionState, number>>;
+  /** The waiting and disputed questions, from memory. Just after a start, some may be missing. */
+  openQuestions(): Iterable<Question>;
+  /** How many questions have a vote that is due, but held back by a ban, overload or the quota. */
+  readonly queued: number;
+  /** The questions that were overruled or exhausted, or got a second record, newest first. */
+  alarmsSince(timeMs: number, limit: number): readonly Question[];
+}
