@@ -135,3 +135,12 @@ export function limit(usual: number, max: number) {
   const digits = (input: unknown) => (/^[1-9][0-9]*$/.test(String(input)) ? Number(input) : input);
   return z.preprocess(digits, z.int({ error }).min(1, error).max(max, error)).default(usual);
 }
+
+const WAIT_RANGE = `must be a whole number from 0 to ${WAIT_MS_MAX}`;
+/** The query parameter of a long poll. By default the server answers at once. */
+export const waitMs = z
+  .preprocess(
+    (input) => (/^(0|[1-9][0-9]*)$/.test(String(input)) ? Number(input) : input),
+    z.int(WAIT_RANGE).min(0, WAIT_RANGE).max(WAIT_MS_MAX, WAIT_RANGE),
+  )
+  .default(0);

@@ -33,6 +33,14 @@ export {
   unknownProblems,
   worstFirst,
 } from "./problems.ts";
+export type {
+  PendingEntry,
+  PendingPage,
+  QuestionPage,
+  QuestionState,
+  QuestionSummary,
+  QuestionView,
+} from "./questions/question.ts";
 export {
   type ErrorBody,
   errorBody,

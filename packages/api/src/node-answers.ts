@@ -16,6 +16,7 @@ import {
 } from "./fields.ts";
 import { observedGuard } from "./bridge/observed-guards.ts";
 import { observedRoute } from "./bridge/observed-routes.ts";
+import { questionSummary } from "./questions/question.ts";
 import { errorBody, verifiedReceipt } from "./refusals.ts";
 import { reputation, sender, submission, submitterStatus } from "./submitter-answers.ts";
 import { trackedBridge } from "./bridge/tracked-deposits.ts";
@@ -173,6 +174,9 @@ export const nodeStatus = z.object({
     .array(trackedBridge)
     .describe("The deposits of this trustee's own observers, by route."),
   aborts: recentAborts,
+  questions: questionSummary
+    .nullish()
+    .describe("Null while the node can't read its questions. Nodes before 0.7.0 omit it."),
   payer: z
     .object({ address: text, balanceWei: decimal.nullable() })
     .nullable()

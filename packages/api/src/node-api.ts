@@ -19,6 +19,7 @@ import { fundsReport, watchReport } from "./bridge/observed-guards.ts";
 import { address, consumerLook, installationLook, routesReport } from "./bridge/observed-routes.ts";
 import { OUTCOMES_ROUTE, RECORD_KEY_ROUTE } from "./outcomes.ts";
 import { problemList } from "./problems.ts";
+import { QUESTION_ROUTES } from "./questions/question-routes.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
 import { certificate, submissionDetail } from "./submitter-answers.ts";
@@ -69,6 +70,7 @@ export const NODE_API = {
   description: "One trustee's node.",
   routes: {
     ...OPERATIONS_ROUTES,
+    ...QUESTION_ROUTES,
     vote: {
       ...VOTE,
       path: "/v1/votes",

@@ -2,6 +2,7 @@ import type { z } from "zod";
 import * as events from "./event-messages.ts";
 import { NODE_API } from "./node-api.ts";
 import { outcomeEntry, outcomePage } from "./outcomes.ts";
+import { pendingEntry, pendingPage, question, questionPage } from "./questions/question.ts";
 
 const { routes } = NODE_API;
 
@@ -27,7 +28,10 @@ const RESULT = {
   cursor: "CURSOR-OF-THIS-ENTRY",
   kind: "result",
   key: `0x${"a1".repeat(32)}`,
-  ...VOTE,
+  txId: "invoice-17:1",
+  question: "invoice-17",
+  attempt: 1,
+  value: "42",
   chain: CHAIN,
   reason: null,
   singleEndpoint: false,
@@ -38,12 +42,27 @@ const ABORT = {
   ...RESULT,
   kind: "abort",
   key: `0x${"b2".repeat(32)}`,
-  txId: "invoice-18",
+  txId: "invoice-18:1",
+  question: "invoice-18",
   value: null,
   chain: null,
   reason: "SPLIT_VOTE",
 } as const;
 
+const WAITING: z.input<typeof question> = {
+  name: "invoice-17",
+  state: "waiting",
+  value: "42",
+  attempt: 1,
+  nextAttempt: null,
+  awaited: ["bob", "eve"],
+  retryAt: null,
+  result: null,
+  askedAt: "2027-01-04T09:30:00.000Z",
+  expiresAt: "2027-02-03T09:30:00.000Z",
+};
+
+const [batchQuestion, refusedQuestion] = routes.askBatch.answer.shape.results.element.options;
 const [batchVote, batchRefusal] = routes.voteBatch.answer.shape.results.element.options;
 const { votes, violations } = routes.transaction.answer.shape;
 
@@ -52,6 +71,23 @@ const { votes, violations } = routes.transaction.answer.shape;
  * names from here, so a released name must stay.
  */
 export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, SchemaName>([
+  named("QuestionValue", routes.ask.body, { value: "42" }, { value: "43", attempt: 2 }),
+  named("Question", question, WAITING, {
+    ...WAITING,
+    state: "answered",
+    awaited: [],
+    result: { attempt: 1, value: "42" },
+    expiresAt: null,
+  }),
+  named("QuestionBatch", routes.askBatch.body, {
+    questions: [{ name: "invoice-17", value: "42" }],
+  }),
+  named("QuestionBatchAnswer", routes.askBatch.answer),
+  named("BatchQuestionTaken", batchQuestion),
+  named("BatchQuestionRefused", refusedQuestion),
+  named("QuestionPage", questionPage),
+  named("PendingEntry", pendingEntry),
+  named("PendingPage", pendingPage),
   named("Vote", routes.vote.body, VOTE),
   named("VoteAnswer", routes.vote.answer, { ...RECORDED, nodeId: "ada" }),
   named("VoteBatch", routes.voteBatch.body, { votes: [VOTE, { txId: "invoice-18", value: "7" }] }),

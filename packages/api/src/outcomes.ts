@@ -1,13 +1,10 @@
 import { z } from "zod";
-import { decimal, flag, type Json, limit, text, txId, value, WAIT_MS_MAX } from "./fields.ts";
+import { decimal, flag, type Json, limit, text, txId, value, waitMs } from "./fields.ts";
+import { attempt, questionName } from "./questions/question.ts";
 import type { Route } from "./route.ts";
 
 /** The sizes of a page. An entry takes up to 600 bytes, so a slow reader holds at most 600 kB. */
 export const OUTCOME_PAGE = { usual: 100, max: 1_000 } as const;
-
-const WAIT_RANGE = `must be a whole number from 0 to ${WAIT_MS_MAX}`;
-const digits = (input: unknown): unknown =>
-  /^(0|[1-9][0-9]*)$/.test(String(input)) ? Number(input) : input;
 
 const outcomeQuery = z.object({
   // The node checks the cursor's form, so that a malformed one gets its own error code.
@@ -17,10 +14,7 @@ const outcomeQuery = z.object({
       "The `cursor` of the last entry that you have stored. Omit it to read from the start.",
     ),
   limit: limit(OUTCOME_PAGE.usual, OUTCOME_PAGE.max).describe("The maximum number of entries."),
-  waitMs: z
-    .preprocess(digits, z.int(WAIT_RANGE).min(0, WAIT_RANGE).max(WAIT_MS_MAX, WAIT_RANGE))
-    .default(0)
-    .describe("How long to wait for an entry, if none follows `after` yet."),
+  waitMs: waitMs.describe("How long to wait for an entry, if none follows `after` yet."),
 });
 
 export const outcomeEntry = z.object({
@@ -34,6 +28,12 @@ export const outcomeEntry = z.object({
       "The id's key in the contract, the same at all nodes. Store outcomes by key and kind.",
     ),
   txId: txId.nullable().describe("Null for a result whose id this node could not find."),
+  question: questionName
+    .nullish()
+    .describe(
+      "The question of which the id is an attempt. Null unless this node had been asked it when you read the entry. Nodes before 0.7.0 omit it.",
+    ),
+  attempt: attempt.nullish().describe("The attempt's number. Null if `question` is."),
   value: value.nullable().describe("The recorded value. Null for an abort."),
   chain: z
     .object({ txHash: text.nullable(), blockNumber: decimal })

@@ -101,6 +101,19 @@ const VOTES = {
     reason: "already_voted",
     message: "this trustee has voted {value} for {txId}; a second value would be a double vote",
   },
+  ID_OF_QUESTION: {
+    status: 409,
+    // Reuses "already_voted", because older releases verify receipts against a fixed set of reasons.
+    reason: "already_voted",
+    message:
+      "{txId} is an attempt of the question {name}, on which only the node votes: give the value with PUT /v1/questions/{name}",
+  },
+  OVERRULED: {
+    status: 409,
+    reason: "archived",
+    message:
+      "{txId} has the result {result}, and this vote is for {value}: nothing was signed. Find out why this trustee's value differs",
+  },
   WRONG_EPOCH: { status: 409, reason: "wrong_epoch", message: "{txId} belongs to another epoch" },
   ARCHIVED: {
     status: 410,
@@ -161,6 +174,27 @@ const NODE = {
   STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },
   TOO_MANY_LISTENERS: { status: 503, message: "too many listen to events; close one of them" },
   SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),
+} as const satisfies Record<string, Row>;
+
+const QUESTIONS = {
+  NAME_INVALID: detailed(400, "the question's name is malformed, or too long"),
+  QUESTION_UNKNOWN: {
+    status: 404,
+    message: "this node has not been asked {name}: give a value with PUT /v1/questions/{name}",
+  },
+  VALUE_GIVEN: {
+    status: 409,
+    code: "ALREADY_VOTED",
+    message:
+      "this trustee has given {value} for {name}, and a second value could be a double vote. After a dispute, a new value must name the next attempt",
+  },
+  ATTEMPT_INVALID: detailed(409, "the value names an attempt that does not follow a dispute"),
+  QUESTIONS_FULL: {
+    status: 503,
+    message:
+      "{max} questions are waiting or disputed at this node, so {name} was not stored: withdraw some, or raise questions.openMax",
+  },
+  QUESTIONS_UNAVAILABLE: detailed(503, "the node can't read or write its file of questions"),
 } as const satisfies Record<string, Row>;
 
 const FEED = {
@@ -240,7 +274,16 @@ const LEDGER = {
   LEDGER_DAMAGED: { status: 500, message: "this copy of the ledger is damaged at entry {entry}" },
 } as const;
 
-const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...FEED, ...SUBMITTER, ...POSTGRES, ...LEDGER };
+const TABLE = {
+  ...ANY_ROUTE,
+  ...VOTES,
+  ...NODE,
+  ...QUESTIONS,
+  ...FEED,
+  ...SUBMITTER,
+  ...POSTGRES,
+  ...LEDGER,
+};
 export type RefusalName = keyof typeof TABLE;
 
 /**

@@ -5,7 +5,7 @@ import { type Refusal, type RefusalName, refuse } from "./refusals.ts";
 
 /** One operation of an API. Its server, its client and its OpenAPI entry are made from this. */
 export interface Route {
-  readonly method: "GET" | "POST";
+  readonly method: "GET" | "POST" | "PUT" | "DELETE";
   /** The URL path, with a `:name` placeholder for each of `params`. */
   readonly path: string;
   readonly summary: string;
