@@ -108,12 +108,6 @@ const VOTES = {
     message:
       "{txId} is an attempt of the question {name}, on which only the node votes: give the value with PUT /v1/questions/{name}",
   },
-  OVERRULED: {
-    status: 409,
-    reason: "archived",
-    message:
-      "{txId} has the result {result}, and this vote is for {value}: nothing was signed. Find out why this trustee's value differs",
-  },
   WRONG_EPOCH: { status: 409, reason: "wrong_epoch", message: "{txId} belongs to another epoch" },
   ARCHIVED: {
     status: 410,
