@@ -17,6 +17,7 @@ import {
   SQLITE,
   unmarked,
 } from "./lib/marks.ts";
+import { writeQuestionFile } from "./lib/question-file.ts";
 import { isSince, type Release, type Tag } from "./lib/releases.ts";
 import { writeRouteHistory } from "./lib/route-history.ts";
 
@@ -150,6 +151,12 @@ export const STORED: readonly StoredFormat[] = [
     versions: { "0.6.0": 1 },
     note: `Older releases ignore it. The node votes on if it can't open this file. ${ADDITIONS}, among them its [checksums](#checksums)`,
     write: writeFeedFile,
+  },
+  {
+    ...sqlite("votes.journal.questions", "made/votes.journal.questions", "the file of questions"),
+    versions: { "0.7.0": 1 },
+    note: "Older releases ignore it. See [Questions](#questions)",
+    write: writeQuestionFile,
   },
   {
     ...sqlite("observer.db", `${NODE}/observer.db`, "the observer's state"),

@@ -6,6 +6,7 @@ import { ETCD_SIZE_READERS } from "./etcd-size.ts";
 import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
 import { LATER_READERS } from "./later-readers.ts";
 import { PAYMENT_READERS } from "./payment-readers.ts";
+import { QUESTION_READERS } from "./question-file.ts";
 import { has, isSince, type Release, type Tag } from "./releases.ts";
 import { DEPOSIT_READERS } from "./deposit-book.ts";
 import { FEED_READERS } from "./feed-file.ts";
@@ -25,5 +26,6 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(isSince(release, "0.5.0") && DEPOSIT_READERS),
   ...(isSince(release, "0.6.0") && ETCD_SIZE_READERS),
   ...(isSince(release, "0.6.0") && CLUSTER_FILE_READERS),
+  ...(isSince(release, "0.7.0") && QUESTION_READERS),
   ...(has(release, "approvals") && { ...APPROVAL_READERS, ...APPROVAL_WIRE_READERS }),
 });

@@ -9,6 +9,8 @@ import {
   FEED_FILE,
   feedPathOf,
   hasRunBefore,
+  QUESTION_FILE,
+  questionsPathOf,
   REVIEW_FILE,
   readAccusations,
   readRefusal,
@@ -55,6 +57,7 @@ export async function checkKeptFiles(
       verifyDatabase(spentIndexPathOf(journalFile), SPENT_INDEX);
       verifyDatabase(reviewPathOf(journalFile), REVIEW_FILE);
       verifyDatabase(feedPathOf(journalFile), FEED_FILE);
+      verifyDatabase(questionsPathOf(journalFile), QUESTION_FILE);
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       refuseCopiedJournals(settings);

@@ -7,6 +7,7 @@ export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./outcome-
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./outcome-index.ts";
 export { OutcomeReader } from "./outcome-reader.ts";
 export { refusePrecharterJournal } from "./precharter.ts";
+export { createQuestionFile, QUESTION_FILE, questionsPathOf } from "./question-file.ts";
 export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./review-file.ts";
 export { IS_LIVE, SENDER_FILE } from "./sender-format.ts";
 export { SpentTable } from "./spent-table.ts";

@@ -1,0 +1,230 @@
+import { type FileHandle, open } from "node:fs/promises";
+import type { DatabaseSync, SQLInputValue } from "node:sqlite";
+import {
+  assert,
+  isAlarming,
+  messageOf,
+  NewerFormatError,
+  type Question,
+  type QuestionState,
+  stateOf,
+} from "@quorate/core";
+import type { QuestionStore, QuestionWrites } from "@quorate/core/ports";
+import { ensureFile } from "../files/owners.ts";
+import { atomically } from "../sqlite/atomically.ts";
+import { corruption, SqliteFileError } from "../sqlite/file-error.ts";
+import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
+import { type ArrayQuery, arrayQueryOf, hasTable } from "./array-query.ts";
+import {
+  questionOf,
+  questionRow,
+  recordOf,
+  recordRow,
+  type SealedRow,
+  STATE_CODES,
+} from "./question-row.ts";
+import type { JournalOwner } from "./vote-journal.ts";
+
+const REPLACE =
+  "stop the node, and move the file and its -wal file aside. Backends then give their values again";
+
+export const questionsPathOf = (journalFile: string): string => `${journalFile}.questions`;
+
+export const QUESTION_FILE: SqliteFormat = {
+  name: "the file of questions",
+  migrations: [
+    // `state` and `alarm_at_ms` follow from `body`, and exist for their indexes. Triggers keep the
+    // counts, because counting a million rows would stall each scrape.
+    `CREATE TABLE question (
+       name TEXT PRIMARY KEY,
+       body TEXT NOT NULL,
+       crc INTEGER NOT NULL,
+       state INTEGER NOT NULL,
+       alarm_at_ms INTEGER
+     ) WITHOUT ROWID;
+     CREATE INDEX by_state ON question (state);
+     CREATE INDEX by_alarm ON question (alarm_at_ms) WHERE alarm_at_ms IS NOT NULL;
+     CREATE TABLE total (state INTEGER PRIMARY KEY, count INTEGER NOT NULL);
+     INSERT INTO total VALUES (0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (5, 0), (6, 0);
+     CREATE TRIGGER added AFTER INSERT ON question BEGIN
+       UPDATE total SET count = count + 1 WHERE state = new.state;
+     END;
+     CREATE TRIGGER moved AFTER UPDATE ON question WHEN old.state != new.state BEGIN
+       UPDATE total SET count = count - 1 WHERE state = old.state;
+       UPDATE total SET count = count + 1 WHERE state = new.state;
+     END;
+     CREATE TABLE unasked (
+       name TEXT NOT NULL,
+       attempt INTEGER NOT NULL,
+       body TEXT NOT NULL,
+       crc INTEGER NOT NULL,
+       PRIMARY KEY (name, attempt)
+     ) WITHOUT ROWID;
+     CREATE TABLE progress (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       cluster TEXT NOT NULL,
+       position INTEGER,
+       stamp INTEGER,
+       has_unnamed INTEGER
+     );`,
+  ],
+  verifyRows,
+  remedies: { damaged: REPLACE, other: `check its disk and "charter", or ${REPLACE}` },
+};
+
+const QUESTIONS = "SELECT name, body, crc FROM question";
+const RECORDS = "SELECT name, body, crc FROM unasked";
+const PUT_QUESTION = `
+  INSERT INTO question VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
+    body = excluded.body, crc = excluded.crc, state = excluded.state, alarm_at_ms = excluded.alarm_at_ms`;
+
+interface OpenFile {
+  readonly database: DatabaseSync;
+  readonly query: ArrayQuery;
+  readonly log: FileHandle;
+  /** Whether a write has followed the start of the last sync. */
+  isDirty: boolean;
+  /** The syncs so far. */
+  synced: Promise<unknown>;
+}
+
+/** Stores a node's questions in an SQLite file, which only that node can open while it runs. */
+export function createQuestionFile(path: string, { cluster }: JournalOwner): QuestionStore {
+  let file: OpenFile | null = null;
+
+  const named = (cause: unknown): SqliteFileError =>
+    cause instanceof SqliteFileError ? cause : new SqliteFileError(path, QUESTION_FILE, cause);
+
+  /** Any use can hit a damaged page or a full disk, so each failure names the file and the remedy. */
+  const withFile = <T>(work: (opened: OpenFile) => T): T => {
+    assert(file !== null, "the file of questions is open");
+    try {
+      return work(file);
+    } catch (cause) {
+      throw named(cause);
+    }
+  };
+
+  const questionsWhere = (condition: string, ...values: SQLInputValue[]): Question[] =>
+    withFile(({ query }) =>
+      query<SealedRow>(`${QUESTIONS} WHERE ${condition}`, ...values).map(questionOf),
+    );
+
+  return {
+    open: async () => {
+      file ??= await openFile(path, cluster).catch((cause: unknown) => {
+        throw cause instanceof NewerFormatError ? cause : named(cause);
+      });
+    },
+    write: (writes) =>
+      withFile((opened) => {
+        atomically(opened.database, () => write(opened.query, writes));
+        opened.isDirty = true;
+      }),
+    sync: async () => {
+      await withFile(sync).catch((cause: unknown) => {
+        throw named(new Error(`a sync has failed, so restart the node: ${messageOf(cause)}`));
+      });
+    },
+    close: async () => {
+      const closing = file;
+      file = null;
+      closing?.database.close();
+      await closing?.log.close();
+    },
+
+    get: (name) => questionsWhere("name = ?", name)[0],
+    list: ({ states, after, limit }) =>
+      withFile(({ query }) => {
+        // One walk of the index for each state, because SQLite would sort all rows of an IN.
+        const sql = `${QUESTIONS} INDEXED BY by_state WHERE state = ? AND name > ? ORDER BY name LIMIT ?`;
+        return [...new Set(states)]
+          .flatMap((state) => query<SealedRow>(sql, STATE_CODES[state], after ?? "", limit))
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .slice(0, limit)
+          .map(questionOf);
+      }),
+    counts: () =>
+      withFile(({ query }) => {
+        const totals = new Map(query<[number, number]>("SELECT state, count FROM total"));
+        const counts = Object.entries(STATE_CODES).map(([state, code]) => [
+          state,
+          totals.get(code),
+        ]);
+        return Object.fromEntries(counts) as Record<QuestionState, number>;
+      }),
+    alarmsSince: (timeMs, limit) =>
+      questionsWhere("alarm_at_ms > ? ORDER BY alarm_at_ms DESC LIMIT ?", timeMs, limit),
+    recordsOf: (name) =>
+      withFile(({ query }) =>
+        query<SealedRow>(`${RECORDS} WHERE name = ? ORDER BY attempt`, name).map(recordOf),
+      ),
+    progress: () =>
+      withFile(({ query }) => {
+        const sql = "SELECT position, stamp, has_unnamed FROM progress WHERE position IS NOT NULL";
+        const [row] = query<[number, number, number]>(sql);
+        if (row === undefined) return null;
+        const [position, stamp, hasUnnamed] = row;
+        return { position, stamp, hasUnnamed: hasUnnamed === 1 };
+      }),
+  };
+}
+
+async function openFile(path: string, cluster: string): Promise<OpenFile> {
+  ensureFile(path);
+  const database = openSqlite(path, QUESTION_FILE, "exclusive");
+  try {
+    const query = arrayQueryOf(database);
+    query("INSERT OR IGNORE INTO progress (id, cluster) VALUES (1, ?)", cluster);
+    if (query("SELECT 1 FROM progress WHERE cluster = ?", cluster).length === 0)
+      throw new Error("the file belongs to another cluster");
+    const log = await open(`${database.location()}-wal`, "r+");
+    return { database, query, log, isDirty: true, synced: Promise.resolve() };
+  } catch (error) {
+    database.close();
+    throw error;
+  }
+}
+
+function write(
+  query: ArrayQuery,
+  { questions = [], records = [], progress }: QuestionWrites,
+): void {
+  for (const question of questions) {
+    const alarmAtMs = isAlarming(question) ? question.changedAtMs : null;
+    query(PUT_QUESTION, ...questionRow(question), STATE_CODES[stateOf(question)], alarmAtMs);
+  }
+  for (const record of records) {
+    const sql = "INSERT OR IGNORE INTO unasked (name, body, crc, attempt) VALUES (?, ?, ?, ?)";
+    query(sql, ...recordRow(record.name, record), record.attempt);
+  }
+  if (progress === undefined) return;
+  const { position, stamp, hasUnnamed } = progress;
+  const sql = "UPDATE progress SET position = ?, stamp = ?, has_unnamed = ?";
+  query(sql, position, stamp, Number(hasUnnamed));
+}
+
+/**
+ * Syncs the write-ahead log, which `synchronous = FULL` would do on the event loop. After one
+ * failure every later call fails: the kernel may have dropped the pages, and would report the next
+ * sync as a success.
+ */
+function sync(file: OpenFile): Promise<unknown> {
+  if (file.isDirty) file.synced = Promise.all([file.synced, file.log.datasync()]).then(() => {});
+  file.isDirty = false;
+  return file.synced;
+}
+
+function verifyRows(database: DatabaseSync): void {
+  if (!hasTable(database, "question")) return;
+  // A question that its index lacks would never be voted on after a start.
+  const verdict = database.prepare("PRAGMA integrity_check(question)").get();
+  if (verdict?.["integrity_check"] !== "ok") throw corruption("an index is damaged");
+  const rowsOf = (sql: string): Iterable<SealedRow> => {
+    const statement = database.prepare(sql);
+    statement.setReturnArrays(true);
+    return statement.iterate() as Iterable<unknown> as Iterable<SealedRow>;
+  };
+  for (const row of rowsOf(QUESTIONS)) questionOf(row);
+  for (const row of rowsOf(RECORDS)) recordOf(row);
+}
