@@ -132,10 +132,10 @@ export const QUESTION_ROUTES = {
     path: "/v1/pending",
     summary: "The ids that await this trustee's vote, without the others' values",
     description:
-      "A decided id is listed until its deadline: without a vote by then, the trustee counts as absent.",
+      "A decided id is listed until its deadline: without a vote by then, the trustee counts as absent. An attempt that timed out is listed for two days, until this trustee asks its question or the next attempt opens.",
     costly: true,
     query: z.object({ after: cursor(/^[0-9]{16}:.{1,128}$/), limit: limit(100, 1_000) }),
     answer: pendingPage,
-    refusals: ["STORE_UNAVAILABLE"],
+    refusals: ["STORE_UNAVAILABLE", "QUESTIONS_UNAVAILABLE"],
   },
 } as const satisfies Api["routes"];

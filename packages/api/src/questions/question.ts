@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type Json, text, time, txId, value, whole } from "../fields.ts";
+import { type Json, text, time, txId, txStatus, value, whole } from "../fields.ts";
 
 // They are core's limits. test/repo/architecture/api-words.test.ts checks that they match.
 export const QUESTION_LIMITS = { nameCharsMax: 125, attemptsMax: 64 } as const;
@@ -38,6 +38,12 @@ export const question = z.object({
   nextAttempt: attempt
     .nullable()
     .describe("The `attempt` that a new value must name. Null unless the question is disputed."),
+  dispute: z
+    .enum(["dissent", "unknown"])
+    .optional()
+    .describe(
+      "Only in a dispute. dissent: a trustee voted for another value. unknown: the node could not verify the aborted attempt's votes.",
+    ),
   awaited: z
     .array(text)
     .describe("The trustees without a vote on the current attempt. Empty unless it is waiting."),
@@ -67,6 +73,7 @@ const some = z.object({ count: whole, names: z.array(questionName).describe("At 
 /** The part of a node's status that counts its questions. */
 export const questionSummary = z.object({
   waiting: whole,
+  oldestWaitingMs: whole.describe("How long the oldest of them has waited. 0 without one."),
   overdue: some.describe("Those that have waited longer than questions.overdueAfterMs."),
   disputed: some,
   overruled: some.describe("Those that were overruled in the last day."),
@@ -83,7 +90,9 @@ export const pendingEntry = z.object({
       "NAME, if the id has the form NAME:ATTEMPT. A bridge's ids and plain ids may have it too.",
     ),
   attempt: attempt.nullable(),
-  status: z.enum(["COLLECTING", "THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"]),
+  status: txStatus.describe(
+    "ABORTED_BYZANTINE: this attempt timed out without this trustee, and the others wait for its value. Ask the question.",
+  ),
   openedAt: time.nullable(),
   deadlineAt: time.nullable().describe("Null until enough trustees have voted to start it."),
   voters: z.array(text).describe("The trustees that have voted. Their values are left out."),

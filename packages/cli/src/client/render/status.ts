@@ -101,7 +101,22 @@ function renderNode(status: Status, submitter: SubmitterHealth, style: Style): s
     ["trustees", describeTrustees(status)],
     [log ? "delivery" : "submitter", deliveryOf(status, submitter, style)],
     ["open", `${status.openTransactions} transactions, ${status.pendingVotes} pending votes`],
+    ["questions", describeQuestions(status)],
   ]);
+}
+
+/** Counts the questions that are open or need attention. Null if there is none. */
+function describeQuestions({ questions }: Status): string | null {
+  if (!questions) return null;
+  const { waiting, overdue, disputed, overruled, exhausted } = questions;
+  const counts: readonly (readonly [number, string])[] = [
+    [waiting, overdue.count > 0 ? `waiting (${overdue.count} overdue)` : "waiting"],
+    [disputed.count, "disputed"],
+    [overruled.count, "overruled in the last day"],
+    [exhausted.count, "exhausted in the last day"],
+  ];
+  const parts = counts.filter(([count]) => count > 0).map((part) => part.join(" "));
+  return parts.length === 0 ? null : parts.join(", ");
 }
 
 function renderDetails(status: Status, submitter: SubmitterHealth, style: Style): string[] {
@@ -122,6 +137,7 @@ function renderDetails(status: Status, submitter: SubmitterHealth, style: Style)
     ],
     [log ? "delivery" : "submitter", deliveryOf(status, submitter, style)],
     ["open", `${status.openTransactions} transactions, ${status.pendingVotes} pending votes`],
+    ["questions", describeQuestions(status)],
   ]);
   const checks = table(
     ["CHECK", "", "DETAIL"],
