@@ -19,6 +19,11 @@ export {
   type PayableLogsOptions,
 } from "../chain/consumer/payable-logs.ts";
 export {
+  questionIdOf,
+  type QuestionResult,
+  questionResultOf,
+} from "../chain/consumer/questions.ts";
+export {
   type Block,
   type Cluster,
   recordedAttemptOf,

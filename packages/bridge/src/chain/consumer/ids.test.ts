@@ -2,7 +2,7 @@ import { recordKeyOf } from "@quorate/core";
 import { expect, test } from "vitest";
 import * as kit from "../../consumer/kit.ts";
 
-const { attemptIdOf, keyOf, logHashOf, logKeyOf, numberLogs } = kit;
+const { attemptIdOf, keyOf, logHashOf, logKeyOf, numberLogs, questionIdOf } = kit;
 const bytes = (pair, count = 32) => `0x${pair.repeat(count)}`;
 const route = {
   sourceChainId: 1,
@@ -19,7 +19,7 @@ const log = {
 
 test("the kit's names and encodings never change: deployed programs depend on them", () => {
   expect(Object.keys(kit).toSorted().join(" ")).toBe(
-    "FIRST_ATTEMPT attemptIdOf keyOf logHashOf logKeyOf numberLogs payableLogs recordedAttemptOf resultOf resultsOf",
+    "FIRST_ATTEMPT attemptIdOf keyOf logHashOf logKeyOf numberLogs payableLogs questionIdOf questionResultOf recordedAttemptOf resultOf resultsOf",
   );
   expect(attemptIdOf(logKeyOf(route, log), 12)).toMatchInlineSnapshot(
     `"0x8263935334279775531d2fc3b9e2670cc05e19cd040ea896fe6ccc2bfcc6c14e:12"`,
@@ -78,6 +78,11 @@ test.each([
   ["ordinal", () => logKeyOf(route, { ...log, ordinal: undefined })],
   ["consumer", () => logKeyOf({ ...route, consumer: bytes("zz", 20) }, log)],
   ["attempt", () => attemptIdOf(bytes("ab"), 0)],
+  ["attempt", () => questionIdOf("a", 0)],
+  ["attempt", () => questionIdOf("a", 65)],
+  ["attempt", () => questionIdOf("a", 1.5)],
+  ["question's name", () => questionIdOf("", 1)],
+  ["question's name", () => questionIdOf("x".repeat(126), 1)],
   ["transaction id", () => keyOf("dev", "a b")],
   ["cluster id", () => keyOf("Dev", "a")],
 ])("a bad %s is refused by name", (name, encode) => {

@@ -53,7 +53,7 @@ const LOG_HASH_FIELDS = parseAbiParameters("bytes32, bytes32, bytes32[], bytes")
  * ```ts
  * import { keyOf } from "quorate/consumer";
  *
- * const key = keyOf("billing", "invoice-17"); // Pass it to the recorder's `recordsOf`.
+ * const key = keyOf("billing", "tx-1"); // Pass it to the recorder's `recordsOf`.
  * ```
  */
 export function keyOf(clusterId: string, id: string): Hex {

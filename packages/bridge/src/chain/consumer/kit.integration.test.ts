@@ -21,6 +21,8 @@ import {
   keyOf,
   logHashOf,
   logKeyOf,
+  questionIdOf,
+  questionResultOf,
   resultOf,
   resultsOf,
 } from "../../consumer/kit.ts";
@@ -33,7 +35,7 @@ const page = readFileSync(
   new URL("../../../../../docs/build/consumers.md", import.meta.url),
   "utf8",
 );
-const example = /```solidity\n([^]*?)```/.exec(page)[1].replace('"quorate/', '"');
+const example = /```solidity\n([^]*?)```/.exec(page)[1].replaceAll('"quorate/', '"');
 
 // Without the optimizer, as users' first builds are.
 const built = compileWithKit(
@@ -47,6 +49,21 @@ const built = compileWithKit(
     function encode(Quorate.Route memory route, Quorate.Log memory log, uint256 attempt) external pure returns (string memory id, bytes32, bytes32) {
       id = Quorate.attemptIdOf(Quorate.logKeyOf(route, log), attempt);
       return (id, Quorate.keyOf("dev", id), Quorate.logHashOf(route, log));
+    }
+  }
+  contract QuestionProbe {
+    Quorate.SpentKeys private spent;
+    function idOf(string memory name, uint256 attempt) external pure returns (string memory) {
+      return QuorateQuestions.idOf(name, attempt);
+    }
+    function resultOf(address recorder, string memory clusterId, string memory name, uint256 attempt) external view returns (bool, uint256) {
+      return QuorateQuestions.resultOf(recorder, clusterId, name, attempt);
+    }
+    function spend(address recorder, string memory clusterId, string memory name, uint256 attempt, uint256 value) external {
+      QuorateQuestions.spendResult(spent, recorder, clusterId, name, attempt, value);
+    }
+    function isSpent(string memory name) external view returns (bool) {
+      return QuorateQuestions.isSpent(spent, name);
     }
   }
   contract CallsBack {
@@ -80,6 +97,7 @@ async function deploy(name, args, value) {
 }
 
 const probe = await deploy("Probe");
+const questions = await deploy("QuestionProbe");
 const mockContract = await deploy("MockQuorateRecorder");
 const narrow = {
   name: "the 64-bit recorder",
@@ -159,6 +177,19 @@ test("Solidity and TypeScript encode alike", async () => {
   }
 });
 
+test("Solidity and TypeScript give a question the same 64 attempts", async () => {
+  for (const [name, attempt] of [
+    ["a", 1],
+    ["a:1", 10],
+    ["x".repeat(125), 64],
+  ]) {
+    expect(await questions.read("idOf", name, attempt)).toBe(`${name}:${attempt}`);
+    expect(questionIdOf(name, attempt)).toBe(`${name}:${attempt}`);
+  }
+  for (const attempt of [0n, 65n, 2n ** 256n - 1n])
+    await expect(questions.read("idOf", "a", attempt)).rejects.toThrow("InvalidAttempt");
+});
+
 describe.each([narrow, wide, mock])("reading $name", ({ recorder, record, valueMax }) => {
   const cluster = { rpc: rpcUrl, recorder, clusterId };
 
@@ -172,6 +203,22 @@ describe.each([narrow, wide, mock])("reading $name", ({ recorder, record, valueM
     expect(await resultOf(cluster, id, blockNumber - 1n)).toBeNull();
     expect(await resultOf(cluster, id, 0n)).toBeNull();
     expect(await resultOf(cluster, id, "finalized")).toBeNull();
+  });
+
+  test.each([
+    [1, 0n],
+    [64, valueMax],
+  ])("a question has no result, then that of attempt %i", async (attempt, value) => {
+    const name = `question-${attempt}`;
+    const read = (number) => questions.read("resultOf", recorder, clusterId, name, number);
+    // Neither id is one of its attempts.
+    for (const id of [name, `${name}:65`]) await record(id, 7n);
+    expect(await questionResultOf(cluster, name, "latest")).toBeNull();
+    await record(`${name}:${attempt}`, value);
+    expect(await questionResultOf(cluster, name, "latest")).toEqual({ attempt, value });
+    expect(await questionResultOf(cluster, name, "finalized")).toBeNull();
+    expect(await read(attempt)).toEqual([true, value]);
+    expect(await read(2)).toEqual([false, 0n]);
   });
 
   test("many ids are answered in their order, also through a provider", async () => {
@@ -191,16 +238,72 @@ test("a wrong address or a missing block is an error, not a missing result", asy
   await expect(probe.read("resultOf", cluster.recorder, clusterId, "a")).rejects.toThrow("revert");
 });
 
-test("the manual's contract pays a confirmed invoice once", async () => {
-  const invoices = await deploy("Invoices", [mock.recorder], 100n);
-  const to = `0x${"17".repeat(20)}`;
-  const fields = parseAbiParameters("uint256, address, address, uint256");
-  const hash = keccak256(encodeAbiParameters(fields, [wallet.chainId, invoices.address, to, 5n]));
-  await mockContract.write("setResult", "billing", "invoice-0", BigInt(hash));
-  await expect(invoices.read("pay", 0n, to, 6n)).rejects.toThrow("WrongValue");
-  await invoices.write("pay", 0n, to, 5n);
-  await expect(invoices.read("pay", 0n, to, 5n)).rejects.toThrow("AlreadySpent");
-  expect(await getBalance(wallet.client, { address: to })).toBe(5n);
+test("a question's second record is an error, not a second answer", async () => {
+  const cluster = { rpc: rpcUrl, recorder: mock.recorder, clusterId };
+  await mock.record("twice:3", 1n);
+  await mock.record("twice:1", 2n);
+  await expect(questionResultOf(cluster, "twice", "latest")).rejects.toThrow("attempts 1, 3");
+});
+
+test("a name stays spent under another cluster", async () => {
+  for (const id of ["old", "new"]) await mockContract.write("setResult", id, "moved:1", 5n);
+  expect(await questions.read("isSpent", "moved")).toBe(false);
+  await questions.write("spend", mock.recorder, "old", "moved", 1, 5n);
+  expect(await questions.read("isSpent", "moved")).toBe(true);
+  await expect(questions.read("spend", mock.recorder, "new", "moved", 1, 5n)).rejects.toThrow(
+    "AlreadySpent",
+  );
+});
+
+describe("the manual's contract", () => {
+  const FIELDS = parseAbiParameters("uint256, address, address, uint256");
+
+  async function funded() {
+    const { address: recorder, write } = await deploy("MockQuorateRecorder");
+    const invoices = await deploy("Invoices", [recorder], 100n);
+    const confirm = (id, to, amount) => {
+      const payload = encodeAbiParameters(FIELDS, [wallet.chainId, invoices.address, to, amount]);
+      return write("setResult", "billing", id, BigInt(keccak256(payload)));
+    };
+    const cluster = { rpc: rpcUrl, recorder, clusterId: "billing" };
+    return { invoices, confirm, cluster, to: keccak256(invoices.address).slice(0, 42) };
+  }
+
+  test("pays an invoice on the attempt that the kit finds, and only as confirmed", async () => {
+    const { invoices, confirm, cluster, to } = await funded();
+    for (const id of ["invoice-0:2", "invoice-0:65"]) await confirm(id, to, 5n);
+    const { attempt } = await questionResultOf(cluster, "invoice-0", "latest");
+    await expect(invoices.read("pay", 0n, 1, to, 5n)).rejects.toThrow("NotRecorded");
+    await expect(invoices.read("pay", 1n, attempt, to, 5n)).rejects.toThrow("NotRecorded");
+    await expect(invoices.read("pay", 0n, 65, to, 5n)).rejects.toThrow("InvalidAttempt");
+    await expect(invoices.read("pay", 0n, attempt, to, 6n)).rejects.toThrow("WrongValue");
+    await invoices.write("pay", 0n, attempt, to, 5n);
+    expect(await getBalance(wallet.client, { address: to })).toBe(5n);
+  });
+
+  test("pays each name once, even if two of its attempts have a record", async () => {
+    const { invoices, confirm, to } = await funded();
+    for (const id of ["invoice-17:1", "invoice-17:2", "invoice-18:2"]) await confirm(id, to, 5n);
+    await invoices.write("pay", 17n, 2, to, 5n);
+    for (const attempt of [1, 2])
+      await expect(invoices.read("pay", 17n, attempt, to, 5n)).rejects.toThrow("AlreadySpent");
+    await invoices.write("pay", 18n, 2, to, 5n);
+    expect(await getBalance(wallet.client, { address: to })).toBe(10n);
+  });
+
+  test("pays a recipient once that calls back with another attempt", async () => {
+    const { invoices, confirm } = await funded();
+    const recipient = await deploy("CallsBack");
+    const { abi } = built.Invoices;
+    const to = recipient.address;
+    for (const id of ["invoice-17:1", "invoice-17:2"]) await confirm(id, to, 5n);
+    const again = encodeFunctionData({ abi, functionName: "pay", args: [17n, 2n, to, 5n] });
+    await recipient.write("prepare", again);
+    await invoices.write("pay", 17n, 1, to, 5n);
+    const data = await recipient.read("answer");
+    expect(decodeErrorResult({ abi, data }).errorName).toBe("AlreadySpent");
+    expect(await getBalance(wallet.client, { address: to })).toBe(5n);
+  });
 });
 
 const AMOUNT = parseEther("25");

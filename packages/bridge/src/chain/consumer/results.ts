@@ -35,14 +35,15 @@ const KEYS_PER_CALL = 200;
 const ATTEMPTS_MAX_DEFAULT = 100;
 
 /**
- * The value of an id at a block, or null if it has none. An aborted id never gets one.
+ * The value of an id at a block, or null if it has none. An aborted id never gets one. A question's
+ * name is not an id: use `questionResultOf`.
  * @throws Error if the endpoint fails, or the address holds no recorder
  * @example
  * ```ts
  * import { resultOf } from "quorate/consumer";
  *
  * const cluster = { rpc: "https://rpc.example", recorder: "0x…", clusterId: "billing" };
- * const value = await resultOf(cluster, "invoice-17", "finalized");
+ * const value = await resultOf(cluster, "tx-1", "finalized");
  * if (value !== null) console.log(value); // Compare with null, because 0n is a valid result.
  * ```
  */
@@ -59,7 +60,7 @@ export async function resultOf(cluster: Cluster, id: string, block: Block): Prom
  * import { resultsOf } from "quorate/consumer";
  *
  * const cluster = { rpc: "https://rpc.example", recorder: "0x…", clusterId: "billing" };
- * const ids = ["invoice-17", "invoice-18"];
+ * const ids = ["tx-1", "tx-2"];
  * const values = await resultsOf(cluster, ids, "finalized");
  * const withoutResult = ids.filter((_, index) => values[index] === null);
  * ```
