@@ -219,7 +219,15 @@ export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
 export { messageOf } from "./message-of.ts";
+export { advanceQuestion, withdrawQuestion, withRecord } from "./question/advance.ts";
+export {
+  type AskRefusal,
+  askQuestion,
+  nextAttemptOf,
+  type QuestionRequest,
+} from "./question/ask.ts";
 export { attemptId, attemptOf } from "./question/attempt-id.ts";
+export { nextVote, retryAtMs } from "./question/next-vote.ts";
 export {
   type AttemptRecord,
   isAlarming,
@@ -229,6 +237,7 @@ export {
   type QuestionState,
   stateOf,
 } from "./question/question.ts";
+export type { AttemptFacts } from "./question/verdict.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";

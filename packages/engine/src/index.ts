@@ -82,7 +82,6 @@ export type { Standing } from "./trustee/outcomes/confirmations.ts";
 export type { FinalEvents } from "./trustee/outcomes/final-events.ts";
 export type {
   Asked,
-  QuestionRequest,
   Questions,
   QuestionView,
 } from "./trustee/questions/questions.ts";

@@ -13,6 +13,7 @@ import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import type { FeedPorts } from "./trustee/feed/outcome-feed.ts";
 import type { OrderingOptions } from "./trustee/ordering-mode.ts";
 import type { RequestAborts } from "./trustee/outcomes/missed-aborts.ts";
+import type { QuestionPorts } from "./trustee/questions/questions.ts";
 import type { ReviewPorts } from "./trustee/records/record-review.ts";
 import type { NodeUses } from "./trustee/uses.ts";
 import type { OpenOldIds } from "./trustee/voting/old-ids.ts";
@@ -61,6 +62,8 @@ interface CommonDependencies
   readonly review?: ReviewPorts | undefined;
   /** If omitted, this node keeps no outcome feed. */
   readonly feed?: FeedPorts | undefined;
+  /** If this or `feed` is omitted, this node takes no questions. */
+  readonly questions?: QuestionPorts | undefined;
   /** If omitted, nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }

@@ -97,6 +97,7 @@ export class Dispatcher {
     this.#steps.onChanges(nothing, loaded);
 
     this.#steps.cosigner.onGap();
+    this.#steps.questions?.reviewAll();
     witness?.onGap(revision);
     outcomeFeed?.onGap();
     announcer.onPresence(view.presence.get(gossip.localPeerId) ?? null);
@@ -122,6 +123,7 @@ export class Dispatcher {
     state.config = config;
     this.#steps.report({ kind: "charters", config });
     if (isNewCharter) response.onCharter();
+    if (isNewCharter) this.#steps.questions?.reviewAll();
     this.refreshTrustees();
     const { epoch, fingerprint } = config.set;
     if (isNewCharter) this.#deps.logger.info("charter changed", { epoch, fingerprint });

@@ -14,6 +14,7 @@ import { TrusteeBoard } from "./trustee/monitoring/trustee-metrics.ts";
 import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
 import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
+import { QuestionBook } from "./trustee/questions/question-book.ts";
 import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
 import { RecordFollower } from "./trustee/records/record-follower.ts";
 import { RecordReview } from "./trustee/records/record-review.ts";
@@ -54,6 +55,7 @@ export interface NodeParts {
   readonly review: RecordReview | undefined;
   readonly follower: RecordFollower;
   readonly outcomeFeed: OutcomeFeed | undefined;
+  readonly questions: QuestionBook | undefined;
 }
 
 /** Creates the parts and connects them to each other. It reads nothing and starts nothing. */
@@ -168,6 +170,19 @@ export function createNodeParts(
       },
     );
 
+  const questions =
+    outcomeFeed &&
+    deps.questions &&
+    new QuestionBook(
+      { ...deps.questions, nodeId },
+      {
+        ...keeping,
+        store: deps.questions.store,
+        journal: deps.journal,
+        onChanged: (question) => state.voting.questions?.onChanged(question),
+      },
+    );
+
   const receipts = new ReceiptBook(
     { clusterId, nodeId, peerId },
     { store, signer, clock, logger, problems, metrics: deps.metrics },
@@ -196,6 +211,7 @@ export function createNodeParts(
     review,
     follower,
     outcomeFeed,
+    questions,
   };
 
   /** The value that this node has seen for an id in the contract, or null. */

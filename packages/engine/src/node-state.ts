@@ -2,6 +2,7 @@ import type { Epoch, TxId, TxSnapshot, Value } from "@quorate/core";
 import type { AbortOptions, Check, ClusterConfig, Payer } from "@quorate/core/ports";
 import type { Options } from "@quorate/core/runtime";
 import { type Standing, unverifiedStanding } from "./trustee/outcomes/confirmations.ts";
+import type { QuestionVoter } from "./trustee/questions/question-voter.ts";
 import type { CastOutcome } from "./trustee/receipts/refusal.ts";
 import type { Intake } from "./trustee/voting/intake.ts";
 import { NO_OLD_IDS, type OldIds } from "./trustee/voting/old-ids.ts";
@@ -19,6 +20,7 @@ export interface DeletedProofs {
  */
 export interface Voting {
   readonly intake: Intake | undefined;
+  readonly questions: QuestionVoter | undefined;
   cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome>;
   standingOf(snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">): Standing;
   lookAtContract(txId: TxId, options: Options): Promise<void>;
@@ -40,6 +42,7 @@ export interface Voting {
 /** The answers of a node that has not created its steps yet. */
 const NOT_STARTED: Voting = {
   intake: undefined,
+  questions: undefined,
   cast: () => Promise.resolve({ kind: "STOPPED" }),
   standingOf: unverifiedStanding,
   lookAtContract: () => Promise.resolve(),

@@ -48,6 +48,7 @@ export async function startNode(created: CreatedNode, call: AbortOptions): Promi
   parts.state.voting = votingOf(steps);
 
   await deps.outcomes.open(call);
+  await parts.questions?.open();
   dispatcher.refreshTrustees();
   gossip.onRefused((refusal) => parts.receipts.refuse(refusalByNetwork(refusal)));
   gossip.setValidator((message) => steps.admission.validate(message));
@@ -134,14 +135,15 @@ function startTasks({ deps, parts, steps, dispatcher, revision }: LoadedNode): v
 async function joinNetwork(node: LoadedNode, call: AbortOptions): Promise<void> {
   const { gossip } = node.deps;
   const { tasks, announcer, earlier, view } = node.parts;
-  const { lone, deadlines, publisher, intake } = node.steps;
+  const { lone, deadlines, publisher, intake, questions } = node.steps;
   await gossip.start(call);
   tasks.start("deadlines", (until) => deadlines.run(until));
   tasks.start("presence", (until) => announcer.run(gossip.status().listening, until));
   publisher.onView(view.withStatus("COLLECTING"));
   const onFound = (txIds: readonly TxId[]): void => {
-    for (const step of [lone, deadlines, publisher, intake]) step.onView(txIds);
+    for (const step of [lone, deadlines, publisher, intake, questions]) step?.onView(txIds);
   };
   tasks.start("sweep", (until) => earlier.sweep(node.revision, onFound, until));
   await earlier.awaitOpenIds(call);
+  if (questions) tasks.start("questions", (until) => questions.run(until));
 }

@@ -177,8 +177,8 @@ charterFileContract("memory", () => file);
 outcomeJournalContract("memory", () => outcomes.restarted());
 voteJournalContract("memory", () => votes);
 questionStoreContract("memory", () => {
-  const store = memoryQuestionStore();
-  return () => store.restarted();
+  let store = memoryQuestionStore();
+  return () => (store = store.restarted());
 });
 
 test("receipts in memory are gone after their time, without anything being shown", async () => {

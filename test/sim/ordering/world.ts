@@ -87,6 +87,7 @@ function newVoteJournal(hasRunBefore: boolean) {
  * @param cluster may have further nodes after the founders, which `start` starts
  * @param chainOf what a node's endpoint shows of the chain
  * @param feedFileOf the file of a node's outcome feed, if it keeps one
+ * @param partsOf further dependencies of each start of a node
  */
 export async function openWorld(
   makeOrder,
@@ -95,6 +96,7 @@ export async function openWorld(
     endpoints = 1,
     chainOf = (chain, _index) => chain,
     feedFileOf = (_index) => undefined,
+    partsOf = (_index) => ({}),
   } = {},
 ) {
   const founders = [...cluster.set.trustees.keys()];
@@ -143,6 +145,7 @@ export async function openWorld(
       journal: newVoteJournal(seats[index] !== undefined),
       staleMark: newStaleMark(),
       onFatal: (error) => fatal.push(error),
+      ...partsOf(index),
     };
     const ports = order.portsOf(index, parts.chain);
     const { node, order: own } = simulated.assemble(cluster.nodes[index], ports, parts);

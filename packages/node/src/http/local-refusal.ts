@@ -10,6 +10,7 @@ type Refuser = { node: { receipts: ReceiptBook }; nodeId: NodeId; peerId: PeerId
  */
 export function refusalOf(outcome: CastOutcome, txId: TxId, whyNoSay: string): Refusal {
   if (outcome.kind === "ALREADY_VOTED") return refuse(outcome.kind, { txId, value: outcome.value });
+  if (outcome.kind === "ID_OF_QUESTION") return refuse(outcome.kind, { txId, name: outcome.name });
   assert(outcome.kind !== "RECORDED", "a recorded vote is not refused");
   return refuse(outcome.kind, { txId, why: whyNoSay, quota: LIMITS.authorLoneTransactionsMax });
 }

@@ -1,7 +1,7 @@
 import type { StaleMark } from "../journals/stale-mark.ts";
 import type { Charter } from "../../charter/charter.ts";
 import type { SignedCharter } from "../../charter/charter-file.ts";
-import type { Epoch, TxId, Value } from "../../ids.ts";
+import type { Epoch, QuestionName, TxId, Value } from "../../ids.ts";
 import type { RefusedByRules } from "../../tally/decide.ts";
 import type { TxSnapshot } from "../../tally/tally.ts";
 import type { TxStatus } from "../../tally/vote-fsm.ts";
@@ -201,6 +201,8 @@ export type CastOutcome =
    * to start their deadline.
    */
   | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
+  /** The id is an attempt of a question, whose votes only the node casts. */
+  | { readonly kind: "ID_OF_QUESTION"; readonly name: QuestionName }
   /** The node is overloaded, and has dropped the vote. */
   | { readonly kind: "OVERLOADED" }
   /**

@@ -251,6 +251,17 @@ export class OutcomeFeed implements Running {
     return joined([this.#records.lacking, this.#aborts.lacking, this.#omissions.problem]);
   }
 
+  /** Whether the feed lists, with their ids, the results up to a recent final block. */
+  get hasNewestResults(): boolean {
+    const isOpen = this.#state === "open";
+    return isOpen && this.#records.isComplete && this.#deps.file.lastUnnamed() === null;
+  }
+
+  /** Whether a reader may miss results of blocks that the feed has passed. */
+  get lacksOlderResults(): boolean {
+    return this.#writer.coverage?.holes.length !== 0 || this.lost.count > 0;
+  }
+
   /** Leaves out a stuck log and lost results, which have their own checks and alerts. */
   get #ownProblem(): string | null {
     if (this.#options.lacksSecondProvider) return SOLE_PROVIDER;

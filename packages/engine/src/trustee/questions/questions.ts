@@ -1,5 +1,13 @@
-import type { NodeId, Question, QuestionName, QuestionState, TxId, Value } from "@quorate/core";
-import type { QuestionPage } from "@quorate/core/ports";
+import type {
+  AskRefusal,
+  NodeId,
+  Question,
+  QuestionName,
+  QuestionRequest,
+  QuestionState,
+  TxId,
+} from "@quorate/core";
+import type { QuestionPage, QuestionStore } from "@quorate/core/ports";
 import type { Options } from "../../shared/uses.ts";
 
 export interface QuestionOptions {
@@ -9,12 +17,9 @@ export interface QuestionOptions {
   readonly openMax: number;
 }
 
-export interface QuestionRequest {
-  readonly name: QuestionName;
-  /** It must fit the cluster's width. */
-  readonly value: Value;
-  /** Names the attempt that the value is for. Only such a request ends a dispute. */
-  readonly attempt?: number | undefined;
+/** What a node needs to keep questions. It needs its outcome feed too. */
+export interface QuestionPorts extends QuestionOptions {
+  readonly store: QuestionStore;
 }
 
 /** A question as a backend sees it. Times are in ms since the Unix epoch. */
@@ -39,10 +44,7 @@ export interface QuestionView
 /** The answer to one request. A refusal has stored nothing. */
 export type Asked =
   | { readonly kind: "ASKED"; readonly question: QuestionView }
-  /** This trustee has given, or voted for, another value. */
-  | { readonly kind: "ALREADY_VOTED"; readonly value: Value; readonly attempt: number }
-  /** The request names an attempt that takes no value. `nextAttempt` is null without a dispute. */
-  | { readonly kind: "ATTEMPT_INVALID"; readonly nextAttempt: number | null }
+  | AskRefusal
   | { readonly kind: "QUESTIONS_FULL"; readonly openMax: number };
 
 /**
@@ -67,11 +69,11 @@ export interface Questions {
   nextChange(name: QuestionName, options: Options): Promise<void>;
   /** The question of which the id is an attempt, or null if this node's backend has not asked it. */
   nameOf(txId: TxId): QuestionName | null;
+  /** Whether the node knows a record of one of the name's attempts, asked here or not. */
+  hasRecord(name: QuestionName): boolean;
   counts(): Readonly<Record<QuestionState, number>>;
   /** The waiting and disputed questions, from memory. Just after a start, some may be missing. */
   openQuestions(): Iterable<Question>;
-  /** How many questions have a vote that is due, but held back by a ban, overload or the quota. */
-  readonly queued: number;
   /** The questions that were overruled or exhausted, or got a second record, newest first. */
   alarmsSince(timeMs: number, limit: number): readonly Question[];
 }

@@ -73,7 +73,8 @@ export class LoneTransactions {
    */
   allows(vote: Vote): boolean {
     const { txId, nodeId } = vote;
-    if (this.#hasRoom(nodeId) || this.isOpen(txId)) return true;
+    if (this.roomBelow(nodeId, LIMITS.authorLoneTransactionsMax) > 0) return true;
+    if (this.isOpen(txId)) return true;
     let voters = 1;
     for (const [other, { held }] of this.#accounts)
       if (other !== nodeId && held.get(txId)?.vote.charter === vote.charter) voters++;
@@ -207,17 +208,19 @@ export class LoneTransactions {
     return voters;
   }
 
-  #hasRoom(nodeId: NodeId): boolean {
+  /** How many more ids a trustee may open before it has `limit` lone ones. It may be negative. */
+  roomBelow(nodeId: NodeId, limit: number): number {
     const { clock, pipeline } = this.#deps;
     const account = this.#accounts.get(nodeId);
-    if (account === undefined || account.opened < LIMITS.authorLoneTransactionsMax) return true;
-    if (clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS) return false;
+    if (account === undefined) return limit;
+    const isReviewed = clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS;
+    if (account.opened < limit || isReviewed) return limit - account.opened;
     account.reviewedAtMs = clock.monotonicMs();
     // A vote that the rules refused, or that etcd already had, causes no change event, so check
     // those ids here.
     const isOver = (txId: TxId) => !pipeline.isPending(txId) && !account.deferred.has(txId);
     this.onView([...account.unrecorded].filter(isOver));
-    return account.opened < LIMITS.authorLoneTransactionsMax;
+    return limit - account.opened;
   }
 
   /** Whether this node knows of any trustee's vote on the id. */

@@ -1,0 +1,319 @@
+import {
+  askQuestion,
+  attemptId,
+  attemptOf,
+  isOpenQuestion,
+  LIMITS,
+  LogPace,
+  type NodeId,
+  nextAttemptOf,
+  type Question,
+  type QuestionName,
+  type QuestionRequest,
+  type QuestionState,
+  retryAtMs,
+  stateOf,
+  type TxId,
+  type Value,
+  withdrawQuestion,
+} from "@quorate/core";
+import type {
+  OutcomeJournal,
+  QuestionPage,
+  QuestionStore,
+  QuestionWrites,
+  VoteJournal,
+} from "@quorate/core/ports";
+import { News } from "@quorate/core/runtime";
+import type { Options, Uses } from "../../shared/uses.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
+import { isAbortFinal } from "./attempt-facts.ts";
+import type { Asked, QuestionOptions, Questions, QuestionView } from "./questions.ts";
+
+export interface BookDependencies extends Uses<"clock" | "logger" | "config" | "view"> {
+  readonly store: QuestionStore;
+  readonly journal: Pick<VoteJournal, "get">;
+  readonly outcomes: Pick<OutcomeJournal, "get">;
+  /** Called after a question was written. It need not be durable yet. */
+  readonly onChanged: (question: Question) => void;
+}
+
+const OPEN_STATES = ["waiting", "disputed"] as const;
+/** Open questions are loaded in pages of this size, which take a few milliseconds each. */
+const LOAD_PAGE = 500;
+
+const WARNINGS: Partial<Record<QuestionState, string>> = {
+  disputed: "a question is disputed, and waits for a value for its next attempt",
+  overruled: "a question's result differs from this trustee's value",
+  exhausted: "every attempt of a question was aborted: ask it under a new name",
+};
+const UNREADABLE =
+  "the questions can't be read, so no vote is signed on an id that may be an attempt";
+const SECOND_RECORD = "two attempts of a question have a record: trustees' keys may be stolen";
+
+/**
+ * The only writer of the question store. It answers the backend, and keeps the open questions in
+ * memory. A finished question is read from the store when it is needed.
+ */
+export class QuestionBook implements Questions {
+  readonly #options: QuestionOptions & { readonly nodeId: NodeId };
+  readonly #deps: BookDependencies;
+  readonly #open = new Map<QuestionName, Question>();
+  /** The votes that are being cast for questions. The journal may not have them yet. */
+  readonly #casting = new Map<TxId, Value>();
+  readonly #awaited = new Map<QuestionName, News>();
+  readonly #pace = new LogPace();
+  #state: "starting" | "running" | "stopping" = "starting";
+  /** The last name that `loadPage` has read. */
+  #loadedThrough: QuestionName | null = null;
+  #isLoaded = false;
+
+  constructor(
+    options: QuestionOptions & { readonly nodeId: NodeId },
+    dependencies: BookDependencies,
+  ) {
+    this.#options = options;
+    this.#deps = dependencies;
+  }
+
+  /** Opens the store, and reads no question. Call it once the node's journals are open. */
+  async open(): Promise<void> {
+    await this.#deps.store.open();
+    this.#state = "running";
+  }
+
+  /** Refuses further requests, and answers those that wait. */
+  async close(): Promise<void> {
+    this.#state = "stopping";
+    for (const news of this.#awaited.values()) news.tell();
+    await this.#deps.store.close();
+  }
+
+  async ask(requests: readonly QuestionRequest[]): Promise<readonly Asked[]> {
+    const { openMax } = this.#options;
+    const { waiting, disputed } = this.counts();
+    let room = openMax - waiting - disputed;
+    const changes = new Map<QuestionName, Question>();
+    const answers = requests.map((request): Question | Exclude<Asked, { kind: "ASKED" }> => {
+      const stored = changes.get(request.name) ?? this.find(request.name);
+      const asked = this.#apply(stored, request);
+      if (!asked.ok) return asked.error;
+      const opens = isOpenQuestion(asked.value) && !(stored && isOpenQuestion(stored));
+      if (opens && room-- <= 0) return { kind: "QUESTIONS_FULL", openMax };
+      if (asked.value !== stored) changes.set(request.name, asked.value);
+      return asked.value;
+    });
+    if (changes.size > 0) this.write({ questions: [...changes.values()] });
+    const asked = answers.map(
+      (one): Asked => ("kind" in one ? one : { kind: "ASKED", question: this.#viewOf(one) }),
+    );
+    // A repeat waits too, because the first request's write may not be durable yet.
+    await this.sync();
+    return asked;
+  }
+
+  async withdraw(name: QuestionName): Promise<QuestionView | null> {
+    const stored = this.find(name);
+    if (stored === undefined) return null;
+    const question = withdrawQuestion(stored, this.nowMs());
+    if (question !== stored) this.write({ questions: [question] });
+    const view = this.#viewOf(question);
+    await this.sync();
+    return view;
+  }
+
+  get(name: QuestionName): QuestionView | null {
+    const question = this.find(name);
+    return question === undefined ? null : this.#viewOf(question);
+  }
+
+  list(page: QuestionPage): readonly QuestionView[] {
+    return this.#store.list(page).map((question) => this.#viewOf(question));
+  }
+
+  async nextChange(name: QuestionName, options: Options): Promise<void> {
+    if (this.#state === "stopping") return;
+    const news = this.#awaited.get(name) ?? new News();
+    this.#awaited.set(name, news);
+    await news.next(options);
+    if (!news.isAwaited && this.#awaited.get(name) === news) this.#awaited.delete(name);
+  }
+
+  nameOf(txId: TxId): QuestionName | null {
+    const attempt = attemptOf(txId);
+    return (attempt && this.find(attempt.name)?.name) ?? null;
+  }
+
+  hasRecord(name: QuestionName): boolean {
+    const question = this.find(name);
+    return question ? question.result !== null : this.#store.recordsOf(name).length > 0;
+  }
+
+  counts(): Readonly<Record<QuestionState, number>> {
+    return this.#store.counts();
+  }
+
+  openQuestions(): Iterable<Question> {
+    return this.#open.values();
+  }
+
+  alarmsSince(timeMs: number, limit: number): readonly Question[] {
+    return this.#store.alarmsSince(timeMs, limit);
+  }
+
+  /** Refuses a plain vote on a question's attempt. Returns null for any other. Never throws. */
+  objectionTo(txId: TxId, value: Value): CastOutcome | null {
+    if (this.#casting.get(txId) === value || attemptOf(txId) === null) return null;
+    if (this.#state !== "running") return { kind: "STOPPED" };
+    try {
+      const name = this.nameOf(txId);
+      return name === null ? null : { kind: "ID_OF_QUESTION", name };
+    } catch (error) {
+      const { logger, clock } = this.#deps;
+      if (this.#pace.isDue(UNREADABLE, clock.monotonicMs())) logger.error(UNREADABLE, { error });
+      return { kind: "UNCHECKED" };
+    }
+  }
+
+  /** Runs the casting of a question's vote, which `objectionTo` lets pass meanwhile. */
+  async whileCasting<T>(txId: TxId, value: Value, cast: () => Promise<T>): Promise<T> {
+    this.#casting.set(txId, value);
+    try {
+      return await cast();
+    } finally {
+      this.#casting.delete(txId);
+    }
+  }
+
+  isCasting(txId: TxId): boolean {
+    return this.#casting.has(txId);
+  }
+
+  find(name: QuestionName): Question | undefined {
+    const store = this.#store;
+    return this.#open.get(name) ?? store.get(name);
+  }
+
+  /** Like `find`, for an open question. An unchanged question is always the same object. */
+  findOpen(name: QuestionName): Question | undefined {
+    const known = this.#open.get(name);
+    if (known !== undefined || this.#isLoaded) return known;
+    const stored = this.#store.get(name);
+    if (stored !== undefined && isOpenQuestion(stored)) this.#open.set(name, stored);
+    return this.#open.get(name);
+  }
+
+  /** Whether the question is open, or may be among those that are not loaded yet. It never throws. */
+  mayBeOpen(name: QuestionName): boolean {
+    return this.#open.has(name) || !this.#isLoaded;
+  }
+
+  /** Whether the node may have open questions. */
+  get hasOpen(): boolean {
+    return this.#open.size > 0 || !this.#isLoaded;
+  }
+
+  /** Loads more of the questions that were open at the start. Returns none once it has all. */
+  loadPage(): readonly Question[] {
+    if (this.#isLoaded) return [];
+    const page = { states: OPEN_STATES, after: this.#loadedThrough, limit: LOAD_PAGE };
+    const questions = this.#store.list(page);
+    for (const one of questions) if (!this.#open.has(one.name)) this.#open.set(one.name, one);
+    this.#loadedThrough = questions.at(-1)?.name ?? null;
+    this.#isLoaded = questions.length < LOAD_PAGE;
+    return questions;
+  }
+
+  /** If the store throws, nothing has changed. */
+  write(writes: QuestionWrites): void {
+    this.#store.write(writes);
+    for (const question of writes.questions ?? []) {
+      const { name } = question;
+      this.#warn(question, this.#open.get(name));
+      if (isOpenQuestion(question)) this.#open.set(name, question);
+      else this.#open.delete(name);
+      this.#awaited.get(name)?.tell();
+      this.#deps.onChanged(question);
+    }
+  }
+
+  sync(): Promise<void> {
+    return this.#store.sync();
+  }
+
+  /** The time as a question stores it. */
+  nowMs(): number {
+    return Math.floor(this.#deps.clock.nowMs());
+  }
+
+  get #store(): QuestionStore {
+    if (this.#state !== "running") throw new Error(`the node is ${this.#state}`);
+    return this.#deps.store;
+  }
+
+  #apply(stored: Question | undefined, request: QuestionRequest): ReturnType<typeof askQuestion> {
+    const { name } = request;
+    return askQuestion(stored, request, {
+      nowMs: this.nowMs(),
+      expireAfterMs: this.#options.expireAfterMs,
+      voteOn: (attempt) => this.#voteOn(name, attempt),
+      isAbortFinal: (attempt) => isAbortFinal(attemptId(name, attempt), this.#deps.outcomes),
+      records: () => this.#store.recordsOf(name),
+    });
+  }
+
+  #voteOn(name: QuestionName, attempt: number): Value | null {
+    const txId = attemptId(name, attempt);
+    return this.#casting.get(txId) ?? this.#deps.journal.get(txId)?.value ?? null;
+  }
+
+  #viewOf(question: Question): QuestionView {
+    const { name, value, result, secondRecord, askedAtMs, expiresAtMs, changedAtMs } = question;
+    const state = stateOf(question);
+    const isDisputed = state === "disputed";
+    const voteOn = (attempt: number): Value | null => this.#voteOn(name, attempt);
+    const nextAttempt = isDisputed ? nextAttemptOf(question, voteOn) : null;
+    const current = Math.min(question.attempt, LIMITS.questionAttemptsMax);
+    return {
+      name,
+      state,
+      value,
+      attempt: result?.attempt ?? (nextAttempt === null ? current : nextAttempt - 1),
+      dispute: isDisputed ? question.dispute : null,
+      nextAttempt,
+      ...(state === "waiting" ? this.#waitOf(question) : { awaited: [], retryAtMs: null }),
+      result,
+      secondRecord,
+      askedAtMs,
+      expiresAtMs,
+      changedAtMs,
+    };
+  }
+
+  /** It only informs, so the names on the cached votes are not verified. */
+  #waitOf(question: Question): Pick<QuestionView, "awaited" | "retryAtMs"> {
+    const { name, attempt, earlierVoters, tries } = question;
+    const { view, config } = this.#deps;
+    const { nodeId: self } = this.#options;
+    const { trustees, threshold } = config().set;
+    const votes = view.votes(attemptId(name, attempt));
+    const isPausing = tries > 0 && this.#voteOn(name, attempt) === null;
+    const hasVoted = (nodeId: NodeId): boolean =>
+      nodeId === self || votes.has(nodeId) || (isPausing && earlierVoters.includes(nodeId));
+    return {
+      awaited: trustees.map(({ nodeId }) => nodeId).filter((nodeId) => !hasVoted(nodeId)),
+      retryAtMs: isPausing ? retryAtMs(question, self, [...votes.keys()], threshold) : null,
+    };
+  }
+
+  /** Logs one question of a kind from time to time. The status counts them all. */
+  #warn(question: Question, before: Question | undefined): void {
+    const { logger, clock } = this.#deps;
+    const { name, secondRecord } = question;
+    const state = stateOf(question);
+    const message = secondRecord === null ? WARNINGS[state] : SECOND_RECORD;
+    if (message === undefined || (before !== undefined && stateOf(before) === state)) return;
+    if (!this.#pace.isDue(message, clock.monotonicMs())) return;
+    logger[secondRecord === null ? "warn" : "error"](message, { question: name });
+  }
+}

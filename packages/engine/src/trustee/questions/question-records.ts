@@ -1,0 +1,138 @@
+import {
+  attemptId,
+  attemptOf,
+  LIMITS,
+  type Question,
+  type QuestionName,
+  type TxId,
+  type Value,
+  withRecord,
+} from "@quorate/core";
+import type { Chain, FeedProgress, QuestionStore, UnaskedRecord } from "@quorate/core/ports";
+import { Job, type Running, runTogether } from "@quorate/core/runtime";
+import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import type { OutcomeFeed } from "../feed/outcome-feed.ts";
+import type { QuestionBook } from "./question-book.ts";
+
+export interface QuestionRecordsDependencies extends Uses<"clock" | "problems"> {
+  readonly book: QuestionBook;
+  readonly store: Pick<QuestionStore, "progress">;
+  readonly feed: OutcomeFeed;
+  readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
+  /** The id's final value, if the node has it from endpoints that it may trust. */
+  readonly confirmed: (txId: TxId) => Value | null;
+  /** Has the node confirm the id soon. */
+  readonly confirm: (txId: TxId) => void;
+}
+
+/** The feed's entries in one transaction, which takes about 20 ms. */
+const PAGE = 500;
+/** The pause after a full page, and the interval at which a closed feed is tried again, in ms. */
+const PAUSE_MS = { behind: 20, closed: 1_000 } as const;
+
+/**
+ * Brings the contract's final records to the questions. It reads the outcome feed like any other
+ * program, and stores its place together with the results. So a question gets its result in any
+ * state, and after any restart, without being looked at.
+ *
+ * It also stores the records of names that are not asked yet. One lookup then shows that none of a
+ * new question's 64 attempts has a record.
+ */
+export class QuestionRecords implements Running {
+  readonly #deps: QuestionRecordsDependencies;
+  readonly #job: Job;
+  #place: "end" | "behind" | "closed" = "closed";
+  /** Whether the feed has caught up with the chain since the node started. */
+  #hasCaughtUp = false;
+
+  constructor(dependencies: QuestionRecordsDependencies) {
+    this.#deps = dependencies;
+    const plan = {
+      name: "reading the results of questions",
+      everyMs: (): number | null => (this.#place === "end" ? null : PAUSE_MS[this.#place]),
+      work: async (): Promise<void> => void this.update(),
+      advisory: true,
+    };
+    this.#job = new Job(plan, dependencies);
+  }
+
+  run(options: Options): Promise<void> {
+    const listen = async ({ signal }: Options): Promise<void> => {
+      while (!signal.aborted) {
+        await this.#deps.feed.nextEntries({ signal });
+        this.#job.wake();
+      }
+    };
+    return runTogether([this.#job, { run: listen }], options);
+  }
+
+  /**
+   * Applies the feed's next page.
+   * @returns whether the store now has every record. If not, `findInContract` must decide
+   */
+  update(): boolean {
+    const { feed, store } = this.#deps;
+    let progress = store.progress();
+    let page = feed.read(progress, PAGE);
+    // The feed was rebuilt. Applying a record twice changes nothing.
+    if (page.kind === "outdated") {
+      progress = null;
+      page = feed.read(null, PAGE);
+    }
+    if (page.kind !== "page") {
+      this.#place = "closed";
+      return false;
+    }
+    const results = page.entries.filter(({ kind }) => kind === "result");
+    const hasUnnamed = progress?.hasUnnamed === true || results.some(({ txId }) => txId === null);
+    const { position, stamp } = page.next;
+    if (page.entries.length > 0) this.#apply(results, { position, stamp, hasUnnamed });
+    this.#place = page.entries.length < PAGE ? "end" : "behind";
+    this.#hasCaughtUp ||= feed.hasNewestResults;
+    return this.#place === "end" && this.#hasCaughtUp && !hasUnnamed && !feed.lacksOlderResults;
+  }
+
+  /**
+   * Reads every attempt of these questions from the contract. A record is applied once it is
+   * confirmed, which may take a further call.
+   * @returns the names that have a record, final or not
+   */
+  async findInContract(
+    names: readonly QuestionName[],
+    options: Options,
+  ): Promise<ReadonlySet<QuestionName>> {
+    const { chain, confirmed, confirm } = this.#deps;
+    const txIds = names.flatMap((name) =>
+      Array.from({ length: LIMITS.questionAttemptsMax }, (_, i) => attemptId(name, i + 1)),
+    );
+    const spent = await readSpent(chain, txIds, await agreedHead(chain, options), options);
+    const found = [...spent.keys()].map((txId) => ({ txId, value: confirmed(txId) }));
+    for (const { txId, value } of found) if (value === null) confirm(txId);
+    if (found.length > 0) this.#apply(found);
+    return new Set(found.flatMap(({ txId }) => attemptOf(txId)?.name ?? []));
+  }
+
+  #apply(
+    results: readonly { readonly txId: TxId | null; readonly value: Value | null }[],
+    progress?: FeedProgress,
+  ): void {
+    const { book } = this.#deps;
+    const nowMs = book.nowMs();
+    const changes = new Map<QuestionName, Question>();
+    const records: UnaskedRecord[] = [];
+    for (const { txId, value } of results) {
+      const id = txId === null ? null : attemptOf(txId);
+      if (id === null || value === null) continue;
+      const { name, attempt } = id;
+      const stored = changes.get(name) ?? book.find(name);
+      if (stored === undefined) {
+        records.push({ name, attempt, value });
+        continue;
+      }
+      const question = withRecord(stored, { attempt, value }, nowMs);
+      if (question !== stored) changes.set(name, question);
+    }
+    book.write({ questions: [...changes.values()], records, ...(progress && { progress }) });
+  }
+}

@@ -1,0 +1,62 @@
+import type { TrusteeNodeDependencies, TrusteeNodeOptions } from "./node-dependencies.ts";
+import type { NodeParts } from "./node-parts.ts";
+import type { Confirmations } from "./trustee/outcomes/confirmations.ts";
+import type { Cosigner } from "./trustee/outcomes/cosigner.ts";
+import { QuestionRecords } from "./trustee/questions/question-records.ts";
+import { QuestionVoter } from "./trustee/questions/question-voter.ts";
+import type { Intake } from "./trustee/voting/intake.ts";
+import type { LoneTransactions } from "./trustee/voting/lone-transactions.ts";
+
+interface UsedSteps {
+  readonly intake: Intake;
+  readonly lone: LoneTransactions;
+  readonly cosigner: Cosigner;
+  readonly confirmations: Confirmations;
+}
+
+/** Connects the questions to a vote's path. Returns undefined if the node takes no questions. */
+export function wireQuestions(
+  { nodeId, chain: { lacksSecondProvider } }: TrusteeNodeOptions,
+  deps: TrusteeNodeDependencies,
+  parts: NodeParts,
+  { intake, lone, cosigner, confirmations }: UsedSteps,
+): QuestionVoter | undefined {
+  const { questions: book, outcomeFeed: feed, state, problems, verify, view, wired } = parts;
+  if (book === undefined || feed === undefined || deps.questions === undefined) return undefined;
+  const { chain, charters, clock, journal, logger, outcomes } = deps;
+  const peerId = deps.gossip.localPeerId;
+  const records = new QuestionRecords({
+    book,
+    feed,
+    chain,
+    clock,
+    problems,
+    store: deps.questions.store,
+    confirmed: (txId) =>
+      lacksSecondProvider
+        ? null
+        : confirmations.standingOf({ txId, status: null, claim: null }).value,
+    confirm: (txId) => void confirmations.look(txId, { signal: AbortSignal.abort() }),
+  });
+  return new QuestionVoter(nodeId, {
+    book,
+    records,
+    intake,
+    lone,
+    charters,
+    clock,
+    journal,
+    logger,
+    outcomes,
+    problems,
+    verify,
+    view,
+    store: wired.store,
+    seen: cosigner.seen,
+    config: () => state.config,
+    mayVote: () =>
+      wired.ordering.mayVote && state.config.set.byPeerId.has(peerId) && !view.bans.has(peerId),
+    isBehind: () => deps.feed?.isBehind?.() === true,
+    requestCertificate: (txId) => parts.missedAborts?.note(txId, "listing"),
+  });
+}

@@ -1,0 +1,151 @@
+// What a node does for its backend's questions. `test/sim/questions` checks the cluster's laws under
+// faults, in both ordering modes.
+
+import { memoryQuestionStore } from "@quorate/testkit";
+import { expect, test, vi } from "vitest";
+import { ALL, openQuestionWorld } from "./question-world.ts";
+import { CLUSTER, RULES } from "./world.ts";
+
+const names = (count: number) => Array.from({ length: count }, (_, i) => `q-${i}`);
+
+test("a late backend's value leads to the result on the second attempt, through restarts", async () => {
+  const { ask, at, pass, reach, restart, hasVoted } = await openQuestionWorld();
+  await ask("report", 7, [0, 1]);
+  await pass(5 * RULES.deadlineMs);
+  expect(at(0).get("report")).toMatchObject({ state: "waiting", attempt: 2 });
+  expect(at(0).get("report").awaited).toEqual(CLUSTER.nodes.slice(2).map(({ nodeId }) => nodeId));
+  expect(hasVoted(0, "report:2")).toBe(false);
+  for (const index of ALL) await restart(index);
+  await ask("report", 7, [2]);
+  await reach("report", "answered", [0, 1, 2]);
+  await pass(2_000);
+
+  expect([at(3).get("report"), at(3).hasRecord("report")]).toEqual([null, true]);
+  const [{ question }] = await ask("report", 8, [3]);
+  expect(question).toMatchObject({ state: "overruled", result: { attempt: 2, value: 7n } });
+  expect(at(3).alarmsSince(0, 9)).toMatchObject([{ name: "report" }]);
+});
+
+test("a split is disputed until the backends name the next attempt", async () => {
+  const { ask, at, pass, reach, hasVoted } = await openQuestionWorld();
+  await Promise.all([ask("split", 7, [0, 1]), ask("split", 8, [2, 3])]);
+  await reach("split", "disputed");
+  await ask("split", 7, [0, 1]);
+  await pass(2 * RULES.deadlineMs);
+  expect(at(0).get("split")).toMatchObject({ attempt: 1, nextAttempt: 2, dispute: "dissent" });
+  expect(ALL.some((index) => hasVoted(index, "split:2"))).toBe(false);
+  await ask("split", 7, [2, 3], 2);
+  await pass(1_000);
+  await ask("split", 7, [0], 2);
+  await reach("split", "answered");
+});
+
+test("plain votes on a question's attempts are refused, and earlier ones are adopted", async () => {
+  const { ask, cast, reach } = await openQuestionWorld();
+  await cast("job:1", 7, [0]);
+  expect(await ask("job", 8, [0])).toEqual([{ kind: "ALREADY_VOTED", value: 7n, attempt: 1 }]);
+  await ask("job", 7, [0, 1]);
+  for (const id of ["job:1", "job:64"]) expect(await cast(id, 7, [0])).toEqual(["ID_OF_QUESTION"]);
+  for (const id of ["job", "job:65", "deposit:1"])
+    expect(await cast(id, 7, [0])).toEqual(["RECORDED"]);
+  await cast("job:1", 7, [2]);
+  await reach("job", "answered", [0, 1]);
+});
+
+test("a record of a later attempt prevents the vote, also after the loss of every index", async () => {
+  const { ask, at, cast, until, reach, hasVoted, disks, stop, start, chain } =
+    await openQuestionWorld();
+  await cast("job:9", 7, [1, 2, 3]);
+  await until("it is recorded", () => at(0).hasRecord("job"));
+  await stop(0);
+  disks[0].questions = memoryQuestionStore();
+  // No logs are served, so a new feed learns nothing, and only the contract's state has the record.
+  const recordsOf = vi.spyOn(chain, "recordsOf");
+  vi.spyOn(chain, "recordedEvents").mockRejectedValue(new Error("no logs"));
+  disks[0].feedName = "new-feed";
+  await start(0);
+  await ask("job", 7, [0]);
+  await reach("job", "answered", [0]);
+  expect([at(0).get("job").attempt, hasVoted(0, "job:1")]).toEqual([9, false]);
+  expect(recordsOf.mock.calls.some(([txIds]) => txIds.includes("job:64"))).toBe(true);
+});
+
+test("a second record raises an alarm, and changes no result", async () => {
+  const { ask, at, cast, until, reach, seats } = await openQuestionWorld();
+  await cast("job:1", 7, [1, 2, 3]);
+  await ask("job", 7, [0]);
+  await reach("job", "answered", [0]);
+  await cast("job:2", 8, [1, 2, 3]);
+  await until("the alarm", () => at(0).alarmsSince(0, 9).length > 0);
+  expect(at(0).get("job")).toMatchObject({
+    state: "answered",
+    result: { attempt: 1, value: 7n },
+    secondRecord: { attempt: 2, value: 8n },
+  });
+  expect(seats[0].logger.records.map(({ message }) => message).join()).toContain(
+    "two attempts of a question have a record",
+  );
+});
+
+test("a withdrawn or expired question gets no further vote, but its result, and resumes", async () => {
+  const { ask, at, pass, reach, hasVoted } = await openQuestionWorld({ expireAfterMs: 40_000 });
+  await ask(["withdrawn", "expired"], 7, [0, 1]);
+  await pass(1_000);
+  expect(await at(0).withdraw("withdrawn")).toMatchObject({ state: "withdrawn" });
+  expect(await at(0).withdraw("unknown")).toBeNull();
+  await pass(2 * RULES.deadlineMs);
+  await ask("withdrawn", 7, [2, 3]);
+  await reach("withdrawn", "answered");
+  expect(hasVoted(0, "withdrawn:2")).toBe(false);
+
+  await reach("expired", "expired", [0, 1]);
+  await ask("expired", 7, [2]);
+  await pass(2_000);
+  expect(hasVoted(0, "expired:2")).toBe(false);
+  await ask("expired", 7, [0, 1]);
+  await reach("expired", "answered", [0, 1, 2]);
+});
+
+test("a full store and a full disk refuse a question, and nothing is signed", async () => {
+  const { ask, at, pass, hasVoted, disks } = await openQuestionWorld({ openMax: 2 });
+  const kinds = async (asked: string[]) => (await ask(asked, 7, [0])).map(({ kind }) => kind);
+  expect(await kinds(["a", "a", "b", "c"])).toEqual(["ASKED", "ASKED", "ASKED", "QUESTIONS_FULL"]);
+  await at(0).withdraw("a");
+  disks[0].questions.isFull = true;
+  await expect(kinds(["c"])).rejects.toThrow("the disk is full");
+  await pass(1_000);
+  expect([at(0).get("c"), hasVoted(0, "c:1")]).toEqual([null, false]);
+  disks[0].questions.isFull = false;
+  expect(await kinds(["c", "a"])).toEqual(["ASKED", "QUESTIONS_FULL"]);
+});
+
+test("an answer survives a power cut, and a waiting request hears of the result", async () => {
+  const { ask, at, disks, until } = await openQuestionWorld();
+  await ask("job", 7, [0]);
+  expect(disks[0].questions.restarted().get("job")).toMatchObject({ value: 7n });
+  const states = [];
+  const { signal } = new AbortController();
+  void at(0)
+    .nextChange("job", { signal })
+    .then(() => states.push(at(0).get("job").state));
+  await ask("job", 7);
+  await until("the request hears", () => states.length > 0);
+  expect(states).toEqual(["answered"]);
+});
+
+test("a batch costs a few transactions and no read of the tally, and nothing once it is answered", async () => {
+  const { ask, at, until, pass, disks, seats, chain } = await openQuestionWorld();
+  const writes = vi.spyOn(disks[0].questions, "write");
+  const reads = vi.spyOn(seats[0].node.store, "read");
+  const recordsOf = vi.spyOn(chain, "recordsOf");
+  await ask(names(300), 7);
+  expect(writes).toHaveBeenCalledTimes(1);
+  await until("all are answered", () => at(0).counts().answered === 300);
+  expect(writes.mock.calls.length).toBeLessThan(8);
+  expect(reads.mock.calls).toEqual([]);
+  expect(recordsOf.mock.calls.flatMap(([txIds]) => txIds)).not.toContain("q-0:2");
+
+  const gets = vi.spyOn(disks[0].questions, "get");
+  await pass(2 * RULES.deadlineMs);
+  expect([gets.mock.calls, [...at(0).openQuestions()]]).toEqual([[], []]);
+});
