@@ -35,6 +35,13 @@ export const PROBLEMS_SHOWN_MAX = 20;
 /** The header, or the first object of JSON Lines, must be within this many lines of the top. */
 export const HEAD_LINES = 100;
 
+/**
+ * Maximum characters in a row. A vote takes about 200, and the rest is room for other columns. A
+ * much longer row overflows the stack of a regular expression, and takes minutes to try as a header.
+ */
+export const ROW_CHARS_MAX = 1_000_000;
+export const ROW_TOO_LONG = `it is longer than ${ROW_CHARS_MAX} characters: write one vote on each line, and shorten or remove its other columns`;
+
 const ID_NAMES = ["id", "txid", "tx", "transaction", "transactionid"];
 
 const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]/g, "");

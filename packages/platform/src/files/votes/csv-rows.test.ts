@@ -69,8 +69,18 @@ it.each([
   expect(await read(content)).toBe("a=1");
 });
 
-it("ignores a further column of any length", async () => {
-  expect(await read(`id,value,note\na,1,${"x".repeat(300_000)}\n`)).toBe("a=1");
+it("ignores a long further column", async () => {
+  const row = "a,1,".padEnd(1_000_000, "x");
+  expect(await read(`id,value,note\n${row}\n`)).toBe("a=1");
+});
+
+it.each([
+  ["a row", 2, `note,id,value,fee\n${"€".repeat(1_000_000)},a,1,2\n`],
+  ["a quoted cell", 2, `note,id,value\n"${`${"x".repeat(500_000)}\n`.repeat(2)}",a,1\n`],
+  ["a file without line ends", 1, "x".repeat(1_000_001)],
+  ["JSON Lines", 2, `\n{"id":"a","value":1,"note":"${"x".repeat(1_000_000)}"}`],
+])("refuses more than a million characters in %s", async (_, line, content) => {
+  expect(await read(content)).toMatch(`line ${line}: it is longer than 1000000 characters`);
 });
 
 it.each([

@@ -5,6 +5,8 @@ import {
   type CsvOptions,
   findColumns,
   HEAD_LINES,
+  ROW_CHARS_MAX,
+  ROW_TOO_LONG,
   type Row,
   wantedColumns,
 } from "./columns.ts";
@@ -39,6 +41,8 @@ export function readCsvRows(text: string, options: CsvOptions, take: (row: Row) 
   eachRecord(body, header, (record, raw, line) => {
     const swallowed = findSwallowedVote(record, line, header);
     if (swallowed !== null) return take({ line, cells: err(swallowed) });
+    // Quotes can join many short lines into one row.
+    if (raw.trimEnd().length > ROW_CHARS_MAX) return take({ line, cells: err(ROW_TOO_LONG) });
     const cells = record.map((cell) => cell.trim());
     if (!isData(cells, header)) return;
     const picked = pickCells(cells, header);

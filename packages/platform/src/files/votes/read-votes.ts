@@ -9,7 +9,14 @@ import {
   type Value,
   type ValueBits,
 } from "@quorate/core";
-import { type CsvOptions, HEAD_LINES, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
+import {
+  type CsvOptions,
+  HEAD_LINES,
+  PROBLEMS_SHOWN_MAX,
+  ROW_CHARS_MAX,
+  ROW_TOO_LONG,
+  type Row,
+} from "./columns.ts";
 import { readCsvRows } from "./csv-rows.ts";
 import { readJsonRows } from "./json-rows.ts";
 import { type Bytes, InputError, textOf } from "./stream.ts";
@@ -88,6 +95,7 @@ export async function readVotes(
 /** Detects CSV or JSON Lines from the content, because standard input has no file name. */
 function readRows(text: string, options: CsvOptions, take: (row: Row) => void): void {
   if (text.trim() === "") return;
+  refuseLongLines(text);
   const head = text.split("\n", HEAD_LINES).map((line) => line.trim());
   if (/^(?:[[{]$|\[\s*[{[\]])/.test(head.find((line) => line !== "") ?? ""))
     throw new InputError(
@@ -96,6 +104,15 @@ function readRows(text: string, options: CsvOptions, take: (row: Row) => void): 
   if (head.find((line) => !BLANK_OR_COMMENT.test(line))?.startsWith("{"))
     readJsonRows(text, options, take);
   else readCsvRows(text, options, take);
+}
+
+function refuseLongLines(text: string): void {
+  for (let line = 1, start = 0; start < text.length; line++) {
+    const lineEnd = text.indexOf("\n", start);
+    const end = lineEnd === -1 ? text.length : lineEnd;
+    if (end - start > ROW_CHARS_MAX) throw new InputError(`line ${line}: ${ROW_TOO_LONG}`);
+    start = end + 1;
+  }
 }
 
 function checkRow(
