@@ -12,7 +12,7 @@ import {
 } from "@quorate/core/ports";
 import { Problems, Tasks } from "@quorate/core/runtime";
 import { dashboardAssets } from "@quorate/dashboard";
-import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import { summarizeQuestions, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import {
   countRpcCalls,
   createEvmChain,
@@ -38,10 +38,12 @@ import {
   ACCUSATIONS_REMEDY,
   bansPathOf,
   createFeedFile,
+  createQuestionFile,
   createReviewFile,
   createStaleMark,
   createVoteJournal,
   feedPathOf,
+  questionsPathOf,
   reviewPathOf,
 } from "@quorate/platform/journals";
 import {
@@ -205,6 +207,10 @@ export function composeNode(
         file: createFeedFile(feedPathOf(settings.journalFile), owner),
         sources: [order.ledgerIds ?? [], submitterIds(submitter) ?? []].flat(),
       },
+      questions: {
+        ...settings.questions,
+        store: createQuestionFile(questionsPathOf(settings.journalFile), owner),
+      },
       bans: journalAt(bansFile, "the journal of bans"),
       openOldIds: async (sha256) => (oldIds ??= await OldIdList.open(settings.oldIdsFile, sha256)),
       onFatal: fatal.resolve,
@@ -251,6 +257,8 @@ export function composeNode(
     notices: gossip.notices,
     watchNotices: gossip.watchNotices,
   });
+  const questionSummary = () =>
+    summarizeQuestions(node.questions, { ...settings.questions, nowMs: clock.nowMs() });
   const routes = {
     ...self,
     ...keys,
@@ -259,6 +267,7 @@ export function composeNode(
     peerId: gossip.localPeerId,
     clock,
     logStatus: order.logStatus,
+    questionSummary,
     observedRoutes: () => desk.view(),
     observedGuards: () => desk.guards(),
     observedBridges: () => desk.bridges(),
@@ -273,7 +282,12 @@ export function composeNode(
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
-    addOutcomeRoute(app, { ...owner, nodeId, feed: () => node.outcomeFeed });
+    addOutcomeRoute(app, {
+      ...owner,
+      nodeId,
+      feed: () => node.outcomeFeed,
+      questions: () => node.questions,
+    });
     desk.addRoutes(app);
     addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
     if (ledger) addLedgerRoutes(app, ledger, { open: api.open, checkWriter: order.checkWriter });

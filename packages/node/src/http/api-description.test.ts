@@ -20,7 +20,12 @@ it("the node serves the routes of its contract and no others, and tells that con
   server.addRoutes((app) => {
     addEventRoute(app, {} as EventFeed);
     addCertificateRoute(app, () => undefined);
-    addOutcomeRoute(app, { cluster: "0x", nodeId: "n", feed: () => undefined });
+    addOutcomeRoute(app, {
+      cluster: "0x",
+      nodeId: "n",
+      feed: () => undefined,
+      questions: () => undefined,
+    });
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
     new ObserverDesk({ notices: { listen: () => {} } }).addRoutes(app);

@@ -68,7 +68,12 @@ async function setUp(nodeId = "t1") {
     },
   };
   server.addRoutes((app) =>
-    addOutcomeRoute(app, { cluster: fingerprint, nodeId, feed: () => world.feed }),
+    addOutcomeRoute(app, {
+      cluster: fingerprint,
+      nodeId,
+      feed: () => world.feed,
+      questions: () => undefined,
+    }),
   );
   const store = {
     listOpen: async () => ({ transactions: [], next: null }),

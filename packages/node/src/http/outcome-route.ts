@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { NODE_API, type OutcomeEntry, type Refusal, refuse } from "@quorate/api";
+import { attemptOf, messageOf } from "@quorate/core";
 import type { FeedEntry, FeedPlace } from "@quorate/core/ports";
-import type { OutcomeFeed } from "@quorate/engine";
+import type { OutcomeFeed, Questions } from "@quorate/engine";
 import { type OpsServer, serve } from "@quorate/platform/http";
 
 export interface OutcomeContext {
@@ -11,6 +12,7 @@ export interface OutcomeContext {
   readonly feed: () =>
     | Pick<OutcomeFeed, "read" | "nextEntries" | "problem" | "lacking">
     | undefined;
+  readonly questions: () => Pick<Questions, "nameOf"> | undefined;
 }
 
 /** Maximum requests that wait for an entry, or whose page is being sent. These hold up to 60 MB. */
@@ -54,10 +56,17 @@ export function addOutcomeRoute(app: OpsServer["app"], context: OutcomeContext):
 
     if (read.kind === "outdated") return refuse("CURSOR_OUTDATED");
     if (read.kind === "unavailable") return refuse("FEED_UNAVAILABLE", read);
+    let outcomes: OutcomeEntry[];
+    try {
+      outcomes = read.entries.map((entry) => entryJson(entry, node, context));
+    } catch (error) {
+      // An entry without its question would make a reader skip that question's result.
+      return refuse("FEED_UNAVAILABLE", { why: messageOf(error) });
+    }
     const cutOff = setTimeout(() => raw?.destroy(), SEND_MS).unref();
     raw?.once("close", () => clearTimeout(cutOff));
     return {
-      outcomes: read.entries.map((entry) => entryJson(entry, node)),
+      outcomes,
       next: cursorOf(read.next, node),
       caughtUp: read.isCaughtUp,
       waiting: read.waiting,
@@ -78,13 +87,16 @@ function placeOf(cursor: string, node: string): FeedPlace | Refusal {
   return { position: Number(position), stamp: Number.parseInt(stamp, 16) };
 }
 
-function entryJson(entry: FeedEntry, node: string): OutcomeEntry {
+function entryJson(entry: FeedEntry, node: string, { questions }: OutcomeContext): OutcomeEntry {
   const { kind, key, txId, value, block, txHash, reason, singleEndpoint, forgedAtMs } = entry;
+  const question = txId && (questions()?.nameOf(txId) ?? null);
   return {
     cursor: cursorOf(entry, node),
     kind,
     key,
     txId,
+    question,
+    attempt: txId && question && (attemptOf(txId)?.attempt ?? null),
     value: value?.toString() ?? null,
     chain: block === null ? null : { txHash, blockNumber: block.toString() },
     reason,

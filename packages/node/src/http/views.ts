@@ -1,4 +1,4 @@
-import type { NodeStatus, TransactionView, TrusteeView } from "@quorate/api";
+import type { NodeStatus, QuestionSummary, TransactionView, TrusteeView } from "@quorate/api";
 import { quorumSizeOf } from "@quorate/bft-mode/consensus";
 import {
   assert,
@@ -43,6 +43,7 @@ export interface StatusContext {
   readonly observedRoutes?: () => NonNullable<NodeStatus["routes"]>;
   readonly observedGuards?: () => NonNullable<NodeStatus["guards"]>;
   readonly observedBridges?: () => NonNullable<NodeStatus["bridges"]>;
+  readonly questionSummary?: () => QuestionSummary | null;
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
@@ -200,6 +201,7 @@ export function statusJson(context: StatusContext): NodeStatus {
       };
     }),
     aborts: abortsJson(node),
+    questions: context.questionSummary?.() ?? null,
     payer: payer && { address: payer.address, balanceWei: payer.balanceWei?.toString() ?? null },
     openTransactions: node.openTransactions,
     pendingVotes: node.pendingVotes,

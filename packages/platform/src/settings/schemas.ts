@@ -391,6 +391,23 @@ const node = z.strictObject({
       ...PUBLISHER_TUNING,
     })
     .prefault({}),
+  questions: z
+    .strictObject({
+      expireAfterMs: whole(1_000, 3_650 * 86_400_000)
+        .default(30 * 86_400_000)
+        .meta({
+          help: "how long the node votes on a question after it was asked; asking again resumes it",
+        }),
+      overdueAfterMs: whole(1_000, 3_650 * 86_400_000)
+        .default(3_600_000)
+        .meta({
+          help: "how long a question may wait before status and the alert QuestionWaiting report it",
+        }),
+      openMax: whole(1, 1_000_000).default(100_000).meta({
+        help: "maximum questions that are waiting or disputed, which the node keeps in memory; further ones get QUESTIONS_FULL",
+      }),
+    })
+    .prefault({}),
   ...NODE_TUNING,
   ledger: z
     .strictObject({

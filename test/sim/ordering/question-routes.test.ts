@@ -1,0 +1,169 @@
+// The HTTP routes, status, problems and metrics of questions, on whole nodes.
+
+import { NODE_API } from "@quorate/api";
+import { summarizeQuestions } from "@quorate/engine";
+import { createApiToken, createOpsServer } from "@quorate/platform/http";
+import { createMetrics } from "@quorate/platform/telemetry";
+import { assertDocumented, memoryLogger } from "@quorate/testkit";
+import { expect, test, vi } from "vitest";
+import { addOutcomeRoute } from "../../../packages/node/src/http/outcome-route.ts";
+import { addRoutes } from "../../../packages/node/src/http/routes.ts";
+import { openQuestionWorld } from "./question-world.ts";
+import { CLUSTER, RULES } from "./world.ts";
+
+const [SELF, SECOND, THIRD] = CLUSTER.nodes.map(({ nodeId }) => nodeId);
+const OVERDUE_MS = 5_000;
+const refused = (status: number, code: string) => ({ status, error: { code } });
+
+/** A cluster, with the first node's API. Each answer is checked against the contract. */
+async function begin(options = {}) {
+  const world = await openQuestionWorld(options);
+  const { clock } = world;
+  const { node } = world.seats[0];
+  const tokens = { vote: createApiToken("a", "vote"), read: createApiToken("b", "read") };
+  const metrics = createMetrics();
+  const { app } = createOpsServer({
+    host: "127.0.0.1",
+    port: 0,
+    version: "0",
+    metrics,
+    logger: memoryLogger(),
+    checks: () => [],
+    tokens: () => [tokens.vote.entry, tokens.read.entry],
+  });
+  const time = { aheadMs: 0 };
+  const questionSummary = () =>
+    summarizeQuestions(node.questions, {
+      nowMs: clock.nowMs() + time.aheadMs,
+      overdueAfterMs: OVERDUE_MS,
+    });
+  const self = { ...CLUSTER.nodes[0], clusterId: CLUSTER.set.clusterId, version: "0" };
+  addRoutes(app, { ...self, node, store: node.store, clock, questionSummary });
+  const parts = { feed: () => node.outcomeFeed, questions: () => node.questions };
+  addOutcomeRoute(app, { cluster: "0x", nodeId: SELF, ...parts });
+
+  async function call(method: string, path: string, payload?: unknown, role = "vote") {
+    const url = `/v1/${path}`;
+    const headers = { authorization: `Bearer ${tokens[role].token}` };
+    const response = await app.inject({ method, url, headers, payload });
+    if (response.statusCode !== 403 && response.json().error?.code !== "BODY_INVALID")
+      assertDocumented(NODE_API, method, url, response);
+    return { status: response.statusCode, ...response.json() };
+  }
+  return {
+    ...world,
+    time,
+    call,
+    get: (path: string) => call("GET", path, undefined, "read"),
+    put: (name: string, body: unknown) => call("PUT", `questions/${name}`, body),
+  };
+}
+
+test("a question is asked, awaited and answered, and the feed names only it", async () => {
+  const { put, get, call, ask, cast, reach, until, at } = await begin();
+  const waiting = { status: 200, state: "waiting", value: "42", attempt: 1, result: null };
+  expect(await put("a%3Ab", { value: "0x2a" })).toMatchObject({ ...waiting, name: "a:b" });
+  expect(await put("a:b", { value: "42" })).toMatchObject(waiting);
+  expect(await put("a:b", { value: "43" })).toMatchObject(refused(409, "ALREADY_VOTED"));
+  const plain = await call("POST", "votes", { txId: "a:b:2", value: "42" });
+  expect(plain).toMatchObject(refused(409, "ID_OF_QUESTION"));
+  expect(await get("questions/a:b?waitMs=1")).toMatchObject(waiting);
+  expect(await get("questions/a:b?waitMs=60000&while=disputed")).toMatchObject(waiting);
+  expect(await get("questions/a?waitMs=60000")).toMatchObject(refused(404, "QUESTION_UNKNOWN"));
+
+  const waits = vi.spyOn(at(0), "nextChange");
+  const awaited = get("questions/a:b?waitMs=60000");
+  await vi.waitUntil(() => waits.mock.calls.length > 0);
+  await ask("a:b", 42, [1, 2, 3]);
+  await reach("a:b", "answered");
+  const result = { attempt: 1, value: "42" };
+  expect(await awaited).toMatchObject({ state: "answered", result, awaited: [], expiresAt: null });
+
+  await cast("deposit:1", 7);
+  await until("the plain id is recorded", () => at(0).hasRecord("deposit"));
+  expect((await get("outcomes")).outcomes).toMatchObject([
+    { txId: "a:b:1", question: "a:b", attempt: 1 },
+    { txId: "deposit:1", question: null, attempt: null },
+  ]);
+});
+
+test("a bad question gets the same error alone and in a batch, and spoils no other", async () => {
+  const { put, get, call, disks } = await begin({ openMax: 2 });
+  const bad = [
+    ["n".repeat(126), { value: "1" }, 400, "NAME_INVALID"],
+    ["-a", { value: "1" }, 400, "NAME_INVALID"],
+    ["a", { value: 1 }, 400, "VALUE_INVALID"],
+    ["a", { value: "1".repeat(79) }, 400, "VALUE_INVALID"],
+    ["a", { value: "1", uri: "x" }, 400, "BODY_INVALID"],
+    ...[0, 65, 1.5, "2", null].map((attempt) => [
+      "a",
+      { value: "1", attempt },
+      400,
+      "BODY_INVALID",
+    ]),
+    ["a", { value: "1", attempt: 2 }, 409, "ATTEMPT_INVALID"],
+  ];
+  for (const [name, body, status, code] of bad)
+    expect(await put(name, body), name).toMatchObject(refused(status, code));
+  const good = ["n".repeat(125), "b", "c"].map((name) => ({ name, value: "1" }));
+  const questions = [null, ...bad.map(([name, body]) => ({ name, ...body })), ...good];
+  expect((await call("POST", "questions", { questions })).results).toMatchObject([
+    { name: null, httpStatus: 400 },
+    ...bad.map(([, , httpStatus, code]) => ({ httpStatus, error: { code } })),
+    { name: good[0].name, httpStatus: 200, state: "waiting" },
+    { name: "b", httpStatus: 200, state: "waiting" },
+    { name: "c", httpStatus: 503, error: { code: "QUESTIONS_FULL" } },
+  ]);
+
+  for (const [method, path] of [
+    ["PUT", "questions/d"],
+    ["POST", "questions"],
+    ["DELETE", "questions/b"],
+  ])
+    expect(await call(method, path, {}, "read")).toMatchObject(refused(403, "ROLE_MISSING"));
+  expect(await call("DELETE", "questions/b")).toMatchObject({ state: "withdrawn" });
+  expect(await call("DELETE", "questions/d")).toMatchObject(refused(404, "QUESTION_UNKNOWN"));
+
+  disks[0].questions.isFull = true;
+  const error = { code: "QUESTIONS_UNAVAILABLE", message: expect.stringContaining("disk is full") };
+  expect(await put("d", { value: "1" })).toMatchObject({ status: 503, error });
+  disks[0].questions.isFull = false;
+
+  const first = await get("questions?limit=1");
+  expect(first).toMatchObject({ questions: [{ name: "b" }], next: "b" });
+  const rest = { questions: [{ name: good[0].name }], next: null };
+  expect(await get("questions?limit=1&after=b")).toMatchObject(rest);
+  expect(await get("questions?state=waiting,disputed")).toMatchObject(rest);
+  expect(await get("questions?after=-")).toMatchObject({ error: { code: "QUERY_INVALID" } });
+});
+
+test("pending lists what lacks this trustee's vote, without values, also between attempts", async () => {
+  const { put, get, ask, cast, pass, reach } = await begin();
+  const listed = async () =>
+    (await get("pending")).pending.map((one) => `${one.txId} ${one.status}`);
+  await cast("lone", 987_654, [1]);
+  await cast("own", 987_654, [0]);
+  await ask(["report", "taken"], 987_654, [1, 2]);
+  await pass(500);
+  const first = await get("pending?limit=2");
+  const open = { attempt: 1, status: "COLLECTING", voters: [SECOND, THIRD] };
+  const pending = [
+    { ...open, question: "report" },
+    { ...open, question: "taken" },
+  ];
+  expect(first).toMatchObject({ nodeId: SELF, total: 3, pending });
+  expect(JSON.stringify(first)).not.toContain("987654");
+  expect(await get(`pending?after=${first.next}`)).toMatchObject({
+    pending: [{ txId: "lone", question: null, deadlineAt: null }],
+    next: null,
+  });
+
+  await pass(3 * RULES.deadlineMs);
+  const missed = ["report:1 ABORTED_BYZANTINE", "taken:1 ABORTED_BYZANTINE"];
+  expect(await listed()).toEqual(["lone COLLECTING", ...missed]);
+  await ask("taken", 987_654, [3]);
+  await reach("taken", "answered", [1, 2, 3]);
+  await pass(2 * RULES.deadlineMs);
+  await put("report", { value: "987654" });
+  expect(await listed()).toEqual(["lone COLLECTING"]);
+});
