@@ -17,6 +17,10 @@ const SMALL_INSTANCES = [
   "Consensus-four-lockstep.cfg",
   "Handover-honest.cfg",
   "Handover-liar.cfg",
+  "Questions-four.cfg",
+  "Questions-half.cfg",
+  "Questions-newcomers.cfg",
+  "Questions-seven.cfg",
   "Retirement-etcd.cfg",
   "Retirement-logs.cfg",
   "Retirement-outage.cfg",
@@ -86,6 +90,16 @@ describe("the model", () => {
       expect(checkInstance(file, directory).verdict).toMatchObject({ kind: "broken", property });
     });
 
+  // OneResult would also hold in an instance where no retry gets a result.
+  it.each(globSync("Questions-*.cfg", { cwd: TLA_DIRECTORY }))(
+    "lets a question's last attempt get the result: %s",
+    (file) => {
+      const property = "NeverAnsweredLast";
+      const directory = changed(file, "INVARIANTS\n", `INVARIANTS\n  ${property}\n`);
+      expect(checkInstance(file, directory).verdict).toMatchObject({ kind: "broken", property });
+    },
+  );
+
   it("has a mutant for every planted defect that its modules know, and no other", () => {
     const names = mutants().map(({ file }) => file.replace(/^broken\/|\.cfg$/g, ""));
     expect(names).toEqual(Object.keys(BREAKS).sort());
@@ -100,6 +114,7 @@ describe("the model", () => {
       "Retirement",
       "Segments",
       "Handover",
+      "Questions",
     ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
     const planted = [...modules.join("").matchAll(/Flawed\("([\w-]+)"\)/g)].map(([, name]) => name);
     expect(new Set(planted)).toEqual(new Set(mutants().map(({ defect }) => defect)));
