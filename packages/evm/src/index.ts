@@ -31,7 +31,7 @@ export {
   recorderAddressOf,
   WELL_KNOWN_FACTORY,
 } from "./deploy.ts";
-export { idleIntervalMs, type PollSettings } from "./heads/block-time.ts";
+export { idleIntervalMs, type PollSettings, slowsWhenIdle } from "./heads/block-time.ts";
 export { HeadPoller, type HeadTag, type PollOptions } from "./heads/head-poller.ts";
 export {
   blockUpTo,

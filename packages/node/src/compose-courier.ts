@@ -10,7 +10,7 @@ import type {
   MetricsFactory,
 } from "@quorate/core/ports";
 import { type CourierPorts, NodeCourier } from "@quorate/engine";
-import { openKey } from "@quorate/evm";
+import { openKey, slowsWhenIdle } from "@quorate/evm";
 import {
   type NodeSettings,
   nodeSenderOf,
@@ -47,7 +47,7 @@ export function composeCourier(
     clusterId: settings.clusterId,
     finality: settings.chain.finality,
     delivers: settings.consensus.delivers,
-    slowsWhenIdle: settings.chain.idlePollMs !== undefined,
+    slowsWhenIdle: slowsWhenIdle(settings.chain),
     resetAdvice: `stop the node, move ${file} and its -wal file aside, and start it again`,
   };
   return (ports) =>

@@ -92,6 +92,7 @@ export async function deployBridges(
         finality: 0,
         quiet: true,
         pollMs: POLL_MS,
+        idlePollMs: POLL_MS,
       },
       destination: { chainId: destination.chainId, consumer: guard },
     };

@@ -30,7 +30,7 @@ test("after a move, observers start at the printed block, and an earlier held de
   const later = await bridge.finalDeposit(2n);
   for (const log of [paid, held, later]) await bridge.recordAndPresent(log);
   const blockOf = async (log) => (await bridge.read("deposit", log.transactionHash)).block;
-  const sourceFrom = (startBlock) => ({ ...config.source, startBlock, pollMs: 50 });
+  const sourceFrom = (startBlock) => ({ ...config.source, startBlock, pollMs: 50, idlePollMs: 50 });
 
   /** The votes of an observer that keeps its file, up to that on the last deposit. */
   const votesFrom = async (startBlock) => {

@@ -25,6 +25,11 @@ export const scenario: Scenario = {
     const stage = await setRelayStage(context, FUNDS_WEI);
     const { bridge, source, cluster, observers, relays, until } = stage;
     const [outdated, ...current] = observers;
+    // That release refuses `idlePollMs`.
+    await editConfig(outdated, (config) => ({
+      ...config,
+      source: { ...config.source, idlePollMs: undefined },
+    }));
     await outdated.restart({ release });
     const head = async () => Number(await source.call("eth_blockNumber"));
     const endBlock = (await head()) + DEPOSITS_MEANWHILE * DEPOSIT_BLOCKS + 1;

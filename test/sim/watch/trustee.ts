@@ -45,7 +45,7 @@ export class Trustee {
     const keyFile = join(directory, `${place}.key`);
     writeFileSync(keyFile, KEYS[place] as string, { mode: 0o600 });
     const { hasDefaultSettings } = this.plan;
-    const defaults = { idlePollMs: this.plan.neverIdles ? undefined : IDLE_POLL_MS };
+    const defaults = { idlePollMs: this.plan.neverIdles ? 50 : IDLE_POLL_MS };
     const both = { ...(hasDefaultSettings ? defaults : { pollMs: POLL_MS }), startBlock: 0 };
     this.#settings = observerSchema.parse({
       source: {

@@ -76,7 +76,7 @@ export const WATCH_LIMITS = {
    */
   idleLookMs: 30_000,
   /**
-   * With `watch.idlePollMs`, these intervals replace `idleLookMs`, in ms. They are for reading the
+   * If polls may slow down, these intervals replace `idleLookMs`, in ms. They are for reading the
    * guard's state, checking that the guardian can pause, and checking that it can approve. Each
    * read takes several calls per endpoint. The longer intervals never delay a pause, because a
    * payment or hold triggers its own reads.

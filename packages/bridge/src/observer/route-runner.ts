@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { ApiError, type Check, type createNodeClient } from "@quorate/api";
 import { runTasks, type Task, untilAborted } from "@quorate/core/runtime";
+import { slowsWhenIdle } from "@quorate/evm";
 import { roleOfToken } from "@quorate/platform/http";
 import type { RouteSettings } from "@quorate/platform/settings";
 import { messageOf } from "../deposits/errors.ts";
@@ -37,8 +38,8 @@ type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"
 const TEND_MS = 10_000;
 /**
  * A guard may move to another cluster, so it is verified again after this many periods of
- * `TEND_MS`. That costs the node about ten calls per endpoint, so it is rarer with
- * `source.idlePollMs`.
+ * `TEND_MS`. That costs the node about ten calls per endpoint, so it is rarer if
+ * polls may slow down.
  */
 const GUARD_TURNS = { usual: 6, idle: 30 } as const;
 /** How often the node is asked again while the guard's first source block is unknown, in ms. */
@@ -397,8 +398,8 @@ export class RouteRunner implements Runner {
   ): Promise<RouteVerdict> {
     const { clock, node, problems, source } = connections;
     const knownMs = await knownSpreadMs(this.#route.settings.source, clock, signal);
-    const { idlePollMs } = this.#route.settings.source;
-    const guardTurns = idlePollMs === undefined ? GUARD_TURNS.usual : GUARD_TURNS.idle;
+    const maySlow = slowsWhenIdle(this.#route.settings.source);
+    const guardTurns = maySlow ? GUARD_TURNS.idle : GUARD_TURNS.usual;
     let verdict = first;
     for (let turn = 1; ; turn++) {
       const spreadMs = Math.max(knownMs, source.spread.spreadMs);

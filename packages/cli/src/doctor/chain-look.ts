@@ -7,7 +7,6 @@ import type {
   Fees,
   FinalityMode,
 } from "@quorate/core/ports";
-import { IDLE_POLL_MS } from "@quorate/platform/settings";
 import {
   type DoctorCheck,
   PART_TIMEOUT_MS,
@@ -243,10 +242,7 @@ async function checkPolling({
   const tooOften = pollMs < POLL_WARN_MS && seconds * 1_000 > LOOKS_PER_BLOCK_WARN * pollMs;
   if (!tooOften || isDevelopment) return ok(detail);
   const betterMs = Math.round((seconds * 1_000) / 3);
-  return warn(
-    detail,
-    `providers rate-limit frequent requests: set chain.pollMs to ${betterMs}, and chain.idlePollMs to ${IDLE_POLL_MS}`,
-  );
+  return warn(detail, `providers rate-limit frequent requests: set chain.pollMs to ${betterMs}`);
 }
 
 function checkFees(

@@ -121,11 +121,7 @@ test.each<[ChainKind, Partial<SenderWorld>, RegExp]>([
     confirmations(2),
     /^warn finality: .*finalized block is 64 blocks behind the head → .*finality to finalized/,
   ],
-  [
-    MAINNET,
-    { pollMs: 250 },
-    /^warn polling: .* → .*set chain.pollMs to 4000, and chain.idlePollMs to 12000/,
-  ],
+  [MAINNET, { pollMs: 250 }, /^warn polling: .* → .*set chain.pollMs to 4000/],
   [{ chainId: 1_337 }, confirmations(2), /^warn finality/],
   // On a chain for development anything may count as final, at any pace.
   [{}, confirmations(2), /^ok finality/],

@@ -278,7 +278,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
 function anvilOf({ servers: { anvil }, confirmations = 2 }: StartClusterParameters): GivenChain {
   const { rpcUrl, chainId } = anvil;
   return {
-    place: { rpcUrls: [rpcUrl], chainId, finality: confirmations, pollMs: 250 },
+    place: { rpcUrls: [rpcUrl], chainId, finality: confirmations, pollMs: 250, idlePollMs: 250 },
     deploy: (first, payers, options) => deployOnAnvil(anvil, first, payers, options),
   };
 }

@@ -25,8 +25,9 @@ import {
   recorderAddressOf,
   recoverSigner,
   requireHeadersFile,
-  StallMonitor,
+  slowsWhenIdle,
   stallGauges,
+  StallMonitor,
 } from "@quorate/evm";
 import { ledgerReader, serveLedger, serveNoLedger } from "@quorate/ledger/io";
 import { verifyEd25519 } from "@quorate/platform/crypto";
@@ -275,7 +276,7 @@ async function compose(
     ...shared,
     ...bare,
     lastBackupSeconds: (options) => lastBackupSeconds(pool, options),
-    slowsWhenIdle: settings.chain.idlePollMs !== undefined,
+    slowsWhenIdle: slowsWhenIdle(settings.chain),
   });
   const sizes = {
     etcd: async (options: AbortOptions) => {

@@ -73,6 +73,11 @@ export interface PollSettings {
   readonly quiet?: boolean | undefined;
 }
 
+/** Whether an idle process polls, and checks its health, less often than a busy one. */
+export function slowsWhenIdle({ pollMs, idlePollMs = pollMs }: PollSettings): boolean {
+  return idlePollMs > pollMs;
+}
+
 /**
  * The interval between the polls of an idle reader, in ms. A quorum of endpoints must report a
  * block time at least that long, so one faulty endpoint can't slow the reader down.

@@ -28,6 +28,8 @@ export interface HeadOptions {
   readonly quorum?: number | undefined;
   /** True if the chain produces no empty blocks, so that a long gap between blocks is normal. */
   readonly quiet?: boolean | undefined;
+  /** The interval of the chain's busy readers. */
+  readonly pollMs?: number | undefined;
   /** The longest interval of the chain's idle readers, whose heads a monitor may use. */
   readonly idlePollMs?: number | undefined;
 }

@@ -1,4 +1,5 @@
 import type { Gauge, MetricsFactory } from "@quorate/core/ports";
+import { slowsWhenIdle } from "../heads/block-time.ts";
 import {
   type HeadDependencies,
   type HeadOptions,
@@ -58,7 +59,8 @@ export class StallMonitor {
   constructor(section: Section, options: HeadOptions, dependencies: MonitorDependencies) {
     this.#label = dependencies.label ?? section;
     this.#isQuiet = options.quiet === true;
-    this.#headAgeMsMax = options.idlePollMs ?? 0;
+    const { pollMs = 0, idlePollMs = 0 } = options;
+    this.#headAgeMsMax = slowsWhenIdle({ pollMs, idlePollMs }) ? idlePollMs : 0;
     this.#deps = dependencies;
     this.#heads = new HeadReader(section, options, dependencies);
     this.#history = new StallHistory(this.#heads.quorum, dependencies.clock.monotonicMs());

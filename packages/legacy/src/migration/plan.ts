@@ -121,7 +121,6 @@ export function planNewCluster(
         rpcUrls: choices.rpc ?? chain.rpcUrls,
         ...(choices.quorum && { quorum: choices.quorum }),
         chainId,
-        // Leave the default out, because a given `pollMs` also fixes the pace while idle.
         ...(pollMs !== 1_000 && { pollMs }),
         finality,
       },

@@ -106,25 +106,18 @@ export function settleTree<Schema extends z.ZodType>(
     if (kind === "file" && typeof name === "string" && isRecord(settled))
       put(settled, path, resolve(file === null ? "." : dirname(file), name));
   }
-  if (isRecord(settled)) defaultIdlePolls(settled, settings, sources);
+  if (isRecord(settled)) defaultWatchIdlePolls(settled, sources);
   return ok(parsed.data);
 }
 
 /**
- * Lets each chain's polls slow down while idle, unless its `pollMs` was given. A schema's default
- * can't depend on that.
+ * Lets a watch's polls slow down while idle, unless its `pollMs` was given: that interval bounds
+ * the delay of a pause, so no default may lengthen it. A schema's default can't depend on that.
  * @param given the paths of the settings that were given
  */
-function defaultIdlePolls(
-  settled: Tree,
-  settings: readonly Setting[],
-  given: ReadonlyMap<string, string>,
-): void {
-  for (const { path } of settings) {
-    const [group = "", name] = path.split(".");
-    if (name !== "idlePollMs" || !isRecord(settled[group])) continue;
-    if (!given.has(path) && !given.has(`${group}.pollMs`)) put(settled, path, IDLE_POLL_MS);
-  }
+function defaultWatchIdlePolls(settled: Tree, given: ReadonlyMap<string, string>): void {
+  const hasOwnPace = given.has("watch.pollMs") || given.has("watch.idlePollMs");
+  if (isRecord(settled.watch) && !hasOwnPace) put(settled, "watch.idlePollMs", IDLE_POLL_MS);
 }
 
 const allPaths = (): string[] =>

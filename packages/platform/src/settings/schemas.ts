@@ -111,11 +111,11 @@ const quiet = z.boolean().optional().meta({
   help: "the chain makes no empty blocks, so a long time without a block raises no alert",
 });
 
-/** The value of `idlePollMs` where neither it nor `pollMs` is given, and its maximum. */
+/** The default of `idlePollMs`, and its maximum. */
 export const IDLE_POLL_MS = 12_000;
 
-const idlePollMs = whole(50, IDLE_POLL_MS).optional().meta({
-  help: "while idle, polls follow the chain's block time up to this interval. If unset, 12000, but if pollMs is set, polls never slow down",
+const idlePollMs = whole(50, IDLE_POLL_MS).default(IDLE_POLL_MS).meta({
+  help: "while idle, polls follow the chain's block time up to this interval. With the value of pollMs, polls never slow down",
 });
 
 /** Settings for reaching the cluster's contract, which holds the charters and the results. */

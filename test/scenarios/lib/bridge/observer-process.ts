@@ -54,6 +54,7 @@ export async function startObserver(
       startBlock: 0,
       finality: FINALITY,
       pollMs: 400,
+      idlePollMs: 400,
       recheckMs: 10_000,
       ...source,
     },

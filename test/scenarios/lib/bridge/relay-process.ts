@@ -50,6 +50,8 @@ export async function startRelay(request: RelayRequest): Promise<RelayProcess> {
       startBlock: 0,
       finality: FINALITY,
       pollMs: 400,
+      // Release 0.4.0 refuses this setting.
+      ...(request.release === undefined && { idlePollMs: 400 }),
       ...settings.source,
     },
     destination: {

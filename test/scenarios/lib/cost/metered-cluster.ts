@@ -16,7 +16,7 @@ import { RpcMeter } from "./rpc-meter.ts";
 /** Block times in seconds. The cluster writes to the destination. */
 export const BLOCK_SECONDS = { source: 12, destination: 5 };
 /** Removes what the harness sets to be quick, so that the product's defaults apply. */
-export const DEFAULT_READING = { pollMs: undefined, finality: undefined };
+export const DEFAULT_READING = { pollMs: undefined, idlePollMs: undefined, finality: undefined };
 
 export interface CostPlan {
   readonly order: "etcd" | "trustees";

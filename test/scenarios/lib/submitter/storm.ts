@@ -207,6 +207,7 @@ export async function openStormGround(context: ScenarioContext, firstSeed: numbe
           rpcUrls: proxies.map(({ url }) => url),
           finality: CONFIRMATIONS,
           pollMs: 200,
+          idlePollMs: 200,
           timeoutMs: 1_500,
         },
         leaseTtlSeconds: LEASE_TTL_SECONDS,

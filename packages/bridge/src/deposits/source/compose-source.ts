@@ -37,7 +37,7 @@ export function filterOf({ event, where }: ObserverSettings["source"]): Argument
  * @throws SourceSettingError
  */
 export function composeSource(
-  settings: ObserverSettings["source"] & {
+  settings: Omit<ObserverSettings["source"], "idlePollMs"> & {
     readonly listsInsteadOf?: "oversized";
     readonly rank?: "watch";
     /** Replaces `event`, for commands that know only the topic that the guard contract reports. */

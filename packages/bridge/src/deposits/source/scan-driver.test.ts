@@ -120,7 +120,7 @@ describe("an idle scanner", () => {
   );
 
   test.each([
-    ["only pollMs is set", { idlePollMs: undefined }, {}, 30],
+    ["idlePollMs equals pollMs", { idlePollMs: POLL_MS }, {}, 30],
     ["its chain is quiet", { quiet: true }, {}, 30],
     ["its user waits for a block", {}, { intervalMsMax: () => 0 }, 30],
     ["its user accepts only 4 s", {}, { intervalMsMax: () => 4_000 }, 15],

@@ -1,5 +1,5 @@
 import { backoffMs } from "@quorate/core";
-import { idleIntervalMs, type PollSettings } from "@quorate/evm";
+import { idleIntervalMs, type PollSettings, slowsWhenIdle } from "@quorate/evm";
 import { Doubt, isDoubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { mayHaveMissed, oldestHeadMs } from "./polled-heads.ts";
@@ -130,7 +130,7 @@ export class ScanDriver {
 
   /** How old a head from another reader may be. */
   #headAgeMsMax(): number {
-    if (this.#polling.idlePollMs === undefined) return 0;
+    if (!slowsWhenIdle(this.#polling)) return 0;
     const intervalMs = this.#intervalMs();
     return intervalMs > this.#pollMs ? intervalMs / 2 : Math.min(intervalMs / 2, SIMULTANEOUS_MS);
   }

@@ -1,7 +1,7 @@
 import type { createNodeClient } from "@quorate/api";
 import { type AbortOptions, ChainError, type Hex } from "@quorate/core/ports";
 import { Job, type Options, paced, Problems, type Step } from "@quorate/core/runtime";
-import { AgreedChain, outlastingLag } from "@quorate/evm";
+import { AgreedChain, outlastingLag, slowsWhenIdle } from "@quorate/evm";
 import type { ObserverSettings, WatchSettings } from "@quorate/platform/settings";
 import type { AssetUnit } from "../../chain/guard/assets.ts";
 import { ConsumerHistory } from "../../chain/guard/consumer-history.ts";
@@ -26,7 +26,7 @@ const LISTED = { assets: 16, holds: 20 } as const;
  */
 const PAUSE = { polls: 15, ms: 30_000, whileBehindMs: 5_000 } as const;
 /**
- * With `watch.idlePollMs`, funds that are not changing are read only this often, in ms. `status`
+ * If polls may slow down, funds that are not changing are read only this often, in ms. `status`
  * calls a report old after two minutes.
  */
 const IDLE_MS = 90_000;
@@ -109,7 +109,7 @@ export class GuardFunds {
   /** @param countTransactions returns a number that grows with each transaction of the guard */
   run(options: Options, countTransactions: () => number = () => 0): Promise<void> {
     const { clock } = this.#environment;
-    const idleMs = this.#watch.idlePollMs === undefined ? 0 : IDLE_MS;
+    const idleMs = slowsWhenIdle(this.#watch) ? IDLE_MS : 0;
     const usualMs = Math.min(PAUSE.ms, PAUSE.polls * this.#watch.pollMs);
     let transactions = 0;
     const step: Step = async (signal) => {

@@ -70,7 +70,14 @@ async function setUp(look, logs = [rawLog(5, 1)]) {
     written: { source: VAULT, consumer },
     settings: observerSchema.parse({
       node: { url, tokenFile },
-      source: { rpcUrls: [source.url], chainId: 1, address: VAULT, event: EVENT, startBlock: 0 },
+      source: {
+        idlePollMs: 50,
+        rpcUrls: [source.url],
+        chainId: 1,
+        address: VAULT,
+        event: EVENT,
+        startBlock: 0,
+      },
       destination: { chainId: 2, consumer },
       stateFile: scratchFile(`${name}.db`),
     }),

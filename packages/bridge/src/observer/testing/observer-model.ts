@@ -136,6 +136,7 @@ function settingsIn(directory: string, seed: number, scope: object) {
   return observerSchema.parse({
     node: { tokenFile },
     source: {
+      idlePollMs: 50,
       rpcUrls,
       chainId: 1,
       address: VAULT,

@@ -39,7 +39,14 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
   const rpcUrls = endpoints.slice(0, endpointCount).map(({ url }) => url);
   const settings = observerSchema.parse({
     node: { url: node.url, tokenFile },
-    source: { rpcUrls, chainId: 1, address: VAULT, event: EVENT, startBlock: 0 },
+    source: {
+      idlePollMs: 50,
+      rpcUrls,
+      chainId: 1,
+      address: VAULT,
+      event: EVENT,
+      startBlock: 0,
+    },
     destination: { chainId: 2, consumer: ROUTE.consumer },
     stateFile: scratchFile("observer.db"),
   });

@@ -75,7 +75,11 @@ export class WatchStage {
     const urls = [1, 2, 3, 4, 5, 6].map((port) => `http://127.0.0.1:${port}`);
     const source = { chainId: 1, address: VAULT, event: EVENT, startBlock: 0, recheckMs: 0 };
     this.settings = observerSchema.parse({
-      source: { ...source, rpcUrls: urls.slice(0, 3) },
+      source: {
+        idlePollMs: 50,
+        ...source,
+        rpcUrls: urls.slice(0, 3),
+      },
       destination: { chainId: ROUTE.destinationChainId, consumer: ROUTE.consumer },
       watch: { rpcUrls: urls.slice(3), startBlock: 0, marginMs: MARGIN_MS },
       stateFile,

@@ -161,10 +161,10 @@ test.each([
 
 test.each([
   ["usually", {}, () => {}, idleLookMs],
-  ["with idlePollMs", { idlePollMs: 1 }, () => {}, restMs.guard],
-  ["after an event", { idlePollMs: 1 }, ({ judge }) => judge.noteEvent(), idleLookMs],
-  ["at a passed block", { idlePollMs: 1, block: 4 }, () => {}, idleLookMs],
-  ["at an old block", { idlePollMs: 1, timeMs: 0 }, () => {}, idleLookMs],
+  ["with idlePollMs", { idlePollMs: 12_000 }, () => {}, restMs.guard],
+  ["after an event", { idlePollMs: 12_000 }, ({ judge }) => judge.noteEvent(), idleLookMs],
+  ["at a passed block", { idlePollMs: 12_000, block: 4 }, () => {}, idleLookMs],
+  ["at an old block", { idlePollMs: 12_000, timeMs: 0 }, () => {}, idleLookMs],
 ])(
   "an idle judge reads the guard in time: %s",
   async (_, { idlePollMs, ...state }, act, everyMs) => {

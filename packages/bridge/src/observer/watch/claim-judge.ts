@@ -1,3 +1,4 @@
+import { slowsWhenIdle } from "@quorate/evm";
 import { Doubt } from "../../deposits/errors.ts";
 import { type Evidence, type Judgement, judge, type Standing } from "../../deposits/rules/judge.ts";
 import { WATCH_LIMITS } from "../limits.ts";
@@ -102,7 +103,7 @@ export class ClaimJudge {
   get #lookIntervalMs(): number {
     const { idleLookMs, restMs } = WATCH_LIMITS;
     const isSteady = !this.#hasEvent && !this.#lookAge.isPassed && this.#lookAge.ms < idleLookMs;
-    return isSteady && this.#settings.idlePollMs !== undefined ? restMs.guard : idleLookMs;
+    return isSteady && slowsWhenIdle(this.#settings) ? restMs.guard : idleLookMs;
   }
 
   /** Call for each transaction with events of the guard. */

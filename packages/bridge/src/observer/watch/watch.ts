@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Hex } from "@quorate/core/ports";
 import type { Step, Task } from "@quorate/core/runtime";
-import { StallMonitor, stallGauges } from "@quorate/evm";
+import { slowsWhenIdle, stallGauges, StallMonitor } from "@quorate/evm";
 import { atomically } from "@quorate/platform/sqlite";
 import { readPayment } from "../../chain/guard/guard-events.ts";
 import { Doubt, isDoubt } from "../../deposits/errors.ts";
@@ -288,9 +288,8 @@ export class Watch {
       this.#obstacle = { reason: "destination", detail: error.message };
     }
     problems.set("guardian", this.#obstacle?.detail ?? null);
-    const { pollMs, idlePollMs } = this.#settings;
-    if (this.#obstacle !== null) return 5 * pollMs;
-    return idlePollMs === undefined ? WATCH_LIMITS.idleLookMs : WATCH_LIMITS.restMs.pausing;
+    if (this.#obstacle !== null) return 5 * this.#settings.pollMs;
+    return slowsWhenIdle(this.#settings) ? WATCH_LIMITS.restMs.pausing : WATCH_LIMITS.idleLookMs;
   }
 
   async #readAnnouncements(signal: AbortSignal): Promise<number> {

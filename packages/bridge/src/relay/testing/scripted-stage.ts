@@ -194,6 +194,7 @@ export function setScriptedStage(changes = {}) {
   // Nothing connects to these URLs: the stage takes each request in the process.
   const settings = relaySchema.parse({
     source: {
+      idlePollMs: 50,
       rpcUrls: ["http://127.0.0.1:1"],
       chainId: 1,
       address: VAULT,

@@ -104,6 +104,7 @@ export async function useChains() {
           event: DEPOSIT_EVENT,
           startBlock,
           finality: 0,
+          idlePollMs: 50,
           ...changes.source,
         },
         destination: {

@@ -48,7 +48,7 @@ const refusal = (why: string) => ({ code: 2, said: expect.stringContaining(why) 
 test("a public chain gets its own finality and pace, and the output says why", async () => {
   const rpc = await rpcOf(MAINNET);
   const { said, chosen } = await create(...rpc);
-  expect(chosen).toEqual({ chainId: 1, finality: "finalized", pollMs: 4_000, idlePollMs: 12_000 });
+  expect(chosen).toEqual({ chainId: 1, finality: "finalized", pollMs: 4_000 });
   expect(said).toContain(
     "chain 1: chain.finality finalized, chain.pollMs 4000 (a block takes 12.0 s, gas costs 3 gwei)",
   );
@@ -61,7 +61,6 @@ test("a fast chain is looked at more often, and dear gas raises the fee cap", as
     chainId: 25,
     finality: "finalized",
     pollMs: 800,
-    idlePollMs: 12_000,
     feeCapGwei: 4_000,
   });
 });
@@ -117,7 +116,7 @@ test.each([
 
 test("only a chain for development gets confirmations and a quick look without being asked", async () => {
   const { chosen } = await create();
-  expect(chosen).toEqual({ chainId: 31_337, finality: 2, pollMs: 250 });
+  expect(chosen).toEqual({ chainId: 31_337, finality: 2, pollMs: 250, idlePollMs: 250 });
 });
 
 test("trustees on machines of their own are never told that a server is on 127.0.0.1", async () => {

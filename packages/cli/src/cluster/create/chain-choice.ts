@@ -1,7 +1,7 @@
 import { hostOf, type ValueBits } from "@quorate/core";
 import { ChainError } from "@quorate/core/ports";
 import { type ChainLook, DevNode, lookAtChain, WELL_KNOWN_FACTORY } from "@quorate/evm";
-import { FEE_CAP_GWEI_DEFAULT, IDLE_POLL_MS } from "@quorate/platform/settings";
+import { FEE_CAP_GWEI_DEFAULT } from "@quorate/platform/settings";
 import { systemClock } from "@quorate/platform/telemetry";
 import { type Finality, isDevelopmentChain } from "../../shell/chains.ts";
 import { messageOf, usageError } from "../../shell/failure.ts";
@@ -12,7 +12,7 @@ export interface ChainChoice {
   readonly finality: Finality;
   /** Undefined if the default should be used. */
   readonly pollMs?: number;
-  /** Set together with `pollMs` on a public chain, because `pollMs` alone also fixes the idle pace. */
+  /** Set only on a development chain, whose polls are free and need not slow down. */
   readonly idlePollMs?: number;
   readonly feeCapGwei?: number;
   readonly why: readonly string[];
@@ -75,7 +75,7 @@ export async function forDevelopment(
   rpc: readonly string[],
   finality?: Finality,
 ): Promise<ChainChoice> {
-  const choice = { chainId, pollMs: 250, why: ["a development chain"] };
+  const choice = { chainId, pollMs: 250, idlePollMs: 250, why: ["a development chain"] };
   const answers = await Promise.all(devNodesAt(rpc).map((node) => node.minesOnDemand()));
   if (!answers.includes(true)) return { ...choice, finality: finality ?? 2 };
   const why = [...choice.why, "which mines only for transactions"];
@@ -101,7 +101,7 @@ function paceOf({ blockMs, baseFeePerGasWei, recorder }: ChainLook) {
   const feeCapGwei = Math.ceil(baseFeeGwei * RUSH);
   const pollMs = Math.round(Math.min(POLL_MS.max, Math.max(POLL_MS.min, (blockMs ?? 0) / 3)));
   return {
-    ...(blockMs === null ? {} : { pollMs, idlePollMs: IDLE_POLL_MS }),
+    ...(blockMs === null ? {} : { pollMs }),
     ...(feeCapGwei <= FEE_CAP_GWEI_DEFAULT ? {} : { feeCapGwei }),
     why: [
       ...(blockMs === null ? [] : [`a block takes ${(blockMs / 1_000).toFixed(1)} s`]),

@@ -184,7 +184,7 @@ export function chainOf(
     finality: finality.kind === "confirmations" ? finality.blocks : finality.kind,
     quiet: chain.quiet ?? null,
     pollMs: isStated("chain", "pollMs") ? chain.pollMs : null,
-    idlePollMs: isStated("chain", "idlePollMs") ? (chain.idlePollMs ?? null) : null,
+    idlePollMs: isStated("chain", "idlePollMs") ? chain.idlePollMs : null,
     leastTipGwei: chain.leastTipGwei ?? null,
     feeCapGwei: isStated("sender", "feeCapGwei") ? sender.feeCapGwei : null,
   };

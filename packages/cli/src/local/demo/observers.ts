@@ -32,6 +32,7 @@ export async function startObserver(
       startBlock: 0,
       finality: SOURCE_CONFIRMATIONS,
       pollMs: POLL_MS,
+      idlePollMs: POLL_MS,
     },
     destination: { chainId: route.destinationChainId, consumer: route.consumer },
     stateFile: "observer.db",

@@ -30,6 +30,7 @@ export async function startRelay(relay: DemoRelay): Promise<LoggedProcess> {
       startBlock: 0,
       finality: SOURCE_CONFIRMATIONS,
       pollMs: POLL_MS,
+      idlePollMs: POLL_MS,
     },
     destination: {
       rpcUrls: [relay.destinationUrl],

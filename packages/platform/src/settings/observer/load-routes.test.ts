@@ -111,14 +111,14 @@ test.each([
   ]);
 });
 
-test("polls slow down while idle, unless only pollMs is given for that chain", () => {
+test("polls slow down while idle, but a watch keeps to a given pollMs", () => {
   const watch = { rpcUrls: ["http://b"], startBlock: 0 };
   const idleOf = (more) => {
     const { settings } = load({ ...ONE, watch }, more).value[0];
     return [settings.source.idlePollMs, settings.watch.idlePollMs];
   };
   expect(idleOf({})).toEqual([12_000, 12_000]);
-  expect(idleOf({ set: ["source.pollMs=2000"] })).toEqual([undefined, 12_000]);
+  expect(idleOf({ set: ["source.pollMs=2000"] })).toEqual([12_000, 12_000]);
   expect(idleOf({ env: { QUORATE_WATCH_POLL_MS: "2s" } })).toEqual([12_000, undefined]);
   expect(idleOf({ set: ["source.pollMs=500", "source.idlePollMs=6s"] })).toEqual([6_000, 12_000]);
   expect(load(ONE).value[0].settings.watch).toBeUndefined();

@@ -145,7 +145,9 @@ const watch = z
     }),
     quiet,
     pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often to poll for a new block" }),
-    idlePollMs,
+    idlePollMs: idlePollMs.unwrap().optional().meta({
+      help: "while idle, polls follow the chain's block time up to this interval, which may delay a pause. If unset, watch.pollMs if that is set, and otherwise 12000",
+    }),
     timeoutMs,
     rangeBlocksMax,
   })

@@ -1,5 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Hex } from "@quorate/core/ports";
+import { slowsWhenIdle } from "@quorate/evm";
 import { Doubt } from "../../../deposits/errors.ts";
 import { WATCH_LIMITS } from "../../limits.ts";
 import type { WatchConnections, WatchedSettings } from "../compose-watch.ts";
@@ -72,7 +73,7 @@ export class Approver {
   constructor(settings: WatchedSettings, dependencies: ApproverDependencies) {
     const { source, watch } = settings;
     this.#pollMs = watch.pollMs;
-    this.#restMs = watch.idlePollMs === undefined ? 0 : WATCH_LIMITS.restMs.approving;
+    this.#restMs = slowsWhenIdle(watch) ? WATCH_LIMITS.restMs.approving : 0;
     this.#deps = dependencies;
     this.holds = new HoldBook(dependencies.database, dependencies.clock, watch.pollMs);
     this.#witness = new ApprovalWitness(settings, dependencies);
