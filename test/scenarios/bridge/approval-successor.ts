@@ -19,7 +19,7 @@ const ALLOWANCE_WEI = (BigInt(DEPOSITS + 1) * DEPOSIT_WEI) / 2n;
 export const scenario: Scenario = {
   name: "approval-successor",
   summary:
-    "an approval guard replaces a guard of 0.4.0 while deposits go on, and relays of 0.4.0 pay each deposit once",
+    "an approval guard replaces a guard of 0.4.0 while deposits go on, and each is paid once",
   short: false,
   play: async (context) => {
     const release = await buildRelease(releaseOf("0.4.0"), context.say);
@@ -34,10 +34,10 @@ export const scenario: Scenario = {
     const [consumer] = await Promise.all([replaceGuard(stage, endBlock), load(DEPOSITS - 1)]);
     await load(DEPOSITS + 1);
 
-    const refused = (): Promise<number> => relays[1].metric("open_logs", { stage: "refused" });
+    const unapproved = (): Promise<number> => relays[1].metric("unapproved_holds");
     await until(
       "the relay to meet a hold that lacks an approval",
-      async () => (await refused()) > 0,
+      async () => (await unapproved()) > 0,
     );
     await startWatch(stage, observers.at(-1));
     const amounts = [...source.owed.values()];

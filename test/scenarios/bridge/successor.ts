@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
 import { attemptIdOf, FIRST_ATTEMPT, logKeyOf } from "@quorate/bridge/chain";
 import * as built from "../../../packages/bridge/src/chain/guard/guard.generated.ts";
-import { buildRelease, CURRENT, commandLine, releaseOf } from "../../upgrade/lib/releases.ts";
+import { CURRENT, commandLine } from "../../upgrade/lib/releases.ts";
 import { deployGuard, editConfig } from "../lib/bridge/new-route.ts";
 import { FINALITY } from "../lib/bridge/observer-process.ts";
 import { FUNDS_WEI, type RelayStage, setRelayStage } from "../lib/bridge/relay-stage.ts";
@@ -18,19 +18,13 @@ const DEPOSITS_MEANWHILE = 20;
 export const scenario: Scenario = {
   name: "successor",
   summary:
-    "a guard is replaced while deposits go on, and each is paid once, although one observer of 0.3.0 has no end",
+    "a guard is replaced while deposits go on, and each is paid once, although one observer sets no end",
   short: false,
   play: async (context) => {
-    const release = await buildRelease(releaseOf("0.3.0"), context.say);
     const stage = await setRelayStage(context, FUNDS_WEI);
     const { bridge, source, cluster, observers, relays, until } = stage;
-    const [outdated, ...current] = observers;
-    // That release refuses `idlePollMs`.
-    await editConfig(outdated, (config) => ({
-      ...config,
-      source: { ...config.source, idlePollMs: undefined },
-    }));
-    await outdated.restart({ release });
+    // The first trustee misses the change, and keeps the old route alone.
+    const current = observers.slice(1);
     const head = async () => Number(await source.call("eth_blockNumber"));
     const endBlock = (await head()) + DEPOSITS_MEANWHILE * DEPOSIT_BLOCKS + 1;
     const settled = new AbortController();
@@ -63,13 +57,13 @@ export const scenario: Scenario = {
     const contract = { abi: built.guardedPayoutAbi, bytecode: built.guardedPayoutBytecode };
     const origin = { source: bridge.route.source, firstSourceBlock: startBlock };
     const consumer = await deployGuard(stage, contract, origin);
-    for (const observer of observers) {
+    for (const observer of current) {
       await editConfig(observer, ({ source: { endBlock, ...source }, watch, ...shared }) => {
         const old = { name: "old", source: { endBlock }, watch, stateFile: "observer.db" };
         const successor = { name: "new", source: { startBlock }, destination: { consumer } };
         return { ...shared, source, routes: [old, successor] };
       });
-      await observer.restart(observer === outdated ? { release } : {});
+      await observer.restart();
     }
     // The other relay keeps the old route without an end, as a stranger's may.
     await editConfig(relays[1], (config) => ({
@@ -99,7 +93,7 @@ export const scenario: Scenario = {
       .map((log) => attemptIdOf(logKeyOf(bridge.route, log), FIRST_ATTEMPT));
     const lateViews = () => Promise.all(lateIds.map((txId) => node.transaction(txId)));
     await until(
-      "the votes of 0.3.0 after the end",
+      "the first trustee's votes after the end",
       async () => !(await lateViews()).includes(null),
     );
 

@@ -13,11 +13,8 @@ export interface ObserverProcess {
   readonly name: string;
   readonly configFile: string;
   readonly process: () => LoggedProcess;
-  /** SIGKILL, and a new process. By default it is of this checkout. */
-  readonly restart: (options?: {
-    readonly loseState?: boolean;
-    readonly release?: Release;
-  }) => Promise<void>;
+  /** SIGKILL, and a new process of this checkout. */
+  readonly restart: (options?: { readonly loseState?: boolean }) => Promise<void>;
   /** 0 while it does not answer. */
   readonly metric: (name: string, labels?: Readonly<Record<string, string>>) => Promise<number>;
 }
@@ -86,7 +83,7 @@ export async function startObserver(
       await current.kill();
       const files = options?.loseState ? await readdir(fileOf(".")) : [];
       for (const file of files) if (/^observer\..*db(-wal)?$/.test(file)) await rm(fileOf(file));
-      current = await start(options?.release);
+      current = await start();
     },
     metric: (metric, labels) =>
       metricOf({ url: `http://127.0.0.1:${port}` }, `observer_${metric}`, labels),

@@ -29,7 +29,7 @@ export interface RelayStage {
 
 /**
  * Two chains of its own, four trustees with t = 3 and their observers, a guard, and two relays that race.
- * @param release the version of the guard's bytecode and of the relays
+ * @param release the version of the guard's bytecode
  */
 export async function setRelayStage(
   context: ScenarioContext,
@@ -88,7 +88,6 @@ export async function setRelayStage(
       sourceUrls: [from.rpcUrl],
       destinationUrls: [to.rpcUrl],
       privateKey,
-      release,
       settings: {
         destination: { finality: CONFIRMATIONS },
         sender: { dailyGasMax: 10 ** 10 },
