@@ -88,6 +88,7 @@ const UNIT = {
   ...POLL,
   // Modules are loaded once a worker, not once a file: a third of the CPU time.
   isolate: false,
+  setupFiles: ["test/kit/before-each-unit-file.ts"],
 };
 const NEVER = ["**/node_modules/**", "**/dist/**"];
 
