@@ -4,7 +4,6 @@ import { table } from "../../shell/table.ts";
 
 /**
  * The recent aborts in `quorate status`. Empty if there are none.
- * @param aborts undefined for a node before release 0.6.0
  * @param max how many of them to name
  */
 export function renderAborts(aborts: RecentAborts, max: number, style: Style): string {
