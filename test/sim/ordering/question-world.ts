@@ -66,7 +66,7 @@ export async function openQuestionWorld({ expireAfterMs = 86_400_000, openMax = 
     pass,
     until,
     /** @returns the first trustee's answers */
-    ask: async (asked: string | string[], value: number, by = ALL, attempt = undefined) => {
+    ask: async (asked: string | string[], value: number, by = ALL, attempt?: number) => {
       const requests = [asked].flat().map((name) => ({ name, value: valueOf(value), attempt }));
       return (await Promise.all(by.map((index) => at(index).ask(requests))))[0];
     },

@@ -1,8 +1,9 @@
 // What a node does for its backend's questions. `test/sim/questions` checks the cluster's laws under
 // faults, in both ordering modes.
 
+import { LIMITS } from "@quorate/core";
 import { memoryQuestionStore } from "@quorate/testkit";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ALL, openQuestionWorld } from "./question-world.ts";
 import { CLUSTER, RULES } from "./world.ts";
 
@@ -85,6 +86,40 @@ test("a second record raises an alarm, and changes no result", async () => {
   expect(seats[0].logger.records.map(({ message }) => message).join()).toContain(
     "two attempts of a question have a record",
   );
+});
+
+test("waiting questions leave half of the quota to plain votes, and join what others open", async () => {
+  const { ask, cast, pass, reach, hasVoted, restart } = await openQuestionWorld({ openMax: 2_000 });
+  const asked = names(LIMITS.authorLoneTransactionsMax / 2 + 20);
+  expect((await ask(asked, 7, [0])).at(-1).kind).toBe("ASKED");
+  await pass(3_000);
+  await restart(0);
+  await pass(3_000);
+  const unvoted = asked.filter((name) => !hasVoted(0, `${name}:1`));
+  expect(unvoted).toEqual(asked.slice(-20));
+  expect(await cast("plain", 7, [0])).toEqual(["RECORDED"]);
+  await ask(asked.at(-1), 7, [1, 2]);
+  await reach(asked.at(-1), "answered", [0, 1, 2]);
+});
+
+test("a vote that the tally has removed is cast again", async () => {
+  const { loneTransactionMs } = LIMITS;
+  Object.assign(LIMITS, { loneTransactionMs: 3_000 });
+  onTestFinished(() => void Object.assign(LIMITS, { loneTransactionMs }));
+  const { ask, until, seats } = await openQuestionWorld();
+  await ask("job", 7, [0]);
+  const votes = () => seats[1].changes.filter(({ kind }) => kind === "vote");
+  await until("it is recorded a second time", () => votes().length === 2);
+});
+
+test("a banned trustee keeps its questions, signs no vote, and learns the results", async () => {
+  const { ask, cast, until, reach, hasVoted, seats } = await openQuestionWorld();
+  await cast("other", 8, [0]);
+  await cast("other", 7, [1, 2, 3]);
+  await until("the ban", () => seats[0].node.view.bans.size === 1);
+  await ask("job", 7);
+  await reach("job", "answered");
+  expect(hasVoted(0, "job:1")).toBe(false);
 });
 
 test("a withdrawn or expired question gets no further vote, but its result, and resumes", async () => {
