@@ -76,7 +76,7 @@ export const NODE_API = {
       path: "/v1/votes",
       summary: "Cast this trustee's vote",
       description:
-        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt. TX_ABORTED has none: that vote is recorded, without effect. With the header `Prefer: respond-async` an overloaded node parks the vote instead of refusing it.",
+        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt. TX_ABORTED has none: that vote is recorded, without effect. Nor has OUTVOTED, if the vote is recorded as dissent. With the header `Prefer: respond-async` an overloaded node parks the vote instead of refusing it.",
       headers: prefer,
       body: vote,
       answer: answers.voteTaken,

@@ -116,6 +116,13 @@ const VOTES = {
     message:
       "{txId} was decided long ago and its votes are archived, or belongs to a migrated cluster; an id is used once",
   },
+  OUTVOTED_UNSIGNED: {
+    status: 409,
+    code: "OUTVOTED",
+    reason: "archived",
+    message:
+      "{txId} is decided with {result}, and not with this vote's {value}, which was not signed. Find out which value is wrong",
+  },
   QUEUE_FULL: {
     status: 503,
     reason: "queue_full",
@@ -162,6 +169,11 @@ const NODE = {
   TX_ABORTED: {
     status: 409,
     message: "{txId} is aborted ({why}); once that is final, use a new id",
+  },
+  OUTVOTED: {
+    status: 409,
+    message:
+      "{txId} is decided with {result}, and not with this vote's {value}, which is recorded as dissent. Find out which value is wrong, and see `quorate bans`",
   },
   EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
   TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
@@ -288,7 +300,12 @@ export const REFUSALS: Readonly<Record<RefusalName, Row>> = TABLE;
 
 const namesOf = (rows: Partial<typeof TABLE>) => Object.keys(rows) as readonly RefusalName[];
 export const ANY_ROUTE_REFUSALS = namesOf(ANY_ROUTE);
-export const VOTE_REFUSALS = [...namesOf(VOTES), "TX_ABORTED", "STORE_UNAVAILABLE"] as const;
+export const VOTE_REFUSALS = [
+  ...namesOf(VOTES),
+  "TX_ABORTED",
+  "OUTVOTED",
+  "STORE_UNAVAILABLE",
+] as const;
 export const POSTGRES_REFUSALS = namesOf(POSTGRES);
 
 /** The value of the Retry-After header with OVERLOADED and TOO_MANY_CONNECTIONS. */

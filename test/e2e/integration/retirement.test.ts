@@ -21,8 +21,9 @@ const earlyBackup = join(world.directory, "early-backup");
 const ARCHIVED = { code: "TX_ARCHIVED", httpStatus: 410 };
 
 async function expectRetired(index: number): Promise<void> {
-  for (const value of ["8", "7"])
-    await expect(clientAt(index).vote("paid", value)).rejects.toMatchObject(ARCHIVED);
+  const outvoted = { code: "OUTVOTED", message: expect.stringContaining("decided with 7") };
+  await expect(clientAt(index).vote("paid", "8")).rejects.toMatchObject(outvoted);
+  await expect(clientAt(index).vote("paid", "7")).rejects.toMatchObject(ARCHIVED);
   const message = expect.stringContaining("the contract holds 7");
   await expect(clientAt(index).transaction("paid")).rejects.toMatchObject({ ...ARCHIVED, message });
 }
@@ -132,7 +133,7 @@ test("a restore of both stores reopens the id, and the ledger keeps its one outc
 
   for (const index of [0, 1, 2])
     await expect(clientAt(index).vote("paid", "8")).rejects.toMatchObject({
-      code: expect.stringMatching(/TX_ARCHIVED|ALREADY_VOTED/),
+      code: expect.stringMatching(/OUTVOTED|ALREADY_VOTED/),
     });
   await world.settle("restored", "5", "in turn");
   await world.expectOnChain({ paid: "7", next: "9", restored: "5" });

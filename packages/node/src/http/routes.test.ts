@@ -1,5 +1,5 @@
 import { NODE_API } from "@quorate/api";
-import { LIMITS } from "@quorate/core";
+import { decideClaim, decideConfirm, LIMITS } from "@quorate/core";
 import { createApiToken, createOpsServer } from "@quorate/platform/http";
 import { createMetrics } from "@quorate/platform/telemetry";
 import * as kit from "@quorate/testkit";
@@ -43,7 +43,19 @@ async function startNode() {
     await kit.castVotes(store, cluster.set, epochVersion, { txId: kit.txIdOf(id), votes, nowMs });
     await clock.advance(10);
   };
-  return { clock, node, etcd, ask, others };
+  /** Commits what the submitter makes of the id's snapshot. */
+  const submit = async (id: string, writesOf) => {
+    const { snapshot, version, revision } = await store.read(kit.txIdOf(id));
+    const commit = { version, writes: writesOf(snapshot), votesSeen: revision, bansSeen: revision };
+    await store.commit([commit], epochVersion);
+    await clock.advance(10);
+  };
+  /** The other two trustees vote 7, and that result is claimed. */
+  const decide = async (id: string) => {
+    await others(id, [7, 7]);
+    await submit(id, (snapshot) => decideClaim(snapshot, cluster.set, cluster.verify).writes);
+  };
+  return { clock, node, etcd, store, ask, others, submit, decide };
 }
 
 /** All the votes that it has taken wait. */
@@ -156,6 +168,48 @@ test("a vote on an aborted transaction is recorded, and answered with TX_ABORTED
     undefined,
     { results: [{ httpStatus: 409, error }] },
   ]);
+});
+
+test("a late vote for another value is answered with OUTVOTED, and one for the result is not", async () => {
+  const { clock, node, ask, decide } = await startNode();
+  for (const id of ["same", "other"]) await decide(id);
+  const votes = [
+    { txId: "same", value: "7" },
+    { txId: "other", value: "8" },
+  ];
+  let answer;
+  void ask("/v1/votes/batch", { votes }).then((one) => (answer = one));
+  await vi.waitUntil(() => clock.advance(100).then(() => answer));
+  const message = expect.stringMatching(/decided with 7, .* 8, which is recorded as dissent/);
+  expect(answer[2].results).toMatchObject([
+    { httpStatus: 200, status: "SUBMITTED" },
+    { httpStatus: 409, error: { code: "OUTVOTED", message } },
+  ]);
+  node.view.forget(kit.txIdOf("other"));
+  expect(await ask("/v1/votes", votes[1])).toMatchObject(refused(409, "OUTVOTED"));
+});
+
+test("on an archived id, another value is refused with OUTVOTED, and the result with TX_ARCHIVED", async () => {
+  const { clock, store, ask, submit, decide } = await startNode();
+  await decide("a");
+  await submit("a", (snapshot) => decideConfirm(snapshot, { txHash: "0x11", blockNumber: "1" }));
+  const request = {
+    txId: kit.txIdOf("a"),
+    level: "votes",
+    throughRevision: await store.revision(),
+  };
+  expect(await store.purge([request])).toEqual(["purged"]);
+  await clock.advance(10);
+  const message = expect.stringMatching(/decided with 7, .* 8, which was not signed/);
+  const error = { code: "OUTVOTED", message, receipt: { reason: "archived" } };
+  expect(await ask("/v1/votes", { txId: "a", value: "8" })).toMatchObject([
+    409,
+    undefined,
+    { error },
+  ]);
+  expect(await ask("/v1/votes", { txId: "a", value: "7" })).toMatchObject(
+    refused(410, "TX_ARCHIVED"),
+  );
 });
 
 test("a wait ends when no wanted status can come any more", { timeout: 20_000 }, async () => {

@@ -91,7 +91,7 @@ export class EtcdSoak implements SoakOrder {
       for (const { txId, value } of this.#offers.firsts) {
         const client = createNodeClient(node);
         const { code } = await client.vote(txId, "1", { retryMs: 10_000 }).catch((error) => error);
-        const isRefused = code === "TX_ARCHIVED" || code === "ALREADY_VOTED";
+        const isRefused = code === "OUTVOTED" || code === "ALREADY_VOTED";
         scene.expect(
           isRefused,
           `${node.name} answers a vote on the retired ${txId} with ${code ?? "RECORDED"}`,

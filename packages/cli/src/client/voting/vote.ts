@@ -233,6 +233,8 @@ async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, 
   const receipt = await client.vote(txId, value, options).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
+    if (cause.code === "OUTVOTED")
+      throw new CliError(`${client.url} answers OUTVOTED: ${cause.message}`, { cause });
     const what =
       cause.code === "TX_ABORTED"
         ? `the vote is recorded by ${client.url} and counts as evidence, but the id is aborted and gets no result (TX_ABORTED)`
