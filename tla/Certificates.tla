@@ -112,11 +112,15 @@ SayConfirmed(v) ==
   /\ said' = said \cup {v}
   /\ UNCHANGED <<word, signed, counting, recorded>>
 
-(* Enough of EVERY charter that counts have signed the abort, and the contract holds nothing. *)
+(* An abort under the next charter binds the first one too, if both have the same trustees and threshold. *)
+BindsFirst == Next = First /\ NextThreshold = FirstThreshold
+IsRuledOut(c) == IsCertified(c, ABORT) \/ (BindsFirst /\ IsCertified("next", ABORT))
+
+(* A result is ruled out under EVERY charter that counts, and the contract holds nothing. *)
 SayAborted ==
   /\ ABORT \notin said
   /\ recorded = NONE
-  /\ \A c \in counting : IsCertified(c, ABORT) \/ (Flawed("one-charter-aborts") /\ \E d \in counting : IsCertified(d, ABORT))
+  /\ \A c \in counting : IsRuledOut(c) \/ (Flawed("one-charter-aborts") /\ \E d \in counting : IsCertified(d, ABORT))
   /\ said' = said \cup {ABORT}
   /\ UNCHANGED <<word, signed, counting, recorded>>
 

@@ -50,10 +50,16 @@ export const batchResults = z.object({
 const pendingAbort = z
   .object({
     signed: flag.describe("This node has seen enough trustees' signatures on the abort."),
+    waitsFor: z
+      .enum(["deadline", "charter", "signatures", "contract"])
+      .optional()
+      .describe(
+        "The id's deadline, the expiry of the previous charter, the trustees' signatures, or this node's read of the contract. Nodes before 0.7.0 omit it.",
+      ),
     finalAfter: time
       .nullable()
       .describe(
-        "When the previous charter expires. The abort can't be final until a later block is final. Null if no previous charter is known to be valid.",
+        "The time of that deadline or expiry. The abort is final seconds after a deadline, and after an expiry once a later block is final. Null if it waits for neither, which usually takes seconds.",
       ),
   })
   .optional()

@@ -1,5 +1,16 @@
 import { z } from "zod";
-import { decimal, flag, type Json, limit, text, txId, value, waitMs } from "./fields.ts";
+import {
+  decimal,
+  flag,
+  type Json,
+  limit,
+  text,
+  time,
+  txId,
+  value,
+  waitMs,
+  whole,
+} from "./fields.ts";
 import { attempt, questionName } from "./questions/question.ts";
 import type { Route } from "./route.ts";
 
@@ -74,6 +85,15 @@ export const outcomePage = z.object({
     .nullable()
     .describe(
       "Which earlier outcomes the feed may lack, although it lists new ones. The node keeps trying to get them.",
+    ),
+  pendingAborts: z
+    .object({
+      count: whole,
+      finalAfter: time.describe("The earliest time at which one of them can be final."),
+    })
+    .optional()
+    .describe(
+      "The aborts that wait for their deadline, or for the previous charter to expire. The feed lists them afterwards. Omitted if there are none.",
     ),
 });
 /** One answer of `GET /v1/outcomes`. */

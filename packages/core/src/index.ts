@@ -89,6 +89,7 @@ export {
   thresholdProblems,
   type Trustee,
 } from "./charter/charter.ts";
+export { abortsBindPrevious } from "./charter/abort-binding.ts";
 export { newerCharterError } from "./charter/newer-charter.ts";
 export type { LogRestart } from "./charter/restart.ts";
 export {
@@ -271,6 +272,7 @@ export {
 } from "./tally/claim.ts";
 export { clockVoters, hasClock, votersForClock } from "./tally/clock.ts";
 export { conflictOf } from "./tally/conflict.ts";
+export { isProvenSplit } from "./tally/split.ts";
 export {
   decide,
   type DecideContext,

@@ -12,6 +12,7 @@ import { ByzantineResponse } from "./trustee/byzantine/byzantine-response.ts";
 import { OutcomeFeed } from "./trustee/feed/outcome-feed.ts";
 import { TrusteeBoard } from "./trustee/monitoring/trustee-metrics.ts";
 import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
+import { AbortDeadlines } from "./trustee/outcomes/abort-deadlines.ts";
 import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
 import { QuestionBook } from "./trustee/questions/question-book.ts";
@@ -47,6 +48,8 @@ export interface NodeParts {
   readonly response: ByzantineResponse;
   readonly absences: Absences;
   readonly aborts: RecentAborts;
+  /** Undefined in BFT mode, where no abort waits for a deadline. */
+  readonly abortDeadlines: AbortDeadlines | undefined;
   readonly earlier: EarlierIds;
   readonly receipts: ReceiptBook;
   /** Undefined if the ordering counts the undelivered results itself. */
@@ -130,6 +133,9 @@ export function createNodeParts(
 
   // The ids in the tally, including those from before this start.
   const aborts = new RecentAborts({ clock, view });
+  const abortDeadlines = wired.isOwnTally
+    ? undefined
+    : new AbortDeadlines({ ...common, charters, muted, journal: outcomes });
   const claimed = wired.delivery ? undefined : new ClaimedIds(view);
   const request = deps.requestAborts;
   const missedAborts = request && new MissedAborts({ ...common, journal: outcomes, request });
@@ -146,6 +152,7 @@ export function createNodeParts(
     onListed: (page) => {
       claimed?.onListed(page);
       aborts.onListed(page);
+      abortDeadlines?.onListed(page);
     },
   });
 
@@ -166,6 +173,9 @@ export function createNodeParts(
         ...deps.feed,
         confirmed,
         requestCertificate,
+        pendingAbortOf: (txId) =>
+          state.voting.standingOf({ txId, status: "ABORTED_BYZANTINE", claim: null }).pendingAbort,
+        onScannedAbort: (snapshot) => abortDeadlines?.onListed([snapshot]),
         onOmitted: (records) => retired?.keys.addOmitted(records),
       },
     );
@@ -204,6 +214,7 @@ export function createNodeParts(
     response,
     absences,
     aborts,
+    abortDeadlines,
     earlier,
     receipts,
     claimed,

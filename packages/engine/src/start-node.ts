@@ -114,6 +114,7 @@ function startTasks({ deps, parts, steps, dispatcher, revision }: LoadedNode): v
     records: keepsRecords ? parts.follower : undefined,
     "outcome feed": parts.outcomeFeed,
     aborts: parts.missedAborts,
+    "aborts' deadlines": parts.abortDeadlines,
     ledger: wired.witness,
     receipts: parts.receipts,
     authors: { run: keepTrusteesCurrent },

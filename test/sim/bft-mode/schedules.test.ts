@@ -34,6 +34,20 @@ schedule("a proven offender is linked only while the log needs it", {}, async (w
   expect([forgetful.now.log.mayVote, isLinked()]).toEqual([true, false]);
 });
 
+schedule(
+  "a split after a change of the threshold is not final too early",
+  {},
+  async (world, seats) => {
+    await world.start();
+    world.putInForce(await world.approve({ threshold: 4 }));
+    await world.settle();
+    for (const [index, seat] of seats.entries()) world.cast(seat, "a", index);
+    await world.clock.advance(10_000);
+    await world.settle();
+    expect(txAt(seats[0]).status).toBe("ABORTED_BYZANTINE");
+  },
+);
+
 schedule("the last founder rejoins through its configured peers", {}, async (world, seats) => {
   const [founder, ...leavers] = seats;
   const staying = [founder, world.addSeat(), world.addSeat(), world.addSeat()];

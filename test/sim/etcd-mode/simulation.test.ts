@@ -57,6 +57,31 @@ test.each<{ kinds: FaultKind[] }>([
   expect(transactions).toEqual({ confirmed: plan.transactions.length, aborted: 0 });
 });
 
+/** Each digit is one trustee's vote. They come 200 ms apart. */
+const ballot = (txId: string, atMs: number, digits: string): Plan["casts"] =>
+  [...digits].map((digit, node) => {
+    return { txId, node, value: BigInt(digit), atMs: atMs + 200 * node, mistake: null };
+  });
+
+test("an abort that rests on a ban is not stored too early", async () => {
+  const casts = [...ballot("wrong", 1_000, "7778"), ...ballot("split", 4_000, "778")];
+  const rules = { policy: "strict-abort", settleMs: 1_000, deadlineMs: 10_000 } as const;
+  const { findings, transactions } = await runPlan(
+    calmPlan({ trustees: 4, threshold: 3, casts, ...rules }),
+  );
+  expect([findings, transactions]).toEqual([[], { confirmed: 0, aborted: 2 }]);
+});
+
+test("a split after a change of the threshold is not final too early", async () => {
+  // No successor keeps this threshold.
+  const faults = [faultOf("epoch-change", 1_000, 1, { id: 0 })];
+  const casts = ballot("split", 15_000, "12345");
+  const { findings, transactions } = await runPlan(
+    calmPlan({ trustees: 5, threshold: 5, casts, faults, stormMs: 25_000 }),
+  );
+  expect([findings, transactions]).toEqual([[], { confirmed: 0, aborted: 1 }]);
+});
+
 /** The first of these plans that breaks a law with the mutant: this law, if one is named. */
 async function hunt(name: string, plans: readonly Plan[], law?: string) {
   for (const plan of plans) {

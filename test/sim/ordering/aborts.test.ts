@@ -79,10 +79,41 @@ describe.each([
   });
 });
 
-test("after a change of charter, a signed abort names the time at which the previous one expires", async () => {
+test("in etcd mode, an abort that its votes do not prove names its deadline, also after a restart", async () => {
+  const world = await openWorld(etcdOrder);
+  await world.cast("wrong", 8, [3]);
+  await world.cast("wrong", 7, [0, 1, 2]);
+  await world.clock.advance(1_000);
+  // Only the ban keeps either value from three votes.
+  await world.cast("early", 1, [0, 1]);
+  await world.cast("early", 2, [2]);
+  for (const index of [0, 1, 2]) await world.cast("proven", index, [index]);
+  const finalAfter = isoTime(world.seats[0].node.view.record(txIdOf("early")).deadlineAtMs);
+  const waits = () =>
+    Object.fromEntries(statusAt(world, 0).aborts.newest.map((one) => [one.txId, one.pendingAbort]));
+  const unsigned = { signed: false, waitsFor: "signatures", finalAfter: null };
+  const early = { signed: false, waitsFor: "deadline", finalAfter };
+  expect(waits()).toEqual({ wrong: unsigned, proven: unsigned, early });
+  await world.stop(0);
+  await world.start(0);
+  await world.clock.advance(1_000);
+  expect(waits()).toEqual({ wrong: unsigned, proven: unsigned, early });
+  await world.clock.advance(CLUSTER.set.rules.deadlineMs);
+  expect(waits().early).toEqual(unsigned);
+});
+
+test("after a renewal of the charter, an abort is final at once", async () => {
   const world = await openCharterWorld();
-  const next = unwrap(renewCharter(world.cluster.set, TERMS));
-  await world.enact(next);
+  await world.enact(unwrap(renewCharter(world.cluster.set, TERMS)));
+  await world.working(2, [0, 1, 2, 3]);
+  await split(world, "late");
+  await world.until("it is final", () => statusAt(world, 0).aborts.newest[0]?.final);
+  expect(statusAt(world, 0).aborts).toMatchObject({ count: 1, notFinal: 0 });
+});
+
+test("after a change of the threshold, a signed abort names the time at which the previous charter expires", async () => {
+  const world = await openCharterWorld();
+  await world.enact(world.successor(world.cluster.set, [0, 1, 2, 3], 4));
   await world.working(2, [0, 1, 2, 3]);
   await split(world, "late");
   await world.until("it is signed", () => statusAt(world, 0).aborts.newest[0]?.pendingAbort.signed);
@@ -90,6 +121,6 @@ test("after a change of charter, a signed abort names the time at which the prev
   const finalAfter = isoTime(sinceSeconds * 1_000 + DAY_MS);
   expect(statusAt(world, 0).aborts).toMatchObject({
     notFinal: 1,
-    newest: [{ txId: "late", final: false, pendingAbort: { finalAfter } }],
+    newest: [{ txId: "late", final: false, pendingAbort: { waitsFor: "charter", finalAfter } }],
   });
 });

@@ -26,11 +26,10 @@ export function describeAbortFinality(
 ): string {
   if (final === true) return "yes";
   // Not every answer says what the abort waits for.
-  if (pendingAbort === undefined)
-    return "not yet: it takes seconds, or up to a day after a change of charter";
-  const { signed, finalAfter } = pendingAbort;
-  if (finalAfter !== null)
-    return `not before ${formatTime(finalAfter)}, when the previous charter expires`;
+  if (pendingAbort === undefined) return 'not yet: "quorate tx" says when';
+  const { signed, waitsFor, finalAfter } = pendingAbort;
+  const event = waitsFor === "deadline" ? "its deadline passes" : "the previous charter expires";
+  if (finalAfter !== null) return `not before ${formatTime(finalAfter)}, when ${event}`;
   return signed
     ? "not yet: this node must first check the contract"
     : "not yet: it needs the trustees' signatures";

@@ -138,7 +138,10 @@ export function describeReading({
   if (record === null)
     return [
       ["value", "none in the contract now, but it may still get one"],
-      ["retry", "under a new id only if `quorate tx` shows a final abort"],
+      [
+        "retry",
+        "under a new id only if `quorate tx` shows a final abort. It also says when one will be final",
+      ],
     ];
   return [
     ["value", formatValue(record.value)],

@@ -10,9 +10,9 @@ export function pendingAbortJson({
   pendingAbort,
 }: Standing): Pick<TransactionView, "pendingAbort"> {
   if (pendingAbort === undefined) return {};
-  const { signed, finalAfterMs } = pendingAbort;
+  const { signed, waitsFor, finalAfterMs } = pendingAbort;
   const finalAfter = finalAfterMs === null ? null : isoTime(finalAfterMs);
-  return { pendingAbort: { signed, finalAfter } };
+  return { pendingAbort: { signed, waitsFor, finalAfter } };
 }
 
 export function abortsJson(

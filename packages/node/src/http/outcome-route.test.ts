@@ -45,6 +45,7 @@ async function setUp(nodeId = "t1") {
     /** The ids that still have their votes. */
     recent: [],
     requested: [],
+    pendingAborts: new Map(),
     confirmed: new Map(),
     isBehind: false,
     singleEndpoint: false,
@@ -119,6 +120,8 @@ async function setUp(nodeId = "t1") {
         isBehind: () => world.isBehind,
         confirmed: (txId) => world.confirmed.get(txId) ?? null,
         requestCertificate: (txId) => world.requested.push(txId),
+        pendingAbortOf: (txId) => world.pendingAborts.get(txId),
+        onScannedAbort: () => {},
         follower,
       },
     );
@@ -322,6 +325,20 @@ test("an abort is requested after an outage, and listed only once the journal ca
   await world.outcomes.put([{ txId: "missed", outcome: FINAL }]);
   await world.start();
   expect(await world.names()).toEqual(["abort missed"]);
+});
+
+test("an abort that waits for its deadline is announced with the time, and is not a problem", async () => {
+  const world = await setUp();
+  const deadlineAtMs = Date.UTC(2100, 0);
+  world.decided.set("early", { kind: "ABORT", reason: "SPLIT_VOTE" });
+  world.pendingAborts.set("early", { deadlineAtMs, finalAfterMs: deadlineAtMs });
+  await world.start();
+  await world.pass(120);
+  const pendingAborts = { count: 1, finalAfter: "2100-01-01T00:00:00.000Z" };
+  expect(await world.get()).toMatchObject({ caughtUp: true, lacking: null, pendingAborts });
+  expect(world.feed.checks()).toEqual([]);
+  await world.finishAbort("early");
+  expect(await world.get()).not.toHaveProperty("pendingAborts");
 });
 
 test("an abort whose signatures never arrive is reported until they do", async () => {

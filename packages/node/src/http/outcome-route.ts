@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { NODE_API, type OutcomeEntry, type Refusal, refuse } from "@quorate/api";
-import { attemptOf, messageOf } from "@quorate/core";
+import { attemptOf, isoTime, messageOf } from "@quorate/core";
 import type { FeedEntry, FeedPlace } from "@quorate/core/ports";
 import type { OutcomeFeed, Questions } from "@quorate/engine";
 import { type OpsServer, serve } from "@quorate/platform/http";
@@ -10,7 +10,7 @@ export interface OutcomeContext {
   readonly cluster: string;
   readonly nodeId: string;
   readonly feed: () =>
-    | Pick<OutcomeFeed, "read" | "nextEntries" | "problem" | "lacking">
+    | Pick<OutcomeFeed, "read" | "nextEntries" | "problem" | "lacking" | "delayedAborts">
     | undefined;
   readonly questions: () => Pick<Questions, "nameOf"> | undefined;
 }
@@ -65,6 +65,7 @@ export function addOutcomeRoute(app: OpsServer["app"], context: OutcomeContext):
     }
     const cutOff = setTimeout(() => raw?.destroy(), SEND_MS).unref();
     raw?.once("close", () => clearTimeout(cutOff));
+    const delayed = feed.delayedAborts;
     return {
       outcomes,
       next: cursorOf(read.next, node),
@@ -72,6 +73,9 @@ export function addOutcomeRoute(app: OpsServer["app"], context: OutcomeContext):
       waiting: read.waiting,
       problem: feed.problem,
       lacking: feed.lacking,
+      ...(delayed && {
+        pendingAborts: { count: delayed.count, finalAfter: isoTime(delayed.finalAfterMs) },
+      }),
     };
   });
 }

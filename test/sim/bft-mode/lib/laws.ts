@@ -1,6 +1,7 @@
 import { CHAIN_LAWS } from "../../../kit/chain-troubles.ts";
 import { FEED_LAW } from "@quorate/testkit/cluster";
 import { OVERLOAD_LAWS } from "../../../kit/overload.ts";
+import { haveSameSigners } from "../../../kit/same-signers.ts";
 import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { auditLedger, exportAll } from "./proofs.ts";
@@ -15,6 +16,7 @@ export const LAWS = {
   honest: "an honest trustee never contradicts itself",
   contract: "the log follows the contract",
   abort: "no final abort is paid",
+  early: "no abort is final while other signers can pay it",
   feed: FEED_LAW,
   audit: "the audit passes",
   evidence: "evidence exports",
@@ -29,6 +31,9 @@ export const LAWS = {
  * after which a peer counts as offline.
  */
 const PRESENCE_MS = { heal: 8_000, hold: 13_000, step: 500 };
+
+/** How long the contract accepts a replaced charter. */
+const GRACE_SECONDS = 86_400;
 
 const sorted = (items) => Array.from(items, String).sort();
 
@@ -74,6 +79,8 @@ export class Laws {
   readonly #dropped = new Set<string>();
   readonly #expectedVoters = new Map<string, string>();
   readonly #finalAborts = new Set<string>();
+  /** The previous charter, and the time until which the contract accepts it. */
+  #replaced = null;
 
   constructor(world) {
     this.#world = world;
@@ -92,6 +99,20 @@ export class Laws {
   /** The seat votes on this id in good time, so no claim may come without its vote. */
   expectVote(txId: string, { identity }) {
     this.#expectedVoters.set(txId, identity.nodeId);
+  }
+
+  /** The contract has replaced this charter in this block. */
+  noteReplaced(charter, { timestampSeconds }) {
+    this.#replaced = { charter, untilSeconds: Number(timestampSeconds) + GRACE_SECONDS };
+  }
+
+  /** Whether the contract accepts signers that an abort under this epoch's charter does not bind. */
+  #canOthersPay(epoch) {
+    const { charter, chain } = this.#world;
+    const replaced = this.#replaced;
+    if (replaced === null || epoch !== charter.epoch) return false;
+    const isValid = Number(chain.tip.timestampSeconds) <= replaced.untilSeconds;
+    return isValid && !haveSameSigners(replaced.charter, charter);
   }
 
   /** A restart keeps the blocks up to this height. It signs in another domain, and may use a round again. */
@@ -192,6 +213,8 @@ export class Laws {
         const { status, final } = now.node.standingOf(snapshot);
         if (final && status === "ABORTED_BYZANTINE") this.#finalAborts.add(txId);
       }
+      if (this.#finalAborts.has(txId) && this.#canOthersPay(snapshot.record?.epoch))
+        this.accuse("early", txId);
       const record = await this.#world.recordOf(txId);
       if (record !== null && this.#finalAborts.has(txId)) this.accuse("abort", txId);
       const isLost = claim === null && this.#dropped.has(txId);

@@ -235,8 +235,10 @@ export class World extends SimCluster {
   putInForce({ charter }) {
     this.note(`the contract takes charter ${charter.epoch}`);
     this.count("charters");
+    const previous = this.charter;
     this.charter = charter;
     this.chain.putInForce(charter);
+    this.laws.noteReplaced(previous, this.chain.tip);
   }
 
   /**

@@ -9,6 +9,7 @@ import type {
 import type { GossipDelivery, MemoryAuditLog, MemorySubmissionStore } from "@quorate/testkit";
 import { txIdOf } from "@quorate/testkit";
 import { describeChanges } from "./describe.ts";
+import { AbortLaw } from "./laws/abort-law.ts";
 import { ConflictLaw } from "./laws/conflict-law.ts";
 import { historyLaw } from "./laws/history-law.ts";
 import { type Accuse, type Finding, LAWS, Roll, TRUST_LAWS } from "./laws/law.ts";
@@ -33,6 +34,7 @@ export class Witness {
   readonly trust = new TrustLaw((law, text) => this.accuse(law, text));
   readonly #world: World;
   readonly #roll: Roll;
+  readonly #aborts: AbortLaw;
   /** Answers RECORDED, by transaction and trustee. */
   readonly #promised = new Map<string, bigint>();
   /** A record does not list a banned trustee as absent, so that one seems to have voted. */
@@ -50,6 +52,7 @@ export class Witness {
     this.epochBegins(keys.set);
     const accuse: Accuse = (law, text) => this.accuse(law, text);
     this.tally = new TallyLaw(roll, accuse);
+    this.#aborts = new AbortLaw(roll, this.tally, accuse);
     this.conflicts = new ConflictLaw(roll, this.tally);
     this.submissions = new SubmissionLaw(this.tally, accuse);
   }
@@ -91,6 +94,7 @@ export class Witness {
         this.trust.asked(change.id, change.batch);
       if (change.kind === "vote")
         this.conflicts.recorded(change.txId, change.vote.vote.nodeId, change.vote.vote.value);
+      if (change.kind === "vote") this.#aborts.voted(change.txId, world.clock.monotonicMs());
       if (change.kind === "ban" && change.ban !== null) this.#everBanned.add(change.ban.peerId);
       if (change.kind === "ban" && change.ban !== null && !this.#isForging)
         this.#banned(change.ban, "etcd");
@@ -187,6 +191,10 @@ export class Witness {
       if (!QUIET.test(operation))
         this.#world.trace.note(`postgres ${operation} ${outcomeOf(result)}`);
       this.submissions.committed(operation, args, result);
+      if (operation !== "abort") return;
+      const { clock, plan } = this.#world;
+      for (const txId of (result as { aborted?: readonly string[] }).aborted ?? [])
+        this.#aborts.stored(txId, clock.monotonicMs(), plan.deadlineMs);
     });
   }
 

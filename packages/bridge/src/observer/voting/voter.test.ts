@@ -37,7 +37,7 @@ describe("attempts", () => {
     await work();
     await work(86_400_000);
     expect(node.votes).toEqual([]);
-    expect(check("aborts")).toContain("After a change of charter that takes a day");
+    expect(check("aborts")).toContain("After a change of keys or threshold that takes a day");
     node.views.set(first.txId, ABORTED);
     await work(60_000);
     expect(node.votes).toEqual([second]);

@@ -326,7 +326,7 @@ export class Voter {
     problems.set(
       "aborts",
       waiting[0]
-        ? `${waiting.length} events wait for their abort to become final, first ${idOf(waiting[0])}. After a change of charter that takes a day. In other cases, see \`quorate status\``
+        ? `${waiting.length} events wait for their abort to become final, first ${idOf(waiting[0])}. \`quorate tx\` says when. After a change of keys or threshold that takes a day`
         : null,
     );
   }

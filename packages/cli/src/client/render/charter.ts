@@ -1,4 +1,5 @@
 import {
+  abortsBindPrevious,
   type Charter,
   faultBounds,
   quorumOf,
@@ -59,13 +60,14 @@ interface Warning {
 
 /** Warnings about a change of charter. A warning is `loud` if money is at risk. */
 export function warningsOf(charter: Charter, before: Charter): readonly Warning[] {
-  return [...abortWarnings(before, charter), finalityWarning(before)];
+  return [...abortWarnings(before, charter), ...finalityWarnings(before, charter)];
 }
 
-/** Every change delays aborts, even one that only lifts a ban. */
-function finalityWarning({ epoch }: Charter): Warning {
-  const text = `for a day after this change no new abort becomes final, because charter ${epoch} can still record results. Clients must wait that long before they retry an aborted id`;
-  return { loud: false, text };
+/** A change of keys or of the threshold delays aborts. */
+function finalityWarnings(before: Charter, next: Charter): readonly Warning[] {
+  if (abortsBindPrevious(next, before)) return [];
+  const text = `for a day after this change no new abort becomes final, because charter ${before.epoch} can still record results. Clients must wait that long before they retry an aborted id`;
+  return [{ loud: false, text }];
 }
 
 /**

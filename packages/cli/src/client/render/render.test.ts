@@ -69,7 +69,7 @@ describe("a transaction", () => {
         "transaction  tx-1",
         "status       ABORTED_BYZANTINE",
         "reason       MINORITY_VOTE",
-        "final        not yet: it takes seconds, or up to a day after a change of charter",
+        'final        not yet: "quorate tx" says when',
         "epoch        1",
         "opened       2026-01-01T00:00:00.000Z",
         "deadline     2026-01-01T00:00:30.000Z",
@@ -90,6 +90,10 @@ describe("a transaction", () => {
     const pendingAbort = { signed: true, finalAfter: "2026-01-02T00:00:00.000Z" };
     expect(renderTransaction({ ...TX, pendingAbort }, PLAIN)).toMatch(
       /^final +not before 2026-01-02T00:00:00.000Z, when the previous charter expires$/m,
+    );
+    const early = { ...pendingAbort, signed: false, waitsFor: "deadline" };
+    expect(renderTransaction({ ...TX, pendingAbort: early }, PLAIN)).toMatch(
+      /^final +not before 2026-01-02T00:00:00.000Z, when its deadline passes$/m,
     );
     expect(renderTransaction({ ...TX, final: true }, PLAIN)).not.toContain("not yet");
   });

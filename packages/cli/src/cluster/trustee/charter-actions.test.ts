@@ -231,8 +231,10 @@ describe("a change of the charter", () => {
     };
     expect(await warningsAt(1)).toContain("WARNING: an id that was aborted under charter 1");
     expect(await warningsAt(2)).not.toContain("was aborted");
-    // Even a charter that changes nothing delays aborts.
-    expect(await warningsAt(3)).toContain("for a day after this change no new abort becomes final");
+    const delay = "for a day after this change no new abort becomes final";
+    expect(await warningsAt(4)).not.toContain(delay);
+    expect(await warningsAt(3)).toContain(delay);
+    expect(await warningsAt(4, ADD_FRIDA)).toContain(delay);
     // Who is new knows of no abort, and may sign with them.
     expect(await warningsAt(2, ADD_FRIDA)).toContain("(up to 2 together)");
     expect(await warningsAt(3, ADD_FRIDA)).not.toContain("was aborted");

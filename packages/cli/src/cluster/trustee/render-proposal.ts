@@ -50,7 +50,7 @@ export function describeProgress(
     ["missing", missing.join(", ") || null],
     [
       "then",
-      `charter ${charter.epoch - 1} stays valid for a day, during which its trustees can still sign, and no new abort becomes final`,
+      `charter ${charter.epoch - 1} stays valid for a day, during which its trustees can still sign`,
     ],
   ]);
 }

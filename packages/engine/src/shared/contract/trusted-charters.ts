@@ -206,8 +206,9 @@ export class TrustedCharters {
   /**
    * Returns a final block after which the contract rejects all signatures under this epoch's
    * charter, or null while it may still accept them.
+   * @param epoch may be 0, which no charter has
    */
-  closedAt(epoch: Epoch): bigint | null {
+  closedAt(epoch: number): bigint | null {
     const look = this.#look;
     return look === null || counts(epoch, look, look.blockSeconds) ? null : look.block;
   }
@@ -571,7 +572,7 @@ export class TrustedCharters {
 }
 
 /** Whether the contract accepts signatures of this epoch in a block with this timestamp. */
-function counts(epoch: Epoch, look: Look, blockSeconds: number): boolean {
+function counts(epoch: number, look: Look, blockSeconds: number): boolean {
   if (epoch >= look.epoch) return true;
   return epoch === look.epoch - 1 && blockSeconds <= look.sinceSeconds + LIMITS.charterGraceSeconds;
 }

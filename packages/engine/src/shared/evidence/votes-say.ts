@@ -6,6 +6,7 @@ import {
   clockVoters,
   countVotes,
   hasClock,
+  isProvenSplit,
   type NodeId,
   type TxRecord,
   type TxSnapshot,
@@ -38,7 +39,14 @@ export interface VotesSay {
    * `strict-abort`.
    */
   readonly mayEnd: boolean;
+  /**
+   * Whether the votes prove that the id can't get a result, by dissent or by a split. Its abort then
+   * need not wait for the deadline.
+   */
+  readonly provesAbort: boolean;
 }
+
+type CharterSays = Omit<VotesSay, "provesAbort">;
 
 /**
  * Returns the current charter, and the previous one unless the contract is known to reject it. The
@@ -62,23 +70,48 @@ export async function votesSay(
   dependencies: VotesSayDependencies,
   options: AbortOptions,
 ): Promise<VotesSay> {
-  const { store, config, verify, clock, muted } = dependencies;
+  const { store, config, verify } = dependencies;
   const stored =
     snapshot.violations.size > 0 ? await store.readViolations(snapshot.txId, options) : [];
   // Ignore the epoch in the stored record: a forger could name an epoch in which a removed key is
   // valid.
-  const under = (charter: Charter): TxSnapshot => {
+  return evaluate(snapshot, dependencies, (charter) => {
     const violations = new Map<NodeId, Set<ViolationType>>();
     for (const violation of stored)
       if (violation.nodeId !== null && countsIn(charter.epoch, violation, config(), verify))
         addViolation(violations, violation.nodeId, violation.type);
-    const proven = { ...snapshot, violations };
-    return muted?.sift(proven, charter) ?? proven;
-  };
+    return violations;
+  });
+}
+
+/**
+ * Like `votesSay`, but it believes the stored violations, and so reads nothing. Use it only to
+ * predict what `votesSay` will find.
+ */
+export function storedVotesSay(
+  snapshot: TxSnapshot,
+  dependencies: Omit<VotesSayDependencies, "store">,
+): VotesSay {
+  return evaluate(snapshot, dependencies, () => snapshot.violations);
+}
+
+function evaluate(
+  snapshot: TxSnapshot,
+  dependencies: Omit<VotesSayDependencies, "store">,
+  violationsUnder: (charter: Charter) => TxSnapshot["violations"],
+): VotesSay {
+  const { config, verify, clock, muted } = dependencies;
+  const proven = (charter: Charter): TxSnapshot => ({
+    ...snapshot,
+    violations: violationsUnder(charter),
+  });
+  const under = (charter: Charter): TxSnapshot =>
+    muted?.sift(proven(charter), charter) ?? proven(charter);
+  const open = openCharters(dependencies);
   const isTimed = [...config().sets.values()].some(
     (one) => hasClock(snapshot, one, verify) && hasClock(under(one), one, verify),
   );
-  const said = openCharters(dependencies).flatMap((charter) => {
+  const said = open.flatMap((charter) => {
     const heard = under(charter);
     const counts = [...countVotes(heard.votes.values())].toSorted(([, a], [, b]) => b - a);
     const isProven = [...heard.violations.values()].some((types) => types.has("DOUBLE_VOTING"));
@@ -90,7 +123,14 @@ export async function votesSay(
       return { charter, backing: backing(own, charter, verify), mayEnd };
     });
   });
-  return said.reduce((best, one) => (weightOf(one) > weightOf(best) ? one : best));
+  const best = said.reduce((before, one) => (weightOf(one) > weightOf(before) ? one : before));
+  if (best.backing.kind !== "unbacked" || !best.mayEnd)
+    return { ...best, provesAbort: best.backing.kind === "dissent" };
+  // The stored record can't be trusted to name the id's charter, so the split must hold under each
+  // valid charter that has a vote. Otherwise former trustees could end the current ones' id early.
+  const voted = open.filter((charter) => clockVoters(snapshot, charter, verify).length > 0);
+  const isSplit = (charter: Charter): boolean => isProvenSplit(proven(charter), charter, verify);
+  return { ...best, provesAbort: voted.length > 0 && voted.every(isSplit) };
 }
 
 /**
@@ -110,7 +150,7 @@ export function isVotedOn(
  * then the others by their number of valid votes. A tie goes to the outcome that may be aborted,
  * and then to the newer charter.
  */
-function weightOf({ backing: said, mayEnd }: VotesSay): number {
+function weightOf({ backing: said, mayEnd }: CharterSays): number {
   if (said.kind === "backed") return Number.POSITIVE_INFINITY;
   return said.kind === "dissent" ? Number.MAX_VALUE : said.validVotes + (mayEnd ? 0.5 : 0);
 }

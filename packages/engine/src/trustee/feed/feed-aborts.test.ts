@@ -32,6 +32,8 @@ async function start(tally = {}, more = {}) {
     records: { isFilling: false },
     isBehind: () => false,
     requestCertificate: (txId) => requests.push([txId, clock.monotonicMs() / 1_000]),
+    pendingAbortOf: () => undefined,
+    onScannedAbort: () => {},
     ...more,
   });
   void aborts.run(testScope());
@@ -111,4 +113,23 @@ test("a new abort's certificate is requested ever less often, and then reported"
   expect([seconds, aborts.lacking]).toEqual([[20, 30, 50, 90, 170, 330], null]);
   await clock.advance(60_000);
   expect(aborts.lacking).toMatch(/\ba\b.*\b1\b/);
+});
+
+test("an abort that waits for its deadline is neither missed nor overdue before that", async () => {
+  const scanned = [];
+  let deadlineAtMs = null;
+  const pendingAbortOf = () => ({ deadlineAtMs, finalAfterMs: deadlineAtMs });
+  const tally = { recent: TALLY.recent };
+  const onScannedAbort = ({ record }) => scanned.push(record.reason);
+  const { clock, aborts, requests } = await start(tally, { pendingAbortOf, onScannedAbort });
+  expect([scanned, aborts.isComplete, aborts.delayed]).toEqual([["DOUBLE_VOTING"], false, null]);
+  deadlineAtMs = clock.nowMs() + 3_600_000;
+  await clock.advance(3_599_000);
+  expect([aborts.isComplete, aborts.lacking, requests.length]).toEqual([true, null, 2]);
+  expect(aborts.delayed).toEqual({ count: 1, finalAfterMs: deadlineAtMs });
+  deadlineAtMs = null;
+  await clock.advance(60_000);
+  expect([aborts.lacking, aborts.delayed]).toEqual([null, null]);
+  await clock.advance(660_000);
+  expect(aborts.lacking).toContain("recent");
 });

@@ -9,6 +9,7 @@ import {
 import { eachAlone, Job, type JobPlan, type Running, runTogether } from "@quorate/core/runtime";
 import { PAGE } from "../../shared/tally/open-index.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
+import type { PendingAbort } from "../outcomes/cosigner.ts";
 import type { FeedRecords } from "./feed-records.ts";
 import type { FeedWriter, FinalAbort } from "./feed-writer.ts";
 import { paced, restAfter } from "./paced.ts";
@@ -23,6 +24,17 @@ export interface AbortsDependencies extends Uses<"clock" | "problems" | "view"> 
   readonly isBehind: () => boolean;
   /** Asks for an abort's certificate, unless the outcome journal has it. */
   readonly requestCertificate: (txId: TxId) => void;
+  /** What an abort waits for. Undefined if the id has a final outcome. */
+  readonly pendingAbortOf: (txId: TxId) => PendingAbort | undefined;
+  /** Called with each abort that a scan finds in the tally, and that the feed lacks. */
+  readonly onScannedAbort: (snapshot: TxSnapshot) => void;
+}
+
+/** The aborts that can't be final before a known time. */
+export interface DelayedAborts {
+  readonly count: number;
+  /** The earliest of those times, in ms since the Unix epoch. */
+  readonly finalAfterMs: number;
 }
 
 export const ABORT_JOBS = {
@@ -82,6 +94,7 @@ export class FeedAborts implements Running {
   #progress: { readonly wanted: number; after: string | null } | null = null;
   #hasDropped = false;
   #unanswered: { readonly first: TxId; readonly count: number } | null = null;
+  #delayed: DelayedAborts | null = null;
 
   constructor(dependencies: AbortsDependencies) {
     this.#deps = dependencies;
@@ -109,6 +122,11 @@ export class FeedAborts implements Running {
     const { first, count } = this.#unanswered;
     const more = count > 1 ? ` and of ${count - 1} more ids` : "";
     return `this node can't get the signatures on the abort of ${first}${more}`;
+  }
+
+  /** The aborts that wait for a deadline or a charter's expiry, as of the last round of requests. */
+  get delayed(): DelayedAborts | null {
+    return this.#pending.size === 0 ? null : this.#delayed;
   }
 
   /** The number of the tally's aborts that are not final at this node. */
@@ -227,12 +245,15 @@ export class FeedAborts implements Running {
   }
 
   async #scanPage(txIds: readonly TxId[], options: Options): Promise<void> {
-    const { writer, store } = this.#deps;
+    const { writer, store, onScannedAbort } = this.#deps;
     const unknown = txIds.filter((txId) => !writer.knows(txId));
     await eachAlone(unknown, async (txId) => {
       const { snapshot } = await store.read(txId, options);
       if (snapshot.claim !== null) writer.noteId(txId);
-      else if (abortReasonOf(snapshot) !== null) this.onAborted(txId, true);
+      else if (abortReasonOf(snapshot) !== null) {
+        onScannedAbort(snapshot);
+        this.onAborted(txId, true);
+      }
     });
   }
 
@@ -247,11 +268,32 @@ export class FeedAborts implements Running {
       this.onAborted(txId);
       requestCertificate(txId);
     }
+    this.#reviewDelays();
     this.#countUnanswered();
     if (this.#hasDropped && this.#due.size === 0 && this.#pending.size < IDS_MAX / 2) {
       this.#hasDropped = false;
       this.scanAgain();
     }
+  }
+
+  /**
+   * Finds the aborts that wait for a known time. No certificate exists before the deadline, so an
+   * abort that waits for it is neither missed nor overdue, and its requests begin afterwards.
+   */
+  #reviewDelays(): void {
+    const { pendingAbortOf, clock } = this.#deps;
+    let count = 0;
+    let earliestMs = Number.POSITIVE_INFINITY;
+    for (const txId of this.#pending.keys()) {
+      const abort = pendingAbortOf(txId);
+      if (abort === undefined || abort.finalAfterMs === null) continue;
+      count++;
+      earliestMs = Math.min(earliestMs, abort.finalAfterMs);
+      if (abort.deadlineAtMs === null) continue;
+      const dueMs = clock.monotonicMs() + abort.deadlineAtMs - clock.nowMs() + ASK_MS.first;
+      this.#pending.set(txId, { dueMs, count: 0, isMissed: false });
+    }
+    this.#delayed = count === 0 ? null : { count, finalAfterMs: earliestMs };
   }
 
   #countUnanswered(): void {

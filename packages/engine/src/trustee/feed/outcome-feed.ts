@@ -15,7 +15,12 @@ import { checksumJob } from "../records/checksum-job.ts";
 import type { ReviewPorts } from "../records/record-review.ts";
 import type { RecordSink } from "../records/record-sink.ts";
 import type { NodeUses } from "../uses.ts";
-import { ABORT_JOBS, FeedAborts } from "./feed-aborts.ts";
+import {
+  ABORT_JOBS,
+  type AbortsDependencies,
+  type DelayedAborts,
+  FeedAborts,
+} from "./feed-aborts.ts";
 import { FeedRecords, RECORD_JOB, type RecordsDependencies } from "./feed-records.ts";
 import { type FeedOptions, FeedWriter } from "./feed-writer.ts";
 import { IdSearch, SEARCH_JOB } from "./id-search.ts";
@@ -43,6 +48,8 @@ export interface FeedDependencies
   readonly outcomes: OutcomeJournal;
   readonly confirmed: (txId: TxId) => Value | null;
   readonly requestCertificate: (txId: TxId) => void;
+  readonly pendingAbortOf: AbortsDependencies["pendingAbortOf"];
+  readonly onScannedAbort: AbortsDependencies["onScannedAbort"];
 }
 
 export interface OutcomeFeedOptions extends FeedOptions {
@@ -260,6 +267,11 @@ export class OutcomeFeed implements Running {
   /** Whether a reader may miss results of blocks that the feed has passed. */
   get lacksOlderResults(): boolean {
     return this.#writer.coverage?.holes.length !== 0 || this.lost.count > 0;
+  }
+
+  /** The aborts that can't be listed before a known time. They are not a problem. */
+  get delayedAborts(): DelayedAborts | null {
+    return this.#aborts.delayed;
   }
 
   /** Leaves out a stuck log and lost results, which have their own checks and alerts. */

@@ -481,6 +481,73 @@ describe("aborts", () => {
     expect(running[0].finalAborts).toEqual(["a", "b"]);
   });
 
+  /** The four running trustees sign the abort of a split under this charter. */
+  async function certify(id: string, under: TestCluster): Promise<void> {
+    await tally.vote(id, "0123", under);
+    expect((await tally.ask(aborts(id, under))).slice(0, 4)).toEqual([0, 1, 2, 3]);
+  }
+
+  test("are final at once after a change that keeps the keys and the threshold, and bind under both charters", async () => {
+    const running = await startFour();
+    const next = await tally.enact(nextOf(CLUSTER));
+    expect(running[0].cosigner.pendingAbortOf(tx("a")).finalAfterMs).toBeNull();
+    await certify("a", next);
+    expect(finals(running, "a")).not.toContain(false);
+    running[0].stop();
+    await other.decide("a");
+    await start(0, { disk: running[0].journal, at: other });
+    await start(4, { at: other });
+    expect(await other.ask(results("a"), 60_000)).toEqual([4]);
+  });
+
+  test("are not final after a change of the threshold alone", async () => {
+    const running = await startFour();
+    await certify("a", await tally.enact(nextOf(CLUSTER, { threshold: 3 })));
+    await tally.pass(60_000);
+    expect(finals(running, "a")).not.toContain(true);
+    expect(running[0].cosigner.pendingAbortOf(tx("a"))).toMatchObject({ waitsFor: "charter" });
+  });
+
+  test("wait for the contract after a renewal, because an older charter may have recorded the id", async () => {
+    const running = await startFour();
+    const stale = await chain.finalizedHead(FINALIZED);
+    const second = await tally.enact(nextOf(CLUSTER, { threshold: 3 }));
+    for (const id of ["free", "paid"]) await certify(id, second);
+    // The first charter's trustees deliver just before a renewal closes their charter.
+    chain.plant(tx("paid"), SEVEN);
+    // This node's endpoints then fall back to a block from before the record.
+    let isStale = true;
+    const finalizedHead = async (...args) => (isStale ? stale : chain.finalizedHead(...args));
+    running.push(await start(4, { reads: overriding(chain, { finalizedHead }) }));
+    const third = await tally.enact(nextOf(second));
+    await certify("new", third);
+    await tally.pass(60_000);
+    expect(finals(running, "new")).toEqual([true, true, true, true, false]);
+    expect(running[4].cosigner.pendingAbortOf(tx("new"))).toMatchObject({ waitsFor: "contract" });
+    expect(finals(running, "paid")).not.toContain(true);
+    isStale = false;
+    await tally.pass(20_000);
+    for (const id of ["free", "new"]) expect(finals(running, id)).not.toContain(false);
+    expect(finals(running, "paid")).not.toContain(true);
+  });
+
+  test("are not final after a renewal if the contract has a record, or one endpoint alone denies it", async () => {
+    const next = await tally.enact(nextOf(CLUSTER));
+    await startFour();
+    await certify("paid", next);
+    chain.plant(tx("paid"), SEVEN);
+    chain.mine(2);
+    const recordsOf = async (txIds, block, options) =>
+      options?.agreed ? chain.recordsOf(txIds, block, options) : txIds.map(() => null);
+    const late = await start(4, { reads: overriding(chain, { recordsOf }) });
+    await tally.pass(60_000);
+    expect(late.journal.get(tx("paid"))).toEqual({
+      kind: "abort",
+      final: false,
+      certifiedUnder: 2,
+    });
+  });
+
   test("are not signed of what t trustees voted for and none against, before or after somebody called it aborted", async () => {
     const { journal } = await start(0);
     await tally.vote("before", "7777");

@@ -1,15 +1,16 @@
 import {
+  abortsBindPrevious,
   backoffMs,
   type Batch,
   batchDocument,
   batchIdOf,
   type Bytes32,
   type Charter,
+  type Epoch,
   err,
   type EvmAddress,
   LIMITS,
   ok,
-  parseEpoch,
   type Result,
   type ResultItem,
   type Signature,
@@ -18,7 +19,6 @@ import {
   type TxId,
   txIdsOf,
   type TxSnapshot,
-  unwrap,
   type Value,
   votedUnder,
   withClaim,
@@ -88,6 +88,11 @@ export interface CosignerDependencies
    * before, or only under an older charter.
    */
   readonly onSigned?: (txIds: readonly TxId[]) => void;
+  /**
+   * The deadline that must pass before the submitter asks for an abort's signatures, in ms since the
+   * Unix epoch, or null. Omitted in BFT mode.
+   */
+  readonly awaitedDeadlineMs?: ((txId: TxId) => number | null) | undefined;
   /** Called with aborts that have become final, once the journal has them on disk. */
   readonly onFinalAborts?: (txIds: readonly TxId[]) => void;
 }
@@ -96,8 +101,15 @@ export interface CosignerDependencies
 export interface PendingAbort {
   /** Whether this node has seen enough trustees' signatures on the abort. */
   readonly signed: boolean;
-  /** When the previous charter expires, in ms since the Unix epoch. Null if none is known to be valid. */
+  /**
+   * The id's deadline, the expiry of the previous charter, the trustees' signatures, or this node's
+   * read of the contract. If it waits for both times, this names the later one.
+   */
+  readonly waitsFor: "deadline" | "charter" | "signatures" | "contract";
+  /** The time of that deadline or expiry, in ms since the Unix epoch. Otherwise null. */
   readonly finalAfterMs: number | null;
+  /** The deadline before which its signatures are not requested, even if the expiry is later. */
+  readonly deadlineAtMs: number | null;
 }
 
 /** A batch that the submitter wants signed. */
@@ -145,8 +157,7 @@ export class Cosigner implements BatchListener {
   #hasAll = false;
   /**
    * Aborts that enough trustees have signed, but that are not final yet. An abort becomes final
-   * once the preceding charter has expired, so that a result signed under that charter can no
-   * longer be delivered.
+   * once no result that was signed under an earlier charter can be delivered.
    */
   readonly #certified = new Set<TxId>();
   readonly seen: SeenVotes;
@@ -178,11 +189,29 @@ export class Cosigner implements BatchListener {
 
   /** What the id's abort waits for. Call it only for an abort that is not final. */
   pendingAbortOf(txId: TxId): PendingAbort {
-    const { journal, charters, config } = this.#deps;
+    const { journal, charters, config, awaitedDeadlineMs } = this.#deps;
     const outcome = journal.get(txId);
     const signedUnder = outcome?.kind === "abort" ? outcome.certifiedUnder : undefined;
-    const epoch = signedUnder ?? config().set.epoch;
-    return { signed: signedUnder !== undefined, finalAfterMs: charters.expiresAtMs(epoch - 1) };
+    const signed = signedUnder !== undefined;
+    const expiryMs = charters.expiresAtMs(this.#unboundEpoch(signedUnder ?? config().set.epoch));
+    const deadlineAtMs = awaitedDeadlineMs?.(txId) ?? null;
+    const facts = { signed, deadlineAtMs };
+    if (deadlineAtMs !== null && deadlineAtMs > (expiryMs ?? 0))
+      return { ...facts, waitsFor: "deadline", finalAfterMs: deadlineAtMs };
+    if (expiryMs !== null) return { ...facts, waitsFor: "charter", finalAfterMs: expiryMs };
+    return { ...facts, waitsFor: signed ? "contract" : "signatures", finalAfterMs: null };
+  }
+
+  /**
+   * The newest epoch under which a result could be signed although the abort is certified under
+   * `epoch`. It is 0 if there is none.
+   */
+  #unboundEpoch(epoch: Epoch): number {
+    const charters = [...this.#deps.config().sets.values()];
+    const charter = charters.find((one) => one.epoch === epoch);
+    const previous = charters.find((one) => one.fingerprint === charter?.previous);
+    const isBound = charter && previous && abortsBindPrevious(charter, previous);
+    return isBound ? epoch - 2 : epoch - 1;
   }
 
   /**
@@ -305,9 +334,13 @@ export class Cosigner implements BatchListener {
   }
 
   /**
-   * Marks certified aborts as final once the previous charter has expired and the contract holds no
-   * record for them. Until then that charter's trustees, who may be different ones, could have
-   * signed a deliverable result.
+   * Marks certified aborts as final once every charter that they do not bind has closed, and the
+   * contract holds no record for them at a later block. Until then those charters' trustees could
+   * deliver a result.
+   *
+   * If an abort binds the previous charter, nothing is left to wait for, because the contract closed
+   * all older ones when it accepted the abort's charter. The read is still needed, since their
+   * trustees may have delivered a result just before that.
    */
   async #finishAborts(options: Call): Promise<void> {
     const { charters, journal } = this.#deps;
@@ -317,7 +350,7 @@ export class Cosigner implements BatchListener {
       const outcome = journal.get(txId);
       const epoch = outcome?.kind === "abort" ? outcome.certifiedUnder : undefined;
       if (epoch === undefined) this.#certified.delete(txId);
-      const block = epoch === undefined ? null : charters.closedAt(unwrap(parseEpoch(epoch - 1)));
+      const block = epoch === undefined ? null : charters.closedAt(this.#unboundEpoch(epoch));
       if (block === null) continue;
       if (block > closedAt) closedAt = block;
       due.push(txId);
@@ -506,7 +539,7 @@ export class Cosigner implements BatchListener {
       return known?.kind !== "result" && known?.final !== true;
     });
     const { epoch } = charter;
-    // After the first epoch the abort is not final yet: the previous charter's trustees may have
+    // After the first epoch the abort is not final yet: an earlier charter's trustees may have
     // signed a result.
     const outcome: Outcome =
       epoch === 1

@@ -1,5 +1,5 @@
 import type { MessagePort } from "node:worker_threads";
-import type { Epoch, TxId } from "@quorate/core";
+import type { TxId } from "@quorate/core";
 import type {
   Anchor,
   Chain,
@@ -75,7 +75,7 @@ export interface HistoryMethods extends LedgerReader {
 export interface ChartersRead {
   readonly config: ClusterConfig;
   /** `TrustedCharters.closedAt` for each charter of the configuration. */
-  readonly closedAt: ReadonlyMap<Epoch, bigint | null>;
+  readonly closedAt: ReadonlyMap<number, bigint | null>;
 }
 
 export interface LogLine {

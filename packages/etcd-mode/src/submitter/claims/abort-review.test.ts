@@ -1,6 +1,14 @@
 import { beforeEach, expect, test } from "vitest";
 import { ClaimsStage, DEADLINE_MS } from "../testing/claims-world.ts";
-import { logged, signatureOffence, tx } from "../../../../engine/src/testing/fixtures.ts";
+import {
+  CLUSTER,
+  doubleOffence,
+  logged,
+  misSigned,
+  signatureOffence,
+  tx,
+  votesOf,
+} from "../../../../engine/src/testing/fixtures.ts";
 
 const ABORTED = "ABORTED_BYZANTINE";
 
@@ -44,6 +52,71 @@ test("one for votes that are missing is kept when the charter's time has passed,
   expect(await stage.isKept("tx")).toBe(false);
   await stage.pass(2_000);
   expect(await stage.isKept("tx")).toBe(true);
+});
+
+test.for(["7788", "789", "77889"])("the split %s is kept at once", async (ballot) => {
+  await stage.start();
+  await stage.votes("tx", ballot, 100);
+  expect(await stage.isKept("tx")).toBe(true);
+});
+
+/** The id is aborted in etcd, and the abort is kept only at the deadline. */
+async function expectKeptAtDeadline(): Promise<void> {
+  await stage.pass(DEADLINE_MS - 2_000);
+  expect([await stage.status("tx"), await stage.isKept("tx")]).toEqual([ABORTED, false]);
+  await stage.pass(3_000);
+  expect(await stage.isKept("tx")).toBe(true);
+}
+
+test("an abort that rests on a ban waits for the deadline", async () => {
+  await stage.store.recordViolation(doubleOffence(CLUSTER, 4, "earlier"));
+  await stage.start();
+  await stage.votes("tx", "778");
+  await expectKeptAtDeadline();
+});
+
+test("a forged vote proves no split", async () => {
+  await stage.start();
+  await stage.votes("tx", "778");
+  await stage.write("tx", { newVotes: votesOf("tx", "...8").map((real) => misSigned(real)) });
+  await stage.forgeAbort("tx");
+  await expectKeptAtDeadline();
+});
+
+test("an accusation without proof leaves its trustee's vote in the count", async () => {
+  await stage.start();
+  await stage.votes("tx", "778");
+  const { violation } = doubleOffence(CLUSTER, 0);
+  const { evidence } = doubleOffence(CLUSTER, 4).violation;
+  await stage.write("tx", { violations: [{ ...violation, evidence }] });
+  await stage.forgeAbort("tx");
+  await expectKeptAtDeadline();
+});
+
+test("a proven double voter supports no value", async () => {
+  await stage.start();
+  await stage.votes("tx", "778");
+  await stage.votes("tx", "9", 100);
+  expect(await stage.isKept("tx")).toBe(true);
+});
+
+test("a waiting abort is kept as soon as a late vote proves the split", async () => {
+  await stage.start();
+  await stage.votes("tx", "778");
+  await stage.forgeAbort("tx");
+  await stage.pass(1_000);
+  expect(await stage.isKept("tx")).toBe(false);
+  await stage.votes("tx", "...8", 100);
+  expect(await stage.isKept("tx")).toBe(true);
+});
+
+test("a split under the previous charter does not end an id that the current one votes on", async () => {
+  const next = await stage.advance();
+  await stage.start();
+  await stage.vote("tx", "7", next);
+  await stage.write("tx", { newVotes: votesOf("tx", ".7889") });
+  await stage.forgeAbort("tx");
+  await expectKeptAtDeadline();
 });
 
 test("one that the votes speak against is a forgery: it is reported and never kept, however often it is written", async () => {

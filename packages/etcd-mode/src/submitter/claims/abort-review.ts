@@ -32,10 +32,10 @@ const REMOVED_MS = 10_000;
 const REASON = "it is aborted in etcd, and the votes or the time that passed support that";
 
 /**
- * Verifies the aborts in etcd, since any writer can forge one. An abort is justified if there is
- * dissent, or if t votes are still missing a full deadline after this process saw the deadline
- * start. An unjustified abort is removed. A justified one is stored in PostgreSQL before trustees
- * are asked to sign it, and its id never gets a result.
+ * Verifies the aborts in etcd, since any writer can forge one. An abort is justified if the votes
+ * prove dissent or a split, or if t votes are still missing a full deadline after this process saw
+ * the deadline start. An unjustified abort is removed. A justified one is stored in PostgreSQL before
+ * trustees are asked to sign it, and its id never gets a result.
  */
 export class AbortReview implements Running {
   readonly #deps: AbortReviewDependencies;
@@ -142,7 +142,7 @@ export class AbortReview implements Running {
       return false;
     }
     const said = await this.#repair.votesSay(read.snapshot, options);
-    if (said.backing.kind === "dissent") return true;
+    if (said.provesAbort) return true;
     if (!said.mayEnd) {
       await this.#remove(read, said, options);
       this.#seenMs.delete(txId);

@@ -30,6 +30,7 @@ export const LAWS = {
   genuine: "votes are genuine",
   moves: "the state machine",
   dissent: "dissent is not forgotten",
+  early: "an abort waits for votes that could give a result",
   stored: "what is sent was stored",
   journal: "a whole journal is not taken for lost",
   nonce: "one live nonce",

@@ -1,4 +1,5 @@
 import type { Batch, Charter } from "@quorate/core";
+import { haveSameSigners } from "../../../../kit/same-signers.ts";
 import type { Accuse } from "./law.ts";
 
 /** What a trustee has signed for one transaction, and the charters that it did so under. */
@@ -104,6 +105,22 @@ export class TrustLaw {
     this.#recorded = recorded;
   }
 
+  /** Signatures under the current charter do not bind a previous one with other signers. */
+  #becameFinal(nodeId: string, txId: string): void {
+    this.#aborted.add(txId);
+    const [previous, current] = this.#charters.slice(-2);
+    if (previous === undefined || current === undefined) return;
+    if (this.#isGraceOver || haveSameSigners(previous, current)) return;
+    const signedUnder = [...this.#signed].flatMap(([key, { outcome, charters }]) =>
+      key.endsWith(` ${txId}`) && outcome === ABORT ? [...charters] : [],
+    );
+    if (signedUnder.length > 0 && signedUnder.every((one) => one === current.fingerprint))
+      this.#accuse(
+        "truth",
+        `${nodeId} calls ${txId} aborted while charter ${previous.epoch} can pay it`,
+      );
+  }
+
   /** What the trustees' nodes say now. */
   look(trustees: readonly TrusteeNow[], txIds: readonly string[]): void {
     for (const { nodeId, charter, saysOf } of trustees) {
@@ -111,7 +128,7 @@ export class TrustLaw {
         this.#accuse("charters", `${nodeId} goes by charter ${charter}`);
       for (const txId of txIds) {
         const says = saysOf(txId);
-        if (says === "aborted") this.#aborted.add(txId);
+        if (says === "aborted" && !this.#aborted.has(txId)) this.#becameFinal(nodeId, txId);
         if (says !== null && (says === "CONFIRMED") !== this.#recorded.has(txId))
           this.#accuse("truth", `${nodeId} calls ${txId} ${says}, and the contract says otherwise`);
       }
