@@ -18,6 +18,8 @@ export type {
 export { LEDGER_API } from "./ledger-api.ts";
 export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type NodeClient } from "./client/node-client.ts";
+export type { AskOptions, GiveOptions } from "./client/questions/question-calls.ts";
+export { type AnsweredQuestion, QuestionError } from "./client/questions/question-error.ts";
 export { openApiDocument } from "./openapi.ts";
 export type { OutcomeEntry, OutcomePage } from "./outcomes.ts";
 export {

@@ -7,6 +7,7 @@ import { type Ballot, type BatchAnswer, checkAnswered, refuseBigints } from "./b
 import { type EventOptions, readEvents } from "./event-reader.ts";
 import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
 import type { OutcomeEntry } from "../outcomes.ts";
+import { questionCalls } from "./questions/question-calls.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
 import type { RetryOptions } from "./retry.ts";
 import type { Answer } from "../route.ts";
@@ -71,6 +72,7 @@ export function createNodeClient(access: ApiAccess) {
   return {
     url,
     token: access.token,
+    ...questionCalls(server),
     /**
      * Casts the node's own vote, and retries until it is recorded or `retryMs` has passed.
      * Idempotent for the same value. Any number of calls may run at once: their votes go out in the

@@ -89,14 +89,16 @@ function send(
   { url, token, fetch = globalThis.fetch }: ApiAccess,
   path: string,
   { body, signal, prefer }: RawCall = {},
+  method: Route["method"] = body === undefined ? "GET" : "POST",
 ): Promise<Response> {
   return fetch(`${url}${path}`, {
+    method,
     headers: {
       ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
       ...(body === undefined ? {} : { "content-type": "application/json" }),
       ...(prefer === undefined ? {} : { prefer }),
     },
-    ...(body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }),
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     redirect: "manual",
     signal: signal ?? null,
   });
@@ -162,7 +164,7 @@ export function connect(given: Server) {
 
 /** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
 async function request<R extends Route>(server: Connection, route: R, call: Call = {}) {
-  const { response, body } = await exchange(server, pathOf(route, call), call);
+  const { response, body } = await exchange(server, route, call);
   const answer = isStream(response) ? body : parseJson(body);
   if (response.ok && fits<R["answer"]>(route.answer, answer)) {
     server.hasAnswered = true;
@@ -228,15 +230,12 @@ function outageAdvice(status: number): string {
     : "It may be a proxy that can't reach the process";
 }
 
-async function exchange(server: Server, path: string, call: Call) {
+async function exchange(server: Server, route: Route, call: Call) {
   const { signal, body, prefer, waitMs = 0 } = call;
   const timeout = AbortSignal.timeout(Math.ceil(waitMs + server.timeoutMs));
   try {
-    const response = await send(server, path, {
-      body,
-      prefer,
-      signal: signal === undefined ? timeout : anyOf([signal, timeout]),
-    });
+    const raw = { body, prefer, signal: signal === undefined ? timeout : anyOf([signal, timeout]) };
+    const response = await send(server, pathOf(route, call), raw, route.method);
     return { response, body: isStream(response) ? "" : await response.text() };
   } catch (cause) {
     signal?.throwIfAborted();
