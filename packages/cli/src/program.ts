@@ -23,22 +23,28 @@ const GROUPS = {
   "Try it:": [
     words(() => import("./local/dev.ts"), {
       dev: "run a whole cluster on this machine",
-      demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
+      demo: "run eight scenarios, honest and Byzantine, on real processes and check each",
     }),
   ],
-  "Vote and read results:": [
+  "Ask, vote and read results:": [
+    words(() => import("./client/questions/ask.ts"), {
+      ask: "give a trustee's value for a question, or for a file of them, and await the result",
+    }),
+    words(() => import("./client/questions/questions.ts"), {
+      questions: "list this trustee's questions, or withdraw one",
+    }),
     words(() => import("./client/voting/vote.ts"), {
-      vote: "cast a trustee's vote, or a file of votes",
+      vote: "cast a trustee's vote on a single-use id, or a file of votes",
     }),
     words(() => import("./client/pending.ts"), {
       pending: "list the ids that await this trustee's vote",
     }),
     words(() => import("./client/query.ts"), {
-      tx: "show a transaction: status, votes, violations, chain record",
+      tx: "show a transaction or a question: status, votes, violations, chain record",
       receipts: "show what was refused in the last hour: by which node, why, how often",
     }),
     words(() => import("./client/result.ts"), {
-      result: "read the value of an id from the chain alone",
+      result: "read the result of a question or an id from the chain alone",
     }),
     words(() => import("./client/outcomes.ts"), {
       outcomes: "list or follow each final result and abort, once, from a cursor",
@@ -175,8 +181,8 @@ export async function buildProgram(host: Host, argv?: readonly string[]): Promis
       `
 Examples:
   quorate dev up --detach            a whole cluster on this machine
-  quorate vote tx-1 42 --all --wait  all its trustees vote, and the value goes to the chain
-  quorate tx tx-1                    what became of it
+  quorate ask report-1 42 --all      all its trustees answer, and the value goes to the chain
+  quorate tx report-1                what became of it
   quorate outcomes --follow          each final result and abort, once
   quorate docs found-a-cluster       how several organisations set up a real cluster
 

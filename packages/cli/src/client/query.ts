@@ -1,9 +1,11 @@
 import { type NodeClient, oneLine, unknownProblems } from "@quorate/api";
-import { parseTxId, REFUSAL_REASONS } from "@quorate/core";
+import { parseQuestionName, parseTxId, REFUSAL_REASONS } from "@quorate/core";
 import { nodeClientFrom } from "../shell/clients.ts";
-import { choice, command, flag, flagOr, toggle } from "../shell/command.ts";
+import { argument, choice, command, flag, flagOr, toggle } from "../shell/command.ts";
 import { CliError } from "../shell/failure.ts";
-import { NODE, parsedBy, TX, wholeNumber } from "../shell/options.ts";
+import { NODE, parsedBy, TX_OR_QUESTION, wholeNumber } from "../shell/options.ts";
+import { findQuestion, latestAttempt, showQuestion } from "./questions/look-up.ts";
+import { renderQuestion } from "./questions/render.ts";
 import { depositHint } from "./render/deposit-hint.ts";
 import { renderReceipts } from "./render/receipts.ts";
 import { isBlind, renderStatus } from "./render/status.ts";
@@ -11,6 +13,7 @@ import { table } from "../shell/table.ts";
 import { paintGrade } from "./evidence/grade.ts";
 import { renderTransaction } from "./render/transaction.ts";
 import { healthFromNode } from "../shell/submitter-health.ts";
+import { lookUp } from "./voting/look-up.ts";
 import { sayMissing } from "./voting/vote.ts";
 
 // The read-only commands that query a node: `tx`, `status`, `receipts` and `bans`.
@@ -24,45 +27,64 @@ const submitterOf = (client: NodeClient) =>
  * before it is recorded.
  */
 async function whyUnknown(client: NodeClient, txId: string): Promise<string> {
+  const first = parseQuestionName(txId).ok ? await lookUp(client, `${txId}:1`) : null;
+  if (first !== null)
+    return `${txId} is not a question that this trustee has asked, but there are votes on ${txId}:1: see "quorate tx ${txId}:1"`;
   const waiting = (await client.status().catch(() => null))?.pendingVotes ?? 0;
   if (waiting === 0) return `no trustee has voted on ${txId}`;
   return `no vote on ${txId} is recorded, but some may be among the ${waiting} that wait at this node: see "quorate status"`;
 }
 
+const NO_ATTEMPT = "This node has no votes on it: none is recorded yet, or they are archived.";
+
 const tx = command({
-  inputs: { txId: TX, node: NODE },
-  examples: ["quorate tx tx-1", "quorate tx tx-1 --json | jq -r .status"],
+  inputs: { txId: TX_OR_QUESTION, node: NODE },
+  examples: ["quorate tx report-1", "quorate tx tx-1 --json | jq -r .status"],
+  notes: `For a question that this trustee has asked, it shows the question and its latest attempt.
+With --json that is the attempt's transaction, and the question in the field "question".`,
   run: async ({ txId, node }, out) => {
     const client = nodeClientFrom(node);
-    const found = await client.transaction(txId);
+    const own = await client.transaction(txId);
+    const question = own === null ? await findQuestion(client, txId) : null;
+    const found = question === null ? own : await latestAttempt(client, question);
+    if (question !== null && !out.json) out.data(`${renderQuestion(question, out.dataStyle)}\n`);
     if (found === null) {
+      if (question !== null) return out.answer({ question }, NO_ATTEMPT);
       const why = `${await whyUnknown(client, txId)} (${client.url})`;
       const hint = depositHint(txId);
       throw new CliError(hint === null ? why : `${why}. ${hint}`);
     }
     // A final id no longer depends on the submitter, so skip the submitter's health.
     const health = found.final || out.json ? null : await submitterOf(client);
-    out.answer(found, renderTransaction(found, out.dataStyle, health));
-    if (found.status === "COLLECTING" && !out.json) await sayMissing(client, txId, out);
-    if (found.status === "ABORTED_BYZANTINE" && !found.final && !out.json)
+    out.answer({ ...found, question }, renderTransaction(found, out.dataStyle, health));
+    if (question !== null || out.json) return;
+    if (found.status === "COLLECTING") await sayMissing(client, txId, out);
+    if (found.status === "ABORTED_BYZANTINE" && !found.final)
       out.note("Retry under a new id only once the abort is final, or both ids could be recorded.");
   },
 });
 
 const status = command({
   inputs: {
+    name: argument<string | undefined>(
+      "[question]",
+      "show only this question",
+      parsedBy(parseQuestionName),
+    ),
     all: toggle("--all", "also every check, trustee, route and guard, and more aborts"),
     node: NODE,
   },
   examples: [
     "quorate status",
     "quorate status --all",
+    "quorate status report-1",
     "quorate status --node http://127.0.0.1:7702 --json | jq .ready",
   ],
   notes:
-    "It begins with a verdict, then what is wrong and what to do. The exit code is 0 whenever the node answers.",
-  run: async ({ all, node }, out) => {
+    "It begins with a verdict, then what is wrong and what to do. The exit code is 0 whenever the node answers,\nor with a question's name, whenever this trustee has asked it.",
+  run: async ({ name, all, node }, out) => {
     const client = nodeClientFrom(node);
+    if (name !== undefined) return await showQuestion(client, name, out);
     const submitter = out.json ? null : submitterOf(client);
     const told = client.problems().then(({ problems }) => problems, unknownProblems);
     const [own, problems] = await Promise.all([client.status(), told]);

@@ -52,10 +52,8 @@ async function chainWithRecorder({ valueBits, statesMax } = {}) {
       return { code, ...JSON.parse(stdout || expect.fail(stderr)) };
     },
     mine: (blocks) => askRpc(rpcUrl, "anvil_mine", [blocks]),
-    record: (value) => {
-      const data = chain.encodeDelivery(
-        deliveryOf(cluster, [{ txId: "tx-1", value }], chain.domain),
-      );
+    record: (value, txId = "tx-1") => {
+      const data = chain.encodeDelivery(deliveryOf(cluster, [{ txId, value }], chain.domain));
       return sendCall(payer, { to: address, data }, tools);
     },
   };
@@ -93,6 +91,19 @@ test.each([
     expect((await ask()).stdout).toMatch(new RegExp(`value +${shown}\n *final +yes`));
   },
 );
+
+test("a question has the record of its attempt, and no result if two attempts have one", async () => {
+  const { ask, read, record, mine } = await chainWithRecorder();
+  await record(7n, "tx-1:65");
+  await record(42n, "tx-1:64");
+  await mine(2);
+  expect(await read()).toMatchObject({ code: 0, txId: "tx-1:64", attempt: 64, value: "42" });
+  await record(42n, "tx-1:1");
+  expect(await ask()).toEqual(failure(1, "tx-1:1 and tx-1:64 each have a record"));
+  // A plain id keeps its own result, whatever ids begin with it.
+  await record(9n);
+  expect(await read()).toMatchObject({ txId: "tx-1", attempt: null, value: "9" });
+});
 
 test("finality is told although the endpoint has pruned the final block's state", async () => {
   const { read, record, mine } = await chainWithRecorder({ statesMax: 4 });

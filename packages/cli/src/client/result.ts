@@ -1,13 +1,16 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import {
+  attemptId,
   type ClusterId,
   type EvmAddress,
   formatValue,
   formatValueHex,
   hostOf,
+  LIMITS,
   parseClusterId,
   parseEvmAddress,
+  parseQuestionName,
   recordKeyOf,
   type TxId,
 } from "@quorate/core";
@@ -25,9 +28,9 @@ import { command, flag, flagOr, toggle, type ValuesOf } from "../shell/command.t
 import { CONFIG, settingsIn } from "../shell/config/process-config.ts";
 import { type CommandContext } from "../shell/context.ts";
 import { timeoutSeconds } from "../shell/duration-flags.ts";
-import { exitCodeIf, usageError } from "../shell/failure.ts";
+import { CliError, exitCodeIf, usageError } from "../shell/failure.ts";
 import { findConfigFile } from "../shell/find-tokens.ts";
-import { httpUrls, parsedBy, TX } from "../shell/options.ts";
+import { httpUrls, parsedBy, TX_OR_QUESTION } from "../shell/options.ts";
 import { OWN_ENDPOINT } from "../shell/own-endpoint.ts";
 import { fields } from "../shell/table.ts";
 import type { Output } from "../shell/terminal.ts";
@@ -74,9 +77,16 @@ interface Reading {
   readonly final: boolean | null;
 }
 
+/** An id under which the result can be recorded. */
+interface Candidate {
+  readonly txId: TxId;
+  /** Null for the given id itself. */
+  readonly attempt: number | null;
+}
+
 const result = command({
   inputs: {
-    txId: TX,
+    name: TX_OR_QUESTION,
     ...PLACE,
     wait: toggle("-w, --wait", "wait until the result is final"),
     timeout: flagOr(
@@ -87,26 +97,28 @@ const result = command({
     ),
   },
   examples: [
-    "quorate result tx-1 --wait",
+    "quorate result report-1 --wait",
     "quorate result tx-1 --rpc https://a.example,https://b.example --contract 0x… --cluster-id my-cluster",
     "quorate result tx-1 --config node.json --json | jq -r .value",
   ],
   notes: `It needs no node and no token. Without --contract it reads a configuration, or that of \`dev up\`.
+If the id itself has no record, it is taken as a question's name, and all its attempts are read.
 Aborts are not recorded on the chain: \`quorate tx\` says why an id has no result.
 Exit code 0: the result is final, 1: there is none, it is not final, or the chain can't be read.`,
-  run: async ({ txId, wait, timeout, ...given }, out, context) => {
+  run: async ({ name, wait, timeout, ...given }, out, context) => {
     const place = await findPlace(given, context);
     const { clusterId, chainId, contractAddress } = place;
     const chain = createEvmChain(place, toolDependencies());
-    const read = (): Promise<Reading> => readResult(chain, place, txId);
-    const hint = depositHint(txId);
+    const read = () => readResult(chain, place, name);
+    const hint = depositHint(name);
     if (hint !== null && wait) out.note(hint);
     const reading = wait ? untilFinal(read, explainerOf(chain), timeout * 1_000, out) : read();
-    const { record, final } = await reading.finally(() => chain.stop());
+    const { txId, attempt, record, final } = await reading.finally(() => chain.stop());
     const key = recordKeyOf(clusterId, txId);
     out.answer(
       {
         txId,
+        attempt,
         recorded: record !== null,
         value: record?.value ?? null,
         valueHex: record && formatValueHex(record.value),
@@ -119,6 +131,7 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
       },
       fields([
         ["id", `${txId} of cluster ${clusterId}`],
+        ["attempt", attempt === null ? null : String(attempt)],
         ...describeReading({ record, final }),
         ["key", key],
         ["contract", `${contractAddress} on chain ${chainId}`],
@@ -140,7 +153,7 @@ export function describeReading({
       ["value", "none in the contract now, but it may still get one"],
       [
         "retry",
-        "under a new id only if `quorate tx` shows a final abort. It also says when one will be final",
+        "a plain vote under a new id only if `quorate tx` shows a final abort. It also says when one will be final",
       ],
     ];
   return [
@@ -173,12 +186,12 @@ function explainerOf(chain: Chain): () => Promise<string> {
  * Polls until the result is final, and retries transient endpoint errors. On timeout it resolves to
  * the last reading.
  */
-function untilFinal(
-  read: () => Promise<Reading>,
+function untilFinal<Found extends Reading>(
+  read: () => Promise<Found>,
   whyNotFinal: () => Promise<string>,
   timeoutMs: number,
   out: Output,
-): Promise<Reading> {
+): Promise<Found> {
   const progressOf = async ({ record, final }: Reading): Promise<string | null> => {
     if (final !== false) return null;
     return record === null ? "waiting for a result…" : await whyNotFinal();
@@ -187,11 +200,46 @@ function untilFinal(
   return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
 }
 
-async function readResult(chain: Chain, place: Place, txId: TxId): Promise<Reading> {
+/**
+ * Reads the record of an id, or else that of a question with this name.
+ * @throws CliError if several attempts have a record
+ */
+async function readResult(chain: Chain, place: Place, name: TxId): Promise<Candidate & Reading> {
   await chain.start();
-  const [record = null] = await chain.recordsOf([txId], "latest", AGREED);
-  const block = record === null ? null : await chain.finalizedHead(place.finality, AGREED);
-  if (record === null || block === null) return { record, final: false };
+  const own: Candidate = { txId: name, attempt: null };
+  const candidates = [own, ...attemptsOf(name)];
+  const ids = candidates.map(({ txId }) => txId);
+  const records = await chain.recordsOf(ids, "latest", AGREED);
+  const recorded = candidates.flatMap((candidate, at) => {
+    const record = records[at];
+    return record ? [{ ...candidate, record }] : [];
+  });
+  const [first] = recorded;
+  if (first === undefined) return { ...own, record: null, final: false };
+  if (first.attempt !== null && recorded.length > 1)
+    throw new CliError(
+      `${name} has no single result, because ${recorded.map(({ txId }) => txId).join(" and ")} each have a record. If they are plain ids, name one of them. If ${name} is a question, too many trustees are faulty: do not act on it, and tell the operator`,
+    );
+  return { ...first, ...(await readFinality(chain, place, first.txId, first.record)) };
+}
+
+function attemptsOf(text: TxId): Candidate[] {
+  const name = parseQuestionName(text);
+  if (!name.ok) return [];
+  return Array.from({ length: LIMITS.questionAttemptsMax }, (_, i) => ({
+    txId: attemptId(name.value, i + 1),
+    attempt: i + 1,
+  }));
+}
+
+async function readFinality(
+  chain: Chain,
+  place: Place,
+  txId: TxId,
+  record: ChainRecord,
+): Promise<Reading> {
+  const block = await chain.finalizedHead(place.finality, AGREED);
+  if (block === null) return { record, final: false };
   try {
     const [settled = null] = await chain.recordsOf([txId], block.number, AGREED);
     return { record: settled ?? record, final: settled !== null };

@@ -26,6 +26,11 @@ export const ORDER = flagOr<"etcd" | "trustees">(
     throw new InvalidArgumentError("It must be etcd or trustees.");
   },
 );
+export const TX_OR_QUESTION = argument(
+  "<tx>",
+  "a question's name, or a transaction id",
+  parsedBy(parseTxId),
+);
 export const TX = argument("<tx>", "transaction id", parsedBy(parseTxId));
 
 /** Each API's environment variable, and its default address in a local cluster. */

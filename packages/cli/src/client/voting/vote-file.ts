@@ -1,15 +1,16 @@
 import type { NodeClient, NodeStatus } from "@quorate/api";
 import { formatValue } from "@quorate/core";
-import { type FileVote, isPipe, readVotes, streamInput } from "@quorate/platform/files/votes";
+import type { FileVote } from "@quorate/platform/files/votes";
 import { formatDuration } from "@quorate/platform/settings/duration";
 import { COMMAND } from "../../shell/command-name.ts";
-import { CliError, describeError, exitCodeIf, usageError } from "../../shell/failure.ts";
+import { CliError, describeError, exitCodeIf } from "../../shell/failure.ts";
 import { exitCodeAfter, interruptible } from "../../shell/signals.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { answerDryRun, confirmConflicts, findConflicts } from "./conflicts.ts";
 import { FileCaster, type RowFailure, WINDOW } from "./file-caster.ts";
 import { firstAnswering, readPatiently } from "./look-up.ts";
 import { listSome, progressOf } from "./progress.ts";
+import { readValueFile } from "./value-inputs.ts";
 
 export interface FileOptions {
   readonly file: string;
@@ -31,8 +32,6 @@ type NodeReport = FileCaster["counts"] & {
   readonly failures: readonly RowFailure[];
 };
 
-export const nameOfInput = (path: string): string => (path === "-" ? "standard input" : path);
-
 /** Checks a whole file, and then casts it through each node. @returns the exit code */
 export async function voteFile(
   clients: readonly NodeClient[],
@@ -40,15 +39,7 @@ export async function voteFile(
   out: Output,
 ): Promise<number> {
   const { client, status } = await firstAnswering(clients);
-  const name = nameOfInput(options.file);
-  const read = await readVotes(streamInput(options.file), {
-    ...options,
-    valueBits: status.valueBits,
-    isPipe: isPipe(options.file),
-  });
-  if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));
-  const { votes, duplicates } = read.value;
-  out.note(`${name} is valid; votes: ${votes.length}, repeated rows: ${duplicates}`);
+  const { votes, duplicates } = await readValueFile(options, status, out);
 
   if (options.dryRun) {
     const conflicts = await findConflicts(client, votes, out);

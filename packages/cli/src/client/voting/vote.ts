@@ -1,27 +1,8 @@
 import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
 import { retry } from "@quorate/api/internal";
-import {
-  fitsValueBits,
-  formatValue,
-  parseTxId,
-  parseValueInput,
-  TX_STATUSES,
-  type TxStatus,
-} from "@quorate/core";
-import { HASH_ALGORITHMS, hashFile, InputError, streamInput } from "@quorate/platform/files/votes";
+import { formatValue, parseTxId, parseValueInput, TX_STATUSES, type TxStatus } from "@quorate/core";
 import { Option } from "commander";
-import { configuredKind, localNodeUrls, nodeClientFrom } from "../../shell/clients.ts";
-import {
-  argument,
-  choice,
-  command,
-  flag,
-  flagOr,
-  option,
-  toggle,
-  type ValuesOf,
-} from "../../shell/command.ts";
-import { COMMAND } from "../../shell/command-name.ts";
+import { argument, command, flagOr, option, toggle, type ValuesOf } from "../../shell/command.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
 import {
   CliError,
@@ -30,7 +11,6 @@ import {
   usageError,
   usageErrors,
 } from "../../shell/failure.ts";
-import { httpUrl } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { receiptLine } from "../render/receipts.ts";
 import { isLone, missingVotes, paintStatus, renderTransaction } from "../render/transaction.ts";
@@ -42,7 +22,8 @@ import {
   outvoted,
 } from "./conflicts.ts";
 import { firstAnswering, readPatiently } from "./look-up.ts";
-import { nameOfInput, voteFile } from "./vote-file.ts";
+import { checkFlags, checkWidth, clientsOf, VALUE_INPUTS, valueTextOf } from "./value-inputs.ts";
+import { voteFile } from "./vote-file.ts";
 
 const LONG_POLL_MS = 10_000;
 const WAITS_FOR_CHAIN =
@@ -53,26 +34,7 @@ const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
 
 const INPUTS = {
   tx: argument<string | undefined>("[tx]", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -"),
-  number: argument<string | undefined>(
-    "[value]",
-    "whole number of the cluster's 64 or 256 bits, in decimal or as 0x and hexadecimal",
-  ),
-  file: flag("-f, --file <file>", "cast each row of a CSV or JSON Lines file; - is standard input"),
-  idColumn: flag("--id-column <name>", 'with --file: the column of the ids, if not "id"'),
-  valueColumn: flag(
-    "--value-column <name>",
-    'with --file: the column of the values, if not "value"',
-  ),
-  asWritten: toggle(
-    "--as-written",
-    "with --file: read a row such as a,1,500 as three cells, and take a pipe without a last line end; check with --dry-run first",
-  ),
-  hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
-  algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),
-  dryRun: toggle("--dry-run", "check, compare with the recorded votes, and cast nothing"),
-  yes: toggle("-y, --yes", "vote against other trustees without being asked or refused"),
-  node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
-  all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
+  ...VALUE_INPUTS,
   // Commander gives both flags one value, which is undefined if neither is given.
   turnParkingOn: toggle("--park", "let an overloaded node keep the vote (default)"),
   park: option<boolean | undefined>(
@@ -111,7 +73,7 @@ A vote can't be changed, and one against the deciding majority gets the trustee 
 An overloaded node keeps a vote, and may cast it after this command has given up.
 To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote.`,
   run: async (given, out) => {
-    checkFlags(given);
+    checkFlags(given, given.tx);
     const { file, timeout } = given;
     if (file === undefined) return await voteOnce(given, out);
     const timeoutMs = Math.round(timeout * 1_000);
@@ -121,40 +83,12 @@ To say no, do not vote. With --all, the exit code is 1 when a node did not accep
 
 export const COMMANDS = { vote };
 
-function checkFlags(given: Given): void {
-  const has = (name: keyof Given): boolean => given[name] !== undefined;
-  if (has("all") && has("node")) throw usageError("give --all or --node, not both");
-  if (has("all") && configuredKind() !== null) throw usageError("give --all or --config, not both");
-  if (has("file") && (has("tx") || has("hash")))
-    throw usageError("--file takes ids and values from the file: give no id, value or --hash");
-  if (has("hash") && has("number")) throw usageError("give a value or --hash, not both");
-  if (has("algorithm") && !has("hash")) throw usageError("--algorithm needs --hash");
-  if ((has("idColumn") || has("valueColumn")) && !has("file"))
-    throw usageError("--id-column and --value-column need --file");
-  if (has("asWritten") && !has("file")) throw usageError("--as-written needs --file");
-}
-
-function clientsOf({ all, node }: Given): NodeClient[] {
-  const clients = (all ? localNodeUrls() : [node]).map(nodeClientFrom);
-  if (clients.length > 0) return clients;
-  throw new CliError(`no local cluster is found; set QUORATE_CLUSTER_DIR, or: ${COMMAND} dev up`);
-}
-
 async function voteOnce(given: Given, out: Output): Promise<number> {
   if (given.tx === undefined) throw usageError("missing required argument 'tx', or --file");
   const text = await valueTextOf(given, out);
   const { txId, value } = checkVote(given.tx, text);
   const clients = clientsOf(given);
-  if (!fitsValueBits(value, 64)) {
-    const { status } = await firstAnswering(clients);
-    const fitting = parseValueInput(text, status.valueBits);
-    if (!fitting.ok)
-      throw usageError(
-        given.hash === undefined
-          ? fitting.error.message
-          : "a hash is too wide for this 64-bit cluster, and needs one created with --value-bits 256",
-      );
-  }
+  await checkWidth(text, given, clients);
   const ballot = { txId, value: value.toString() };
   if (given.dryRun || !given.yes) {
     const compare = async (): Promise<Conflict[]> =>
@@ -173,22 +107,6 @@ async function voteOnce(given: Given, out: Output): Promise<number> {
   }
   const { timeout, park } = given;
   return await castAndFollow(clients, { ...ballot, timeout, park }, given, out);
-}
-
-async function valueTextOf(
-  { number, hash, algorithm = "sha256" }: Given,
-  out: Output,
-): Promise<string> {
-  if (number !== undefined) return number;
-  if (hash === undefined) throw usageError("missing required argument 'value', or --hash");
-  try {
-    const digest = await hashFile(streamInput(hash), algorithm);
-    out.note(`${algorithm} of ${nameOfInput(hash)} is ${digest}`);
-    return digest;
-  } catch (error) {
-    if (!(error instanceof InputError)) throw error;
-    throw usageError(`no vote was cast for ${nameOfInput(hash)}: ${error.message}`);
-  }
 }
 
 async function castAndFollow(

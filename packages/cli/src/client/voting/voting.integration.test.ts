@@ -57,6 +57,71 @@ test("one trustee's file is pending for the others, and confirms when all repeat
   expect(edited).toMatchObject({ code: 1, stdout: expect.stringMatching(/line 2: .*double vote/) });
 });
 
+const stateAt = async (number, name) =>
+  JSON.parse(await done("status", name, "--json", ...at(number))).state;
+
+test("a question waits, is withdrawn and resumed, and a late trustee with another value is overruled", async () => {
+  expect(await quorate("ask", "q", "42", "--timeout", "1s", ...at(1))).toMatchObject({
+    code: 1,
+    stdout: "trustee-1: q is waiting: attempt 1 waits for trustee-2, trustee-3",
+    stderr: expect.stringContaining("The time is up"),
+  });
+  await expect.poll(() => pendingAt(2), { timeout: 20_000 }).toMatchObject([{ question: "q" }]);
+  expect(await done("tx", "q", ...at(1))).toMatch(/question +q\n[^]*transaction +q:1\n/);
+  expect(await quorate("tx", "q", ...at(2))).toEqual(failure(1, "there are votes on q:1"));
+  expect(await quorate("status", "q", ...at(2))).toEqual(failure(1, "has not asked q"));
+  expect(await quorate("ask", "q", "7", "--dry-run", ...at(2))).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("1 of the trustees voted 42 on q:1"),
+  });
+  expect(await quorate("ask", "q", "7", ...at(1))).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("double vote"),
+  });
+
+  await done("questions", "withdraw", "q", ...at(1));
+  expect(await done("questions", "list", "--state", "withdrawn", ...at(1))).toMatch(
+    /^q +withdrawn +1 +42/m,
+  );
+  await done("ask", "q", "0x2a", "--no-wait", ...at(1));
+  expect(await stateAt(1, "q")).toBe("waiting");
+
+  expect(await done("ask", "q", "42", ...at(2))).toBe(
+    "trustee-2: q is answered: attempt 1 has recorded 42",
+  );
+  expect(await quorate("ask", "q", "7", ...at(3))).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("q is overruled: the result is 42"),
+  });
+  expect(await done("result", "q")).toMatch(/attempt +1\nvalue +42\n/);
+  expect((await quorate("questions", "withdraw", "q", ...at(2))).code).toBe(1);
+});
+
+test("a file of questions is checked whole, and its disputed row needs a value for the next attempt", async () => {
+  const long = save(`id,value\nfirst,1\n${"n".repeat(126)},1\n`);
+  expect(await quorate("ask", "--file", long, ...at(1))).toEqual(
+    failure(2, "line 3: a question's name"),
+  );
+  expect(await createNodeClient(node(1)).question("first")).toBeNull();
+
+  for (const number of [2, 3])
+    await done("ask", "row-0", String(number), "--no-wait", ...at(number));
+  const rows = Array.from({ length: 260 }, (_, i) => `row-${i},1`);
+  const file = save(["id,value", ...rows].join("\n"));
+  const asked = await quorate("ask", "--file", file, "--all", "--timeout", "1m");
+  expect(asked.code).toBe(1);
+  expect(asked.stdout).toMatch(
+    /^trustee-1: 259 answered, 0 waiting, 1 failed, 0 remaining\nline 2: row-0 is disputed.* --attempt 2\n/,
+  );
+  for (const number of [2, 3])
+    await expect.poll(() => stateAt(number, "row-0"), { timeout: 20_000 }).toBe("disputed");
+  // Otherwise it would vote its old value as soon as another node opens the attempt.
+  await done("questions", "withdraw", "row-0", ...at(1));
+  for (const number of [2, 3, 1])
+    await done("ask", "row-0", "3", "--attempt=2", "--no-wait", ...at(number));
+  expect(await done("ask", "row-0", "3", "--all")).toContain("attempt 2 has recorded 3");
+});
+
 test("with the ledger off, audit says so, and export reads the node's submitter", async () => {
   await done("vote", "exported", "9", "--all");
   const exported = (...flags) => quorate("export", "--json", ...at(1), ...flags);
@@ -83,7 +148,9 @@ test("a terminal asks before a vote against the others' hash, and a yes does get
   await done("vote", "report", hash, "--wait", ...at(2));
   await expect
     .poll(() => pendingAt(3), { timeout: 20_000 })
-    .toMatchObject([{ voters: ["trustee-1", "trustee-2"] }]);
+    .toContainEqual(
+      expect.objectContaining({ txId: "report", voters: ["trustee-1", "trustee-2"] }),
+    );
 
   const answering = async (answer, ...words) => {
     const terminal = { ...recordingTerminal(), isInteractive: true, confirm: async () => answer };

@@ -1,0 +1,36 @@
+import { ApiError, type NodeClient, type QuestionView, type TransactionView } from "@quorate/api";
+import { parseQuestionName } from "@quorate/core";
+import { CliError } from "../../shell/failure.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { lookUp } from "../voting/look-up.ts";
+import { renderQuestion } from "./render.ts";
+
+/** The question that has this id as its name. Null if the node has none, as one of release 0.6.0. */
+export async function findQuestion(client: NodeClient, id: string): Promise<QuestionView | null> {
+  if (!parseQuestionName(id).ok) return null;
+  try {
+    return await client.question(id);
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "NOT_A_NODE" && !error.retryable) return null;
+    throw error;
+  }
+}
+
+/** The current attempt, or the one before if the current one has no vote yet. */
+export async function latestAttempt(
+  client: NodeClient,
+  { name, attempt }: QuestionView,
+): Promise<TransactionView | null> {
+  let found = await lookUp(client, `${name}:${attempt}`);
+  if (found === null && attempt > 1) found = await lookUp(client, `${name}:${attempt - 1}`);
+  return found?.status === "ARCHIVED" ? null : found;
+}
+
+export async function showQuestion(client: NodeClient, name: string, out: Output): Promise<void> {
+  const question = await client.question(name);
+  if (question === null)
+    throw new CliError(
+      `this trustee has not asked ${name} (${client.url}). "quorate result ${name}" reads the chain, and "quorate pending" lists what awaits this trustee`,
+    );
+  out.answer(question, renderQuestion(question, out.dataStyle));
+}
