@@ -1,6 +1,6 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { glob, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { promisify } from "node:util";
@@ -23,6 +23,9 @@ let postgresUrl = "";
 const vote = (trustee: 1 | 2, txId: string, value: string) =>
   quorate("vote", txId, value, "--node", urls[trustee - 1]!);
 
+const give = (trustee: 1 | 2, ...words: string[]) =>
+  quorate("ask", ...words, "--no-wait", "--node", urls[trustee - 1]!);
+
 /** It runs on the client's own package here. package.test.ts has the one of "quorate/client". */
 const exampleIn = (heading: string, language: string): string =>
   new RegExp(`^#+ ${heading}\n[^]*?^\`\`\`${language}\n([^]*?)^\`\`\``, "m")
@@ -30,12 +33,12 @@ const exampleIn = (heading: string, language: string): string =>
     .replace("quorate/client", "@quorate/api") ?? expect.fail(heading);
 
 /** Starts an example as a trustee's program, until it is killed or the test ends. */
-function startExample(trustee: 1 | 2, program: string, file: string) {
+function startExample(trustee: 1 | 2, program: string, file: string, more = {}) {
   const exports = exampleIn("Clients", "sh")
     .replace("http://127.0.0.1:7701", urls[trustee - 1]!)
     .replace("trustee-1", `trustee-${trustee}`);
   const words = ["-c", `${exports}exec "$@"`, "sh", program, file];
-  const env = { PATH: process.env["PATH"], DATABASE_URL: postgresUrl };
+  const env = { PATH: process.env["PATH"], DATABASE_URL: postgresUrl, ...more };
   // In a group of its own, so that curl ends with its shell.
   const child = spawn("sh", words, { env, cwd: project, detached: true });
   const ended = once(child, "close");
@@ -83,17 +86,20 @@ test.for([
   ["ts", "TypeScript", process.execPath],
   ["bash", "curl and other languages", "bash", "curl"],
 ] as const)(
-  "the %s example outlasts a node that is down, votes, sees the end, and follows events",
+  "the %s example outlasts a node that is down, asks, sees the end, and follows events",
   { timeout: 180_000 },
   async ([language, heading, program, needed = program], { skip }) => {
     await run(needed, "--version").catch(() => skip(`${needed} is not installed`));
     const file = join(project, `example.${language}`);
-    await writeFile(file, exampleIn(heading, language).replaceAll("tx-1", `tx-${language}`));
+    await writeFile(
+      file,
+      exampleIn(heading, language).replaceAll("report-1", `report-${language}`),
+    );
     await dev("stop", "trustee-1");
     const { printed } = startExample(1, program, file);
     await dev("restart", "trustee-1");
-    await vote(2, `tx-${language}`, "42");
-    await soon(printed, 90_000).toMatch(/CONFIRMED.*42[^]*hello/);
+    await give(2, `report-${language}`, "42");
+    await soon(printed, 90_000).toMatch(/answered.*42[^]*hello/);
     await vote(2, `later-${language}`, "7");
     await soon(printed).toContain(`later-${language}`);
   },
@@ -112,31 +118,26 @@ async function prepareBackends() {
   });
   return [
     {
-      start: () => startExample(1, process.execPath, "backend.ts"),
+      start: (env = {}) => startExample(1, process.execPath, "backend.ts", env),
       query: async (sql: string) => (await postgres.query(sql)).rows,
     },
     {
-      start: () => startExample(2, "python3", "backend.py"),
+      start: (env = {}) => startExample(2, "python3", "backend.py", env),
       query: async (sql: string) => sqlite.prepare(sql).all(),
     },
   ];
 }
 
-async function forgetIdInFeeds(txId: string) {
-  for (const trustee of ["trustee-1", "trustee-2"]) {
-    await dev("stop", trustee);
-    for await (const path of glob(`${project}/.quorate/dev/*/cluster/${trustee}/**/*.feed`)) {
-      using feed = new DatabaseSync(path);
-      feed.prepare("UPDATE entry SET tx_id = NULL WHERE tx_id = ?").run(txId);
-      // Otherwise the change counts as damage. The node computes the checksums again.
-      feed.exec("DELETE FROM entry_checksum; DELETE FROM bucket");
-      feed.exec("UPDATE checksummed SET through = 0");
-    }
-    await dev("restart", trustee);
-  }
-}
+/** The settings with which a backend reads this trustee's feed. */
+const feedOf = (trustee: number) => ({
+  QUORATE_FEED_NODE: urls[trustee - 1],
+  QUORATE_FEED_TOKEN_FILE: join(
+    project,
+    `.quorate/dev/current/cluster/trustee-${trustee}/read.token`,
+  ),
+});
 
-test("the two recipes agree on each retry, and store each outcome once across crashes and refused cursors", {
+test("the two recipes finish each job, and store each outcome once across crashes and a change of feed", {
   timeout: 300_000,
 }, async ({ skip }) => {
   await run("python3", "--version").catch(() => skip("python3 is not installed"));
@@ -145,10 +146,12 @@ test("the two recipes agree on each retry, and store each outcome once across cr
   const linesIn = async (sql: string) =>
     (await inBoth(sql)).map((rows) => rows.map((row) => Object.values(row).join(" ")).toSorted());
   const outcomes = () =>
-    linesIn("SELECT tx_id, kind, coalesce(value, '-') FROM outcome WHERE tx_id LIKE '%:%'");
+    linesIn("SELECT tx_id, kind, coalesce(value, '-') FROM outcome WHERE name NOT LIKE 'report-%'");
+  const expectJobs = (...jobs: string[]) =>
+    soon(() => linesIn("SELECT name, answer FROM job"), 60_000).toEqual([jobs, jobs]);
   const addJobs = (...names: string[]) =>
     inBoth(
-      `INSERT INTO job (name, value) VALUES ${names.map((name) => `('${name}', '42')`).join()}`,
+      `INSERT INTO job (name, value) VALUES ${names.map((name) => `('${name}', '0x2a')`).join()}`,
     );
   const expected: string[] = [];
   const expectOutcomes = async (...more: string[]) => {
@@ -156,25 +159,22 @@ test("the two recipes agree on each retry, and store each outcome once across cr
     await soon(outcomes, 120_000).toEqual([expected.toSorted(), expected.toSorted()]);
   };
   let running = backends.map(({ start }) => start());
-  const crash = async (meanwhile: () => Promise<unknown>) => {
+  const crash = async (meanwhile: () => Promise<unknown>, envs = [{}, {}]) => {
     await Promise.all(running.map(({ kill }) => kill()));
     await meanwhile();
-    running = backends.map(({ start }) => start());
+    running = backends.map(({ start }, i) => start(envs[i]));
   };
   await soon(() => linesIn("SELECT id FROM feed")).toEqual([["1"], ["1"]]);
 
-  // The trustees disagree on this job for good.
   for (const [i, { query }] of backends.entries())
     await query(`INSERT INTO job (name, value) VALUES ('split', '${i}')`);
-  // This abort is stored before its job exists.
-  await vote(1, "early:1", "1");
-  await vote(2, "early:1", "2").catch(() => {});
-  const early = "SELECT kind FROM outcome WHERE tx_id = 'early:1'";
-  await soon(() => linesIn(early), 120_000).toEqual([["abort"], ["abort"]]);
+  // These two have their results before their jobs exist.
+  for (const trustee of [1, 2] as const) await vote(trustee, "early:1", "42");
+  for (const trustee of [1, 2] as const) await vote(trustee, "other:1", "7");
 
   // More than a batch.
   const names = Array.from({ length: 260 }, (_, i) => `job-${i}`);
-  await addJobs("early", ...names);
+  await addJobs("bad name", ...names);
   await soon(
     () => inBoth("SELECT 1 FROM outcome WHERE tx_id LIKE 'job-%'"),
     120_000,
@@ -182,37 +182,33 @@ test("the two recipes agree on each retry, and store each outcome once across cr
   await crash(() => dev("restart", "trustee-2"));
   await inBoth(exampleIn("What a backend must do", "sql"));
   await expectOutcomes(
-    ...["early:2", "invoice-17:1", ...names.map((name) => `${name}:1`)].map(
-      (txId) => `${txId} result 42`,
-    ),
-    ...["early:1", "split:1", "split:2", "split:3"].map((txId) => `${txId} abort -`),
+    ...["early", "invoice-17", ...names].map((name) => `${name}:1 result 42`),
+    "other:1 result 7",
+    "split:1 abort -",
   );
+  await addJobs("early", "other");
+  await expectJobs("bad name NAME_INVALID", "other overruled", "split disputed");
+  for (const { printed } of running) expect(printed()).toMatch(/other: overruled/);
 
-  // Each backend gets the other node's cursor, and loses a row that it must read again. The feeds
-  // now list that result without its id, and its job still waits, behind one with a malformed name.
+  // Each backend reads the other node's feed, loses a row that it must read again, and has work.
   await crash(async () => {
-    await forgetIdInFeeds("job-0:1");
-    await inBoth(`INSERT INTO job (name, value, answer)
-      VALUES ('bad name', '42', 'TX_ID_INVALID'), ('job-0', '42', 'RECORDED')`);
-    const cursors = (await linesIn("SELECT cursor FROM feed")).flat().toReversed();
-    for (const [i, { query }] of backends.entries())
-      await query(`UPDATE feed SET cursor = '${cursors[i]}'`);
     await inBoth("DELETE FROM outcome WHERE tx_id = 'job-0:1'");
-  });
-  await expectOutcomes();
+    await inBoth("UPDATE job SET value = '1' WHERE name = 'split'");
+    await addJobs("failover");
+  }, [feedOf(2), feedOf(1)]);
+  for (const trustee of [1, 2] as const) await give(trustee, "split", "1", "--attempt", "2");
+  await expectOutcomes("failover:1 result 42", "split:2 result 1");
   for (const { printed } of running) expect(printed()).toContain("another node's feed");
-  await inBoth("DELETE FROM job WHERE name = 'bad name'");
-  await soon(() => linesIn("SELECT tx_id FROM job")).toEqual([["split:3"], ["split:3"]]);
+  await expectJobs("bad name NAME_INVALID", "other overruled");
 
-  // The node refuses these values. With "split", the first 1,024 jobs end before "z".
-  const refused = Array.from({ length: 1_022 }, (_, i) => `('a-${i}', '', 'VALUE_INVALID')`);
-  await inBoth(`INSERT INTO job (name, value, answer)
-    VALUES ${refused.join()}, ('y', '', NULL), ('z', '', NULL)`);
-  const unanswered = () => linesIn("SELECT name FROM job WHERE answer IS NULL AND name > 'x'");
-  await soon(unanswered).toEqual([["z"], ["z"]]);
+  // The feed may list a result without its id, and a node may lose a question.
+  await inBoth("UPDATE outcome SET tx_id = NULL, name = NULL WHERE name = 'job-1'");
+  await inBoth("INSERT INTO job VALUES ('job-1', '42', 'waiting'), ('lost', '42', 'waiting')");
+  await expectJobs("bad name NAME_INVALID", "other overruled");
 
-  const { stdout } = await quorate("outcomes", "--json", "--node", urls[0]!);
-  const listed = stdout.trim().split("\n");
-  expect(listed.filter((line) => JSON.parse(line).txId === null)).toHaveLength(1);
-  expect(listed).toHaveLength((await backends[0].query("SELECT 1 FROM outcome")).length);
+  const count = async () =>
+    (await quorate("outcomes", "--json", "--node", urls[0]!)).stdout.trim().split("\n").length;
+  await soon(() => linesIn("SELECT count(*) FROM outcome")).toEqual(
+    Array(2).fill([`${await count()}`]),
+  );
 });
