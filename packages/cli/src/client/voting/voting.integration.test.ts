@@ -97,29 +97,20 @@ test("a question waits, is withdrawn and resumed, and a late trustee with anothe
   expect((await quorate("questions", "withdraw", "q", ...at(2))).code).toBe(1);
 });
 
-test("a file of questions is checked whole, and its disputed row needs a value for the next attempt", async () => {
+test("a file of questions is checked whole, and a refused row does not stop the others", async () => {
   const long = save(`id,value\nfirst,1\n${"n".repeat(126)},1\n`);
   expect(await quorate("ask", "--file", long, ...at(1))).toEqual(
     failure(2, "line 3: a question's name"),
   );
   expect(await createNodeClient(node(1)).question("first")).toBeNull();
 
-  for (const number of [2, 3])
-    await done("ask", "row-0", String(number), "--no-wait", ...at(number));
   const rows = Array.from({ length: 260 }, (_, i) => `row-${i},1`);
-  const file = save(["id,value", ...rows].join("\n"));
+  const file = save(["id,value", "q,1", ...rows].join("\n"));
   const asked = await quorate("ask", "--file", file, "--all", "--timeout", "1m");
   expect(asked.code).toBe(1);
   expect(asked.stdout).toMatch(
-    /^trustee-1: 259 answered, 0 waiting, 1 failed, 0 remaining\nline 2: row-0 is disputed.* --attempt 2\n/,
+    /^trustee-1: 260 answered, 0 waiting, 1 failed, 0 remaining\nline 2: .* has given 42 for q/,
   );
-  for (const number of [2, 3])
-    await expect.poll(() => stateAt(number, "row-0"), { timeout: 20_000 }).toBe("disputed");
-  // Otherwise it would vote its old value as soon as another node opens the attempt.
-  await done("questions", "withdraw", "row-0", ...at(1));
-  for (const number of [2, 3, 1])
-    await done("ask", "row-0", "3", "--attempt=2", "--no-wait", ...at(number));
-  expect(await done("ask", "row-0", "3", "--all")).toContain("attempt 2 has recorded 3");
 });
 
 test("with the ledger off, audit says so, and export reads the node's submitter", async () => {
