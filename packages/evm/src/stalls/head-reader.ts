@@ -82,7 +82,9 @@ export class HeadReader {
     const endpoints = distinctEndpoints(rpcUrls).map((url) =>
       createRpcEndpoint({ url, timeoutMs }, dependencies),
     );
-    this.#panel = new Panel(endpoints, options.quorum ?? QUORUM_OF_SECTION[section], {
+    // `chain.quorum` is the minimum number of providers, and not how many endpoints must agree.
+    const stated = section === "chain" ? undefined : options.quorum;
+    this.#panel = new Panel(endpoints, stated ?? QUORUM_OF_SECTION[section], {
       clock: dependencies.clock,
       classify: (error) => (error instanceof RpcFailure ? "fault" : "bug"),
     });

@@ -110,6 +110,15 @@ test("a watch is not advised to hide a standstill", () => {
   expect(adviceFor("chain")).toBe("set chain.quiet");
 });
 
+test.each([
+  [1, 2, 1],
+  [3, 1, 2],
+])("of %i endpoints with chain.quorum %i, the heads of %i count", (endpoints, quorum, expected) => {
+  const rpcUrls = Array.from({ length: endpoints }, (_, at) => `http://127.0.0.1:${at + 1}`);
+  const options = { rpcUrls, quorum, chainId: 1, timeoutMs: 1_000 };
+  expect(new HeadReader("chain", options, { clock: new SimClock() }).quorum).toBe(expected);
+});
+
 test("a quiet chain may stand still, and its stalled endpoint is still named", async () => {
   const { after } = setUp([stuck, (newest) => Math.min(newest, 1_001)], { quiet: true });
   const named = expect.stringMatching(/stalled at block 1000; endpoint 2 \S+ has block 1001$/);
