@@ -4,6 +4,9 @@
  * submitter can't make a node show arbitrary advice.
  */
 export const DIAGNOSED_REMEDIES = {
+  "catching-up":
+    "Wait while the node makes progress, and ask another node meanwhile. If it makes none, see: quorate log status",
+  connecting: "Wait a few seconds. The node then reports whether trustees are missing.",
   "deposit-displaced":
     "Unless this theft is already known, treat the keys of t trustees as stolen. Call the consumer's owner and all trustees now, and follow docs/bridge/theft.md. Do not pay the deposit by hand.",
   "endpoint-unusable":

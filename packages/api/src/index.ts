@@ -33,8 +33,8 @@ export {
   LOG_REMEDIES,
   REMEDIES,
   unknownProblems,
-  worstFirst,
 } from "./problems.ts";
+export { worstFirst } from "./ranking/problem-ranks.ts";
 export type {
   PendingEntry,
   PendingPage,

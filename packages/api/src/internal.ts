@@ -37,4 +37,5 @@ export type {
 } from "./bridge/tracked-deposits.ts";
 export { namedOpenApiDocument } from "./openapi.ts";
 export { DETAILS_WITHHELD, publicCheck, publicProblem } from "./public-readiness.ts";
+export type { SearchMatch, SearchResult } from "./search/search-route.ts";
 export { describeTrustees, verdictOf } from "./verdict.ts";

@@ -84,6 +84,12 @@ export const transaction = z.object({
   unanimous: flag,
   offenders: z.array(text),
   absent: z.array(text).nullable(),
+  awaited: z
+    .array(text)
+    .optional()
+    .describe(
+      "The unbanned trustees that have not voted. Only while it is COLLECTING, and not in events.",
+    ),
   votes: z.array(z.object({ nodeId: text, value, issuedAt: time })),
   violations: z.array(z.object({ nodeId: text, type: violationType, grade })),
   chain: z.object({ txHash: text, blockNumber: decimal }).nullable(),

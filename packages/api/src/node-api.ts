@@ -22,6 +22,7 @@ import { problemList } from "./problems.ts";
 import { QUESTION_ROUTES } from "./questions/question-routes.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
+import { SEARCH_ROUTE } from "./search/search-route.ts";
 import { certificate, submissionDetail } from "./submitter-answers.ts";
 import * as tracked from "./bridge/tracked-deposits.ts";
 
@@ -103,7 +104,11 @@ export const NODE_API = {
       costly: true,
       // The page size is limited because each transaction takes about 500 bytes, plus 50 bytes per
       // vote.
-      query: z.object({ after: cursor(/^[0-9]{16}:.{1,128}$/), limit: limit(50, 200) }),
+      query: z.object({
+        status: listOf(txStatus).optional().describe("By default, all."),
+        after: cursor(/^[0-9]{16}:.{1,128}$/),
+        limit: limit(50, 200),
+      }),
       answer: z.object({ transactions: z.array(answers.transaction), next: text.nullable() }),
     },
     transaction: {
@@ -242,6 +247,7 @@ export const NODE_API = {
     },
     outcomes: OUTCOMES_ROUTE,
     recordKey: RECORD_KEY_ROUTE,
+    search: SEARCH_ROUTE,
     events: {
       ...READ,
       path: "/v1/events",

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { DIAGNOSED_REMEDIES, remedyFor } from "./diagnoses.ts";
 import { type Check, diagnosis as diagnosisField, type Json, text, time } from "./fields.ts";
+import { THEFTS, worstFirst } from "./ranking/problem-ranks.ts";
 
 const problem = z.object({
   alert: text.describe(
@@ -8,6 +9,9 @@ const problem = z.object({
   ),
   severity: z.enum(["critical", "warning"]),
   cause: text.describe("What does not work, and where. Details that may change follow a colon."),
+  subject: text
+    .optional()
+    .describe("The trustee or server that has the problem, unless it is this process."),
   remedy: text,
   diagnosis: diagnosisField,
   since: time.nullable().describe("Null where this process has not seen its beginning."),
@@ -15,7 +19,9 @@ const problem = z.object({
 export type Problem = Json<typeof problem>;
 
 export const problemList = z.object({
-  problems: z.array(problem).describe("Critical ones first. Empty when all is well."),
+  problems: z
+    .array(problem)
+    .describe("Critical ones first, and then by their effect on results. Empty when all is well."),
 });
 
 /**
@@ -52,6 +58,7 @@ export const REMEDIES = {
     "Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result.",
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
+  NodeBehind: "Check its CPU, and its connection to etcd or to the other trustees.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
   OutcomeFeedStalled: "Fix the cause. The feed then continues, and omits nothing.",
   OutcomeForged:
@@ -156,8 +163,6 @@ const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["stale journal", "JournalStale"],
 ]);
 
-const THEFTS: readonly string[] = ["UnexplainedRecord", "OutcomeForged", "PaymentRefuted"];
-
 /** Alerts that put results in doubt. They are critical, even though the node stays ready. */
 const ALWAYS_CRITICAL: readonly string[] = [...THEFTS, "FinalityLost", "JournalStale"];
 
@@ -241,19 +246,6 @@ export function withProblemsHeard(own: readonly Problem[], heard: readonly Probl
 export const unknownProblems = ({ message }: Error): Problem[] => [
   problemOf("critical", "ProcessUnhealthy", `health is unknown: ${oneLine(message)}`),
 ];
-
-/**
- * A problem's sort rank, with thefts first. Stuck results come after other critical problems, which
- * usually cause them.
- */
-function placeOf({ severity, alert }: Problem): number {
-  if (THEFTS.includes(alert)) return -1;
-  if (severity === "warning") return 2;
-  return alert === "SubmissionsStuck" ? 1 : 0;
-}
-
-export const worstFirst = (problems: readonly Problem[]): Problem[] =>
-  problems.toSorted((a, b) => placeOf(a) - placeOf(b));
 
 /**
  * Builds a problem for an alert.

@@ -12,6 +12,7 @@ import {
 } from "./bridge/bridge-words.ts";
 import type { NodeStatus } from "./node-answers.ts";
 import type { Problem } from "./problems.ts";
+import { foremostOf, isDisplacement, worstFirst } from "./ranking/problem-ranks.ts";
 
 export interface Verdict {
   readonly tone: "good" | "warn" | "bad";
@@ -20,12 +21,11 @@ export interface Verdict {
   readonly detail: string;
   /** The problem that the verdict describes. */
   readonly problem?: Problem;
+  /** The headlines of the other problems, worst first, and each only once. */
+  readonly others?: readonly string[];
 }
 
-/**
- * Headlines by alert. An alert that is not listed gets a generic headline. Among problems of the
- * same severity, the one listed first here is shown.
- */
+/** Headlines by alert. `headlineOf` replaces some with one that names a trustee or a bridge. */
 const HEADLINES: Readonly<Record<string, string>> = {
   PaymentRefuted: "Theft suspected: a payment has no matching deposit",
   UnexplainedRecord: "Theft suspected: the contract has a record without votes",
@@ -40,7 +40,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   JournalStale: "This node's keys have signed more than its journals show",
   WatchBlind: "A theft could go unseen",
   TokenFileUnusable: "A process refuses every token",
-  TrusteeBanned: "A trustee is banned",
+  TrusteeBanned: "This node is banned",
   PostgreSQLDown: "PostgreSQL does not work",
   ChainEndpointDown: "A chain endpoint does not work",
   SubmitterLowBalance: "The account that pays for gas is out of funds",
@@ -51,11 +51,30 @@ const HEADLINES: Readonly<Record<string, string>> = {
   ApprovalsMissing: "A held payment lacks approvals",
   DepositsUntracked: "It is unknown whether deposits are paid",
   GuardLowBalance: "A bridge is low on funds",
-  TransactionAborted: "Working, but ids were aborted",
+  TransactionAborted: "Ids were aborted",
+  TransactionTimedOut: "Ids have timed out",
+  AdapterMisconfigured: "An adapter may not protect its application",
+  ClockSkew: "The trustees' clocks differ",
+  DiskNearlyFull: "A disk is nearly full",
+  GuardChangeAnnounced: "A guard's owner has announced a change",
+  LedgerDegraded: "New entries of the ledger are not certified",
+  NetworkPartitionSuspected: "This node reaches too few trustees",
+  NodeBehind: "This node is catching up",
+  NodeOverloaded: "This node is overloaded",
+  OutcomeFeedStalled: "The outcome feed is stalled or incomplete",
+  QuestionDisputed: "A disputed question needs a new value",
+  QuestionOverruled: "A result differs from this trustee's value",
+  QuestionRecordedTwice: "A question has two results",
+  QuestionWaiting: "A question has waited long",
+  QuorumAtRisk: "The quorum is at risk",
+  RecordsUnjudged: "Records in the contract are not verified",
+  SubmissionsQuarantined: "Results are quarantined",
+  TrusteeAbsent: "A trustee has missed a vote",
+  WatchCannotApprove: "A watch cannot approve payments",
+  WatchDoesNotCount: "A watch is unhealthy",
 };
 
-/** A displaced deposit shares the alert DepositsOverdue, but is a sign of theft. */
-const isDisplacement = ({ diagnosis }: Problem): boolean => diagnosis === "deposit-displaced";
+const HEADLINE_OF: ReadonlyMap<string, string> = new Map(Object.entries(HEADLINES));
 
 const FAILING_STAGES = new Set(["reverts", "displaced"]);
 
@@ -69,39 +88,48 @@ export function verdictOf(
   nowMs: number,
 ): Verdict {
   const rows = status === null ? [] : bridgeRowsOf(status);
-  const critical = problems.filter(({ severity }) => severity === "critical");
-  const gravest = critical.length > 0 ? critical : problems;
-  const named = Object.keys(HEADLINES).flatMap((name) =>
-    gravest.filter(({ alert }) => alert === name),
-  );
-  const [worst] = [...gravest.filter(isDisplacement), ...named, ...gravest];
+  const worst = foremostOf(problems);
   if (worst === undefined) return calmVerdictOf(status, rows, nowMs);
-  const tone = critical.length > 0 ? "bad" : "warn";
-  const fallback =
-    tone === "bad" ? "Not working" : `Working, with ${plural(problems.length, "warning")}`;
+  const tone = problems.some(({ severity }) => severity === "critical") ? "bad" : "warn";
   const detail = (status && detailOf(worst.alert, status, rows, nowMs)) || sentence(worst.cause);
-  const headline = headlineOf(worst, status, rows) ?? fallback;
-  return { tone, headline, detail, problem: worst };
+  const headline = headlineOf(worst, status, rows);
+  const others = new Set(worstFirst(problems).map((one) => headlineOf(one, status, rows)));
+  others.delete(headline);
+  return { tone, headline, detail, problem: worst, others: [...others] };
 }
 
 function headlineOf(
   problem: Problem,
   status: NodeStatus | null,
   rows: readonly BridgeRow[],
-): string | undefined {
+): string {
+  const { alert, severity } = problem;
   if (isDisplacement(problem)) return "Theft suspected: a deposit is displaced";
-  const { alert } = problem;
-  if (alert === "GuardPaused") return headlineOfPause(rows);
-  const isBanned = status?.trustees.some(
-    ({ peerId, banned }) => banned && peerId === status.peerId,
-  );
-  return alert === "TrusteeBanned" && isBanned ? "This node is banned" : HEADLINES[alert];
+  const specific =
+    alert === "GuardPaused" ? headlineOfPause(rows) : headlineOfSubject(problem, status);
+  // A later release may report an alert that this one does not know.
+  const unknown = severity === "critical" ? "Not working" : "Working, with a warning";
+  return specific ?? HEADLINE_OF.get(alert) ?? unknown;
+}
+
+/** A headline that names the trustee or server, for the alerts that can concern any of them. */
+function headlineOfSubject(problem: Problem, status: NodeStatus | null): string | undefined {
+  const { alert, subject, severity } = problem;
+  const trustee = status?.trustees.find(({ nodeId }) => nodeId === subject);
+  if (alert === "TrusteeBanned") return subject && `${subject} is banned`;
+  if (trustee?.online === false) return `${subject} is offline`;
+  if (alert === "TrusteeAbsent") return subject && `${subject} has missed a vote`;
+  if (alert === "ClockSkew") return subject && `${subject} has a different time`;
+  if (alert !== "ProcessUnhealthy") return undefined;
+  const name =
+    status === null || subject === "the submitter" ? "The submitter" : (subject ?? status.nodeId);
+  return `${name} ${severity === "critical" ? "does not work" : "has a fault"}`;
 }
 
 /** Says how many of the bridges a pause affects. */
 function headlineOfPause(rows: readonly BridgeRow[]): string | undefined {
   const paused = rows.filter(({ isPaused }) => isPaused === true).length;
-  if (paused === 0) return HEADLINES["GuardPaused"];
+  if (paused === 0) return undefined;
   if (rows.length === 1) return "The bridge is paused";
   return `${paused} of ${rows.length} bridges ${paused === 1 ? "is" : "are"} paused`;
 }

@@ -173,6 +173,7 @@ export function composeNode(
   const startUp = new StartUp(shared);
   let diskProblem = (): string | null => null;
   let oldIds: OldIdList | undefined;
+  let startedAtMs = 0;
   const node = new TrusteeNode(
     {
       ...self,
@@ -244,6 +245,7 @@ export function composeNode(
       const others = { waitsMs, missing: node.missingConfirmations, nowMs: clock.nowMs() };
       return problemsOf(statusJson(routes), {
         ...others,
+        upMs: clock.monotonicMs() - startedAtMs,
         events: recentEvents(node, others.nowMs),
       });
     },
@@ -311,6 +313,7 @@ export function composeNode(
         tasks.start("signer", (until) => watchSigner(trusteeSigner, { ...shared, ...until }));
       await startUp.reach(() => node.start(options), options);
       startUp.done();
+      startedAtMs = clock.monotonicMs();
       desk.start(watching.signal);
       tasks.start("comparing heads", (until) => stalls.run(until));
       const folders = Object.entries({ journal: dirname(journal), ...order.folders });

@@ -132,7 +132,7 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "double-vote",
     alert: "TrusteeBanned",
-    cause: /^trustee-5 is banned for DOUBLE_VOTING$/,
+    cause: /^trustee-5 is banned for double voting$/,
     lingers: "TransactionAborted",
     begin: async (cluster) => {
       await fifth(cluster).stop();

@@ -54,7 +54,10 @@ describe.each([
       newest: [{ ...listed, final: true }],
     });
     expect(recentEvents(world.seats[0].node, world.clock.nowMs())).toMatchObject([
-      { alert: "TransactionAborted", cause: "ids were aborted: split (SPLIT_VOTE)" },
+      {
+        alert: "TransactionAborted",
+        cause: expect.stringMatching(/^ids were aborted: split \(the votes are split/),
+      },
     ]);
 
     await world.stop(0);

@@ -21,7 +21,7 @@ import { Divergence } from "./host/divergence.ts";
 import { Driver } from "./host/driver.ts";
 import { EventLoop } from "./host/event-loop.ts";
 import { LogApplication } from "./host/log-application.ts";
-import { logProblem } from "./host/log-problem.ts";
+import { catchingUp, type LogProblem, logProblem } from "./host/log-problem.ts";
 import { isInStep, logStatus } from "./host/log-status.ts";
 import { claimJournal, mayBeRestored } from "./host/own-journal.ts";
 import type { LoadedParts, LogParts } from "./host/parts.ts";
@@ -289,22 +289,27 @@ export class LogOrdering implements Ordering {
   }
 
   checks(): readonly Check[] {
-    const { tally } = this.store;
-    const problem =
-      this.#divergence.problem ??
-      this.#parts.wired?.snapshots.problem ??
-      this.#parts.wired?.handover.problem ??
-      logProblem({
-        replica: this.#loaded.driver.replica,
-        tally,
-        network: this.#network,
-        mayVote: this.mayVote,
-        unable: this.#parts.wired?.handover.unableToSign ?? [],
-        nowMs: this.#deps.clock.monotonicMs(),
-      });
+    const problem = this.#problem();
     const ledger = this.ledger.health.check();
-    const log = checkOf("log", problem, `block ${tally.head.height} is final`);
+    const otherwise = `block ${this.store.tally.head.height} is final`;
+    const log = checkOf("log", problem?.text ?? null, otherwise, problem?.diagnosis);
     return [log, this.#parts.wired?.reporter.withAnchors(ledger) ?? ledger];
+  }
+
+  #problem(): LogProblem | null {
+    const { snapshots, handover } = this.#parts.wired ?? {};
+    if (this.#divergence.problem !== null) return { text: this.#divergence.problem };
+    if (snapshots?.problem) return catchingUp(snapshots.problem);
+    const halted = handover?.problem;
+    if (halted) return { text: halted };
+    return logProblem({
+      replica: this.#loaded.driver.replica,
+      tally: this.store.tally,
+      network: this.#network,
+      mayVote: this.mayVote,
+      unable: handover?.unableToSign ?? [],
+      nowMs: this.#deps.clock.monotonicMs(),
+    });
   }
 
   /** The consensus log's status. Null before `load`. */

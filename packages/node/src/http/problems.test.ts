@@ -15,6 +15,7 @@ function said(
     log = null,
     order = "etcd",
     state = "THRESHOLD_REACHED",
+    upMs = 3_600_000,
   } = {},
 ) {
   const trustees = [0, 1, 2, 3, 4].map((i) => ({
@@ -35,7 +36,7 @@ function said(
     log,
   };
   const waitsMs = (one: string) => (one === state ? decidedAtMs.map((ms) => NOW_MS - ms) : []);
-  return problemsOf(status as unknown as NodeStatus, { waitsMs, nowMs: NOW_MS, missing });
+  return problemsOf(status as unknown as NodeStatus, { waitsMs, nowMs: NOW_MS, missing, upMs });
 }
 
 const causes = (...args: Parameters<typeof said>) => said(...args).map(({ cause }) => cause);
@@ -48,9 +49,9 @@ test("an id that has timed out while all nodes run is a warning that names it", 
   const absence = { since: "2026-01-01T00:00:00.000Z", missed: "tx-9" };
   const named = "is absent: its node is online, and it has missed tx-9";
   expect(said([{}, { absence }, { absence }])).toMatchObject([
-    { severity: "warning", cause: "the next id may time out: 3 trustees vote, and 4 are needed" },
     { severity: "warning", cause: `t1 ${named}`, since: absence.since },
     { severity: "warning", cause: `t2 ${named}` },
+    { severity: "warning", cause: "the next id may time out: 3 trustees vote, and 4 are needed" },
   ]);
 });
 
@@ -58,15 +59,15 @@ test("the quorum is lost when too few trustees are online and not banned", () =>
   const banned = { banned: true, banReason: "DOUBLE_VOTING" };
   expect(said([{}, banned, { online: false }])).toMatchObject([
     { severity: "critical", cause: "nothing is decided: 3 trustees can vote, and 4 are needed" },
-    { cause: "t1 is banned for DOUBLE_VOTING" },
-    { cause: "t2 is offline" },
+    { cause: "t1 is banned for double voting", subject: "t1" },
+    { cause: "t2 is offline", subject: "t2" },
   ]);
 });
 
 test("an offline trustee and a wrong clock are named", () => {
   expect(causes([{ clockOffsetMs: 9_000 }, { online: false }, { clockOffsetMs: -3_000 }])).toEqual([
-    "no trustee may fail: 4 trustees vote, and 4 are needed",
     "t1 is offline",
+    "no trustee may fail: 4 trustees vote, and 4 are needed",
     "t2 and t0 have different clocks: 3 s apart",
   ]);
 });
@@ -139,6 +140,26 @@ test("a node that a ban has cut off from the log does not call the others offlin
   const trustees = [{ banned: true, banReason: "DOUBLE_VOTING" }, ...others];
   const log = { connected: 1, needed: 4 };
   expect(causes(trustees, { checks, log, order: "trustees", decidedAtMs: [0] })).toEqual([
-    "t0 is banned for DOUBLE_VOTING: the other trustees refuse this node's votes",
+    "t0 is banned for double voting: the other trustees refuse this node's votes",
+  ]);
+});
+
+test("a node that has just started says so, and soon reports the trustees that stay missing", () => {
+  const checks = ["log", "peers"].map((name) => ({ name, ok: false, detail: "1 connected" }));
+  const alone = [{}, ...Array.from({ length: 4 }, () => ({ online: false }))];
+  const alertsAfter = (upMs) => said(alone, { checks, upMs }).map(({ alert }) => alert);
+  expect(alertsAfter(3_000)).toEqual(["NodeBehind"]);
+  expect(alertsAfter(16_000)).toContain("QuorumLost");
+  expect(said([], { upMs: 0 })).toEqual([]);
+});
+
+test("a node that is catching up does not claim that the quorum is lost, and keeps its own faults", () => {
+  const checks = [
+    { name: "log", ok: false, detail: "it lacks 900 blocks", diagnosis: "catching-up" },
+    { name: "disk", ok: false, detail: "full", advisory: true },
+  ];
+  expect(said([], { checks, order: "trustees", decidedAtMs: [0] })).toMatchObject([
+    { alert: "NodeBehind", cause: "t0 is behind the others: it lacks 900 blocks" },
+    { alert: "DiskNearlyFull" },
   ]);
 });

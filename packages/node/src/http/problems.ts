@@ -11,7 +11,7 @@ import {
   type TrusteeView,
   worstFirst,
 } from "@quorate/api";
-import { withProblemsHeard } from "@quorate/api/internal";
+import { diagnosed, withProblemsHeard } from "@quorate/api/internal";
 import { problemsOfBridges, problemsOfGuards, problemsOfRoutes } from "@quorate/bridge/reports";
 import { isoTime, type TxStatus } from "@quorate/core";
 import { createOnsets, type OpsServer, serve } from "@quorate/platform/http";
@@ -39,6 +39,18 @@ const UNCLAIMED_MS = 20_000;
  * on Ethereum, and longer on its rollups.
  */
 const UNCONFIRMED_MS = 3_600_000;
+
+/**
+ * How long after its start a node takes missing trustees for its own lack of connections, in ms.
+ * It needs about 3 s to connect on an idle machine.
+ */
+const CONNECTING_MS = 15_000;
+
+const BAN_REASONS: ReadonlyMap<string, string> = new Map([
+  ["DOUBLE_VOTING", "double voting"],
+  ["MINORITY_VOTE", "a minority vote"],
+  ["INVALID_SIGNATURE", "an invalid signature"],
+]);
 
 const ETCD_WORDS = {
   tally: "etcd",
@@ -70,7 +82,10 @@ export function hearSubmitter(link: SubmitterLinkContext) {
   let last = { askedMs: Number.NEGATIVE_INFINITY, problems: [] as readonly Problem[] };
   async function ask(to: SubmitterLink): Promise<readonly Problem[]> {
     const askedMs = link.nowMs();
-    const told = await problemsOfSubmitter(to);
+    const told = (await problemsOfSubmitter(to)).map((one) => ({
+      ...one,
+      subject: "the submitter",
+    }));
     // Ignore an outdated reply: a request can time out after a later one was answered.
     if (askedMs >= last.askedMs) last = { askedMs, problems: dated(told) };
     return last.problems;
@@ -100,6 +115,8 @@ export function problemsOf(
     waitsMs: (state: TxStatus) => number[];
     nowMs: number;
     missing: number;
+    /** How long ago the node finished its start. */
+    upMs?: number;
     events?: readonly Problem[];
   },
 ): Problem[] {
@@ -119,11 +136,14 @@ export function problemsOf(
   ];
   const falsely = `${words.tally} lists results as confirmed that the contract lacks: ${others.missing}`;
   const tampered = problemOf("critical", "StoreTampered", falsely);
-  // A node that is cut off by its own ban knows nothing about the other trustees or their results.
-  const knowsCluster = !isCutOffByBan(status);
+  const lag = lagOf(status, others.upMs ?? Number.POSITIVE_INFINITY);
+  // A node that lags, or is cut off by its own ban, knows nothing about the other trustees or their
+  // results.
+  const knowsCluster = lag === null && !isCutOffByBan(status);
   return worstFirst([
     ...ofOwnBan(status),
-    ...ofChecks(status),
+    ...(lag === null ? [] : [lag]),
+    ...ofChecks(status).filter((one) => lag === null || !isAboutPeers(one)),
     ...(knowsCluster ? stuckResults : []),
     ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
     ...(others.events ?? []),
@@ -133,6 +153,26 @@ export function problemsOf(
     ...problemsOfBridges(status, others.nowMs),
     ...problemsOfRoutes(status),
   ]);
+}
+
+const isAboutPeers = ({ alert }: Problem): boolean =>
+  alert === "QuorumLost" || alert === "NetworkPartitionSuspected";
+
+/** The problem of a node that has yet to catch up, which would otherwise report a lost quorum. */
+function lagOf(status: NodeStatus, upMs: number): Problem | null {
+  const { nodeId, checks, log } = status;
+  const behind = (detail: string, diagnosis: string): Problem =>
+    diagnosed(
+      problemOf("warning", "NodeBehind", `${nodeId} is behind the others: ${detail}`),
+      diagnosis,
+    );
+  const catchingUp = checks.find(({ diagnosis }) => diagnosis === "catching-up");
+  if (catchingUp !== undefined) return behind(catchingUp.detail, "catching-up");
+  if (upMs > CONNECTING_MS || log?.hasDiverged || selfIn(status)?.banned) return null;
+  const lacksPeers = [...ofChecks(status), ...quorum(status)].some(isAboutPeers);
+  return lacksPeers
+    ? behind("it has just started, and connects to the others", "connecting")
+    : null;
 }
 
 /**
@@ -173,10 +213,13 @@ function isExplained(check: string, status: NodeStatus): boolean {
   return self === undefined || self.banned || unbanned.length < status.threshold;
 }
 
+const describeBan = ({ banReason }: TrusteeView): string =>
+  banReason === null ? "banned" : `banned for ${BAN_REASONS.get(banReason) ?? banReason}`;
+
 function ofOwnBan(status: NodeStatus): Problem[] {
   const self = selfIn(status);
   if (!self?.banned) return [];
-  const cause = `${self.nodeId} is banned for ${self.banReason}: the other trustees refuse this node's votes`;
+  const cause = `${self.nodeId} is ${describeBan(self)}: the other trustees refuse this node's votes`;
   return [problemOf("critical", "TrusteeBanned", cause)];
 }
 
@@ -216,12 +259,14 @@ function quorum({ trustees, threshold, checks, log }: NodeStatus): Problem[] {
 
 function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Problem[] {
   const { nodeId, absence, clockOffsetMs } = trustee;
-  const warn = (alert: AlertName, what: string, since?: string) => [
-    problemOf("warning", alert, `${nodeId} ${what}`, since),
+  const warn = (alert: AlertName, what: string, since?: string): Problem[] => [
+    { ...problemOf("warning", alert, `${nodeId} ${what}`, since), subject: nodeId },
   ];
   if (trustee.banned && trustee === selfIn(own)) return [];
-  if (trustee.banned)
-    return [problemOf("critical", "TrusteeBanned", `${nodeId} is banned for ${trustee.banReason}`)];
+  if (trustee.banned) {
+    const ban = problemOf("critical", "TrusteeBanned", `${nodeId} is ${describeBan(trustee)}`);
+    return [{ ...ban, subject: nodeId }];
+  }
   const missed = absence?.missed === undefined ? "" : `, and it has missed ${absence.missed}`;
   const node = `its node is ${trustee.online ? `online${missed}` : "offline"}`;
   if (absence) return warn("TrusteeAbsent", `is absent: ${node}`, absence.since);

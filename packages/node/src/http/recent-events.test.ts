@@ -23,7 +23,7 @@ test("an id that has timed out or was aborted is a warning that names it, for fi
     {
       alert: "TransactionAborted",
       severity: "warning",
-      cause: "ids were aborted: split (SPLIT_VOTE)",
+      cause: "ids were aborted: split (the votes are split, and no single value can win)",
     },
   ]);
 });

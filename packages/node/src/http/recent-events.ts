@@ -1,4 +1,5 @@
 import { type Problem, problemOf } from "@quorate/api";
+import { reasonInWords } from "@quorate/api/internal";
 import { isoTime } from "@quorate/core";
 import type { TrusteeNode } from "@quorate/engine";
 
@@ -29,7 +30,9 @@ function ofAborts(node: Node, nowMs: number): Problem[] {
     const oldestFirst = some.toReversed();
     const named = oldestFirst
       .slice(-NAMED_MAX)
-      .map(({ txId, reason }) => (isTimeout || reason === null ? txId : `${txId} (${reason})`));
+      .map(({ txId, reason }) =>
+        isTimeout || reason === null ? txId : `${txId} (${reasonInWords(reason)})`,
+      );
     const others = some.length - named.length;
     const more = others === 0 ? "" : ` and ${mayBeMore ? "at least " : ""}${others} more`;
     const txIds = `${named.join(", ")}${more}`;

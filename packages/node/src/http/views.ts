@@ -1,4 +1,11 @@
-import type { NodeStatus, QuestionSummary, TransactionView, TrusteeView } from "@quorate/api";
+import type {
+  Checked,
+  NODE_API,
+  NodeStatus,
+  QuestionSummary,
+  TransactionView,
+  TrusteeView,
+} from "@quorate/api";
 import { quorumSizeOf } from "@quorate/bft-mode/consensus";
 import {
   assert,
@@ -14,7 +21,7 @@ import {
   valueBitsOf,
 } from "@quorate/core";
 import type { LogStatus } from "@quorate/core/ports";
-import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
+import { everyCharter, type Standing, type TallyView, type TrusteeNode } from "@quorate/engine";
 import { abortsJson, pendingAbortJson } from "./abort-views.ts";
 
 /**
@@ -95,13 +102,30 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
   };
 }
 
+/** Adds who has yet to vote on an open id. It keeps the trustees of the charter that it opened under. */
+export function withAwaited(
+  node: Pick<TrusteeNode, "view" | "config">,
+  tx: TransactionView,
+): TransactionView {
+  if (tx.status !== "COLLECTING") return tx;
+  const charter = everyCharter(node.config)
+    .values()
+    .find(({ epoch }) => epoch === tx.epoch);
+  if (charter === undefined) return tx;
+  const voters = new Set(tx.votes.map(({ nodeId }) => nodeId));
+  const awaited = charter.trustees.filter(
+    ({ nodeId, peerId }) => !voters.has(nodeId) && !node.view.bans.has(peerId),
+  );
+  return { ...tx, awaited: awaited.map(({ nodeId }) => nodeId) };
+}
+
 /**
  * A page of the ids in the in-memory tally cache, sorted by opening time. That time never changes,
  * so paging neither repeats nor skips an id.
  */
 export function transactionPage(
-  node: Pick<TrusteeNode, "view" | "standingOf">,
-  { after, limit }: { readonly after?: string | undefined; readonly limit: number },
+  node: Pick<TrusteeNode, "view" | "standingOf" | "config">,
+  { status, after, limit }: Checked<typeof NODE_API.routes.transactions>["query"],
 ) {
   const { view } = node;
   const [ms, id] = after === undefined ? [Infinity, ""] : [+after.slice(0, 16), after.slice(17)];
@@ -112,10 +136,19 @@ export function transactionPage(
     .filter(({ txId, atMs }) => atMs < ms || (atMs === ms && txId < id))
     .sort((a, b) => b.atMs - a.atMs || (a.txId < b.txId ? 1 : -1));
   const known = older.values().map(({ txId }) => knownIn(view, txId));
-  const found = [...known.filter((tx) => tx !== null).take(limit + 1)];
+  const isWanted = (tx: TxSnapshot): boolean =>
+    status?.some((wanted) => wanted === node.standingOf(tx).status) ?? true;
+  const found = [
+    ...known
+      .filter((tx) => tx !== null)
+      .filter(isWanted)
+      .take(limit + 1),
+  ];
   const last = found.length > limit ? found[limit - 1] : undefined;
   return {
-    transactions: found.slice(0, limit).map((tx) => transactionJson(tx, node.standingOf(tx))),
+    transactions: found
+      .slice(0, limit)
+      .map((tx) => withAwaited(node, transactionJson(tx, node.standingOf(tx)))),
     next: last ? `${String(last.record?.openedAtMs ?? 0).padStart(16, "0")}:${last.txId}` : null,
   };
 }
@@ -129,21 +162,23 @@ export function knownIn(view: TallyView, txId: TxId): TxSnapshot | null {
   return snapshot === undefined || snapshot.status === null ? null : snapshot;
 }
 
-/** For each trustee, how many of the newest decided ids it voted on, and when it last voted. */
+/**
+ * For each trustee, how many of the newest decided ids it voted on, and when it last voted on any
+ * id, open or decided.
+ */
 function participationOf(view: TallyView) {
-  const voted = new Map<NodeId, { votes: number; lastVoteMs: number }>();
-  const decided = view
-    .recent(2 * PARTICIPATION_WINDOW)
-    .flatMap((txId) => knownIn(view, txId) ?? [])
+  const recent = view.recent(2 * PARTICIPATION_WINDOW).flatMap((txId) => knownIn(view, txId) ?? []);
+  const lastVotesMs = new Map<NodeId, number>();
+  for (const { votes } of recent)
+    for (const [nodeId, { vote }] of votes)
+      lastVotesMs.set(nodeId, Math.max(lastVotesMs.get(nodeId) ?? 0, vote.issuedAtMs));
+  const decided = recent
     .filter(({ status }) => status !== "COLLECTING")
     .slice(0, PARTICIPATION_WINDOW);
+  const voted = new Map<NodeId, number>();
   for (const { votes } of decided)
-    for (const [nodeId, { vote }] of votes) {
-      const before = voted.get(nodeId) ?? { votes: 0, lastVoteMs: 0 };
-      const lastVoteMs = Math.max(before.lastVoteMs, vote.issuedAtMs);
-      voted.set(nodeId, { votes: before.votes + 1, lastVoteMs });
-    }
-  return { voted, transactions: decided.length };
+    for (const nodeId of votes.keys()) voted.set(nodeId, (voted.get(nodeId) ?? 0) + 1);
+  return { voted, lastVotesMs, transactions: decided.length };
 }
 
 function absenceJson({ absences }: StatusContext["node"], nodeId: NodeId): TrusteeView["absence"] {
@@ -155,7 +190,7 @@ export function statusJson(context: StatusContext): NodeStatus {
   const { node, clusterId, nodeId, peerId, version } = context;
   const checks = node.checks();
   const { set, payer } = node;
-  const { voted, transactions } = participationOf(node.view);
+  const { voted, lastVotesMs, transactions } = participationOf(node.view);
   const bounds = faultBounds(set.trustees.length, set.threshold);
   const liveness = Math.min(
     bounds.liveness,
@@ -184,7 +219,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     trustees: set.trustees.map((t) => {
       const presence = node.view.presence.get(t.peerId);
       const ban = node.view.banRecords.get(t.peerId);
-      const own = voted.get(t.nodeId);
+      const lastVoteMs = lastVotesMs.get(t.nodeId);
       return {
         nodeId: t.nodeId,
         peerId: t.peerId,
@@ -195,9 +230,9 @@ export function statusJson(context: StatusContext): NodeStatus {
         version: presence?.version ?? null,
         apiUrl: presence?.apiUrl ?? null,
         upSince: presence === undefined ? null : isoTime(presence.startedAtMs),
-        participation: { votes: own?.votes ?? 0, transactions },
+        participation: { votes: voted.get(t.nodeId) ?? 0, transactions },
         clockOffsetMs: node.clockOffsetMs(t.nodeId),
-        lastVoteAt: own === undefined ? null : isoTime(own.lastVoteMs),
+        lastVoteAt: lastVoteMs === undefined ? null : isoTime(lastVoteMs),
       };
     }),
     aborts: abortsJson(node),

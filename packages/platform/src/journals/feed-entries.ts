@@ -13,6 +13,10 @@ import { type ArrayQuery, arrayQueryOf } from "./array-query.ts";
 /** Keys are hashes, so an index of their first bytes finds them as well, at a third of the size. */
 export const KEY_PREFIX = "substr(key, 1, 6)";
 
+const HASH_PREFIX = "substr(tx_hash, 1, 6)";
+/** Only searches use this index, so it has no checksums. */
+export const CHAIN_TRANSACTION_INDEX = `CREATE INDEX by_chain_transaction ON entry (${HASH_PREFIX});`;
+
 /** Every entry up to the position `through` has a checksum. */
 export const ENTRY_CHECKSUM_TABLES = `
   CREATE TABLE entry_checksum (position INTEGER PRIMARY KEY, crc INTEGER NOT NULL);
@@ -97,6 +101,11 @@ export class FeedEntries {
     // Whole keys are compared only after the verification, or a damaged key would hide its entry.
     const entries = count === 0 ? [] : this.#select(IN_BUCKET, bytes).map(entryOf);
     return entries.filter((entry) => entry.key === lowerCase(key));
+  }
+
+  recordedBy(txHash: Hex, limit: number): FeedEntry[] {
+    const condition = `${HASH_PREFIX} = substr(?1, 1, 6) AND tx_hash = ?1 LIMIT ?2`;
+    return this.#select(condition, Buffer.from(txHash.slice(2), "hex"), limit).map(entryOf);
   }
 
   forgedSince(timeMs: number): FeedEntry[] {

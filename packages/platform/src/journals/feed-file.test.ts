@@ -45,6 +45,23 @@ test("every field outlasts a restart, in a private file that no other cluster op
   expect(statSync(path).mode & 0o777).toBe(0o600);
 });
 
+test("a chain transaction's results are found by its whole hash, up to a limit", async () => {
+  const file = await open();
+  // These hashes share the indexed prefix too.
+  for (const [key, hash] of [
+    [1, 7],
+    [2, 8],
+    [3, 7],
+    [4, 7],
+  ]) {
+    const place = { key: keyOf(key), txHash: keyOf(hash) };
+    file.append({ ...MINED, ...place, kind: "result", txId: null, reason: null, forgedAtMs: null });
+  }
+  const found = (hash, limit) =>
+    file.recordedBy(keyOf(hash), limit).map(({ position }) => position);
+  expect([found(7, 9), found(7, 2), found(9, 9)]).toEqual([[1, 3, 4], [1, 3], []]);
+});
+
 test("ids and unnamed records wait once each, and a failed transaction stores nothing", async () => {
   const file = await open();
   for (const record of [MINED, OMITTED, MINED]) file.putUnnamed(record);

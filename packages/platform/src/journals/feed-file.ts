@@ -4,11 +4,13 @@ import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { assert, NewerFormatError, parseTxId, parseWideValue } from "@quorate/core";
 import type { FeedFile, FeedRewind, FinalRecord, Hex, SpentKey } from "@quorate/core/ports";
+import { ensureFile } from "../files/owners.ts";
 import { atomically } from "../sqlite/atomically.ts";
 import { corruption, SqliteFileError } from "../sqlite/file-error.ts";
 import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { hasTable } from "./array-query.ts";
 import {
+  CHAIN_TRANSACTION_INDEX,
   ENTRY_CHECKSUM_TABLES,
   FeedEntries,
   KEY_BUCKET_TABLE,
@@ -16,7 +18,6 @@ import {
 } from "./feed-entries.ts";
 import { HOLE_TABLE, holesBelow, unbrokenFrom, writeHoles } from "./holes.ts";
 import type { JournalOwner } from "./vote-journal.ts";
-import { ensureFile } from "../files/owners.ts";
 
 const REBUILD =
   "stop the node, and move the file and its -wal file aside: the node then builds a new feed, which programs must read from the start";
@@ -92,6 +93,7 @@ export const FEED_FILE: SqliteFormat = {
        hash TEXT NOT NULL,
        position INTEGER
      );`,
+    CHAIN_TRANSACTION_INDEX,
   ],
   verifyRows,
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
@@ -186,6 +188,7 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
         : withEntries((entries) => entries.between(position - 1, position))[0]?.stamp,
     entries: (after, through) => withEntries((entries) => entries.between(after, through)),
     entriesOf: (key) => withEntries((entries) => entries.withKey(key)),
+    recordedBy: (txHash, limit) => withEntries((entries) => entries.recordedBy(txHash, limit)),
     forgedSince: (timeMs) => withEntries((entries) => entries.forgedSince(timeMs)),
     append: (outcome) => withEntries((entries) => entries.append(outcome, newStamp())),
     addChecksums: () => withEntries((entries) => entries.addChecksums()),

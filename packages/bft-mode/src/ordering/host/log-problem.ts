@@ -15,28 +15,49 @@ export interface LogState {
   readonly nowMs: number;
 }
 
+export interface LogProblem {
+  readonly text: string;
+  /** Set if the node only needs time. The other trustees may have a quorum meanwhile. */
+  readonly diagnosis?: "catching-up";
+}
+
+export const catchingUp = (text: string): LogProblem => ({ text, diagnosis: "catching-up" });
+
 /** Why a node can't take part in the consensus log, for its operator. Null if it can. */
-export function logProblem(state: LogState): string | null {
+export function logProblem(state: LogState): LogProblem | null {
   const { replica, tally, network, mayVote, unable, nowMs } = state;
   const { self, height, standing } = replica;
   const { committee } = tally;
   const { connected, needed, behind, round, waitMs } = logStatus(replica, tally, network, nowMs);
   if (connected < needed) {
     const away = committee.filter((peer) => peer !== self && !network.isConnected(peer));
-    return `${needed} trustees are needed, and only ${connected} connected. Missing: ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
+    return {
+      text: `${needed} trustees are needed, and only ${connected} connected. Missing: ${away.map((peer) => tally.nameOf(peer)).join(", ")}`,
+    };
   }
-  if (behind > 50) return `this node is catching up, and lacks ${behind} blocks`;
+  if (behind > 50) return catchingUp(`this node is catching up, and lacks ${behind} blocks`);
   if (!committee.includes(self))
-    return "this node follows the log, but is not among the trustees that sign it";
-  if (standing === "asking")
-    return "this node is asking the other trustees what it has signed before";
+    return { text: "this node follows the log, but is not among the trustees that sign it" };
+  const hasQuorum = connected - unable.length >= needed;
+  if (standing === "asking") {
+    const text = "this node is asking the other trustees what it has signed before";
+    return hasQuorum ? catchingUp(text) : { text };
+  }
   const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
   if (standing === "rejoining")
-    return `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`;
-  if (connected - unable.length < needed)
-    return `${needed} trustees are needed, and only ${connected - unable.length} can sign. Halted or rejoining: ${unable.map((peer) => tally.nameOf(peer)).join(", ")}`;
+    return {
+      text: `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`,
+    };
+  if (!hasQuorum)
+    return {
+      text: `${needed} trustees are needed, and only ${connected - unable.length} can sign. Halted or rejoining: ${unable.map((peer) => tally.nameOf(peer)).join(", ")}`,
+    };
   if (!mayVote)
-    return "this node is waiting briefly for missed blocks and votes, and to detect a second process with its key";
+    return catchingUp(
+      "this node is waiting briefly for missed blocks and votes, and to detect a second process with its key",
+    );
   const waitS = Math.round(waitMs / 1_000);
-  return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
+  return waitS < 10
+    ? null
+    : { text: `block ${height} is not final after ${waitS} s, in round ${round}` };
 }

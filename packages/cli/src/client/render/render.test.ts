@@ -2,9 +2,9 @@ import { type NodeStatus, problemOf, type TransactionView, type TrusteeView } fr
 import { NODE_STATUS } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { healthOf, unknownHealth } from "../../shell/submitter-health.ts";
+import { fields, table } from "../../shell/table.ts";
 import { PLAIN } from "../../testing/test-terminal.ts";
 import { renderStatus } from "./status.ts";
-import { fields, table } from "../../shell/table.ts";
 import { missingVotes, renderTransaction } from "./transaction.ts";
 
 const ESCAPE = String.fromCharCode(27);
@@ -166,7 +166,7 @@ describe("a node's status", () => {
     expect(shown).toMatch(/^this node +not ready$/m);
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);
     expect(shown).toContain("warning: two could win");
-    expect(shown).toMatch(/^Working, with 1 warning\n\nTrusteeAbsent/);
+    expect(shown).toMatch(/^A trustee has missed a vote\n\nTrusteeAbsent/);
     expect(shown).toContain("as last seen in etcd");
     const quiet = { ...status, checks: [], problems: [] };
     expect(renderStatus(quiet, healthOf([]), PLAIN, ALL)).toMatch(/^Everything is working\n/);

@@ -98,6 +98,8 @@ export interface FeedFile {
   entries(after: number, through: number): readonly FeedEntry[];
   /** The entries that have this key: at most one of each kind. */
   entriesOf(key: Hex): readonly FeedEntry[];
+  /** The first results that this chain transaction has recorded. */
+  recordedBy(txHash: Hex, limit: number): readonly FeedEntry[];
   /** The entries whose `forgedAtMs` is later than this time, oldest first. */
   forgedSince(timeMs: number): readonly FeedEntry[];
   append(outcome: FeedOutcome): void;

@@ -5,6 +5,7 @@ import type {
   FeedEntry,
   FeedFile,
   FeedPlace,
+  Hex,
   OutcomeJournal,
   TallyFeed,
   TransactionLists,
@@ -237,6 +238,21 @@ export class OutcomeFeed implements Running {
       this.#deps.problems.advise(JOBS.reading, error);
       return { kind: "unavailable", why: errorOf(error).message };
     }
+  }
+
+  /** The entries with this key, for a search. Throws if the file can't be read. */
+  entriesOf(key: Hex): readonly FeedEntry[] {
+    return this.#openFile.entriesOf(key);
+  }
+
+  /** The first results of a chain transaction, for a search. Throws if the file can't be read. */
+  recordedBy(txHash: Hex, limit: number): readonly FeedEntry[] {
+    return this.#openFile.recordedBy(txHash, limit);
+  }
+
+  get #openFile(): FeedFile {
+    if (this.#state !== "open") throw new Error(this.#whyClosed());
+    return this.#deps.file;
   }
 
   /** Resolves when there may be new entries, when the feed is closed, or when the signal aborts. */
