@@ -6,12 +6,18 @@ import { guardCalls } from "@quorate/bridge/chain";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { startCluster, startLocalServers } from "@quorate/dev/cluster";
 import { startAnvil } from "@quorate/dev/servers";
-import { ALL_VIEWS, type Harness, say } from "./harness.ts";
+import { ALL_VIEWS, type Harness, recordHeadlines, say } from "./harness.ts";
 import { deployBridges } from "./token-bridges.ts";
 
 const LIGHT_VIEWS = ["phone-light", "desktop-light"];
 
-export async function playBridge({ page, directory, undo, inspect }: Harness): Promise<void> {
+export async function playBridge({
+  page,
+  directory,
+  undo,
+  inspect,
+  picture,
+}: Harness): Promise<void> {
   const servers = await startLocalServers({
     directory: join(directory, "servers"),
     etcdMembers: 0,
@@ -67,15 +73,18 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   const search = page.locator("#filter");
   const find = async (term: string, deposit): Promise<void> => {
     await search.fill(term);
+    await page.waitForURL((url) => url.hash.includes(term));
     await page.locator("[data-deposit]").nth(1).waitFor({ state: "detached" });
     await rowOf(deposit).waitFor();
   };
   await find(paid[0].transactionHash, paid[0]);
-  await rowOf(paid[0]).click();
+  await page.keyboard.press("Enter");
   await dialog.getByText("Deposit of 1,250.5 USDC").waitFor();
   await dialog.getByText(/of 4 have voted/).waitFor();
   assert.equal(await dialog.locator(".steps > .done").count(), 3);
   const id = await dialog.getByText(/^0x\w{64}:\d+$/).textContent();
+  await page.reload();
+  await dialog.getByText(paid[0].transactionHash).waitFor();
   await inspect("deposit");
   await closeDialog();
   await find(paid[1].to, paid[1]);
@@ -85,8 +94,25 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   await page.getByText(`No deposit matches ${markup}`).waitFor();
   await search.fill(`0x${"0".repeat(64)}`);
   await page.getByText('Searched the source transactions and ids of "dollars", "euros"').waitFor();
-  await search.fill("");
-  await search.blur();
+  await page.keyboard.press("Escape");
+
+  say("a node that restarts is catching up, and the quorum is not lost");
+  const [own, ...others] = cluster.nodes;
+  await own.stop();
+  const headlines = await recordHeadlines(page);
+  // The others are paused, so that the node connects no sooner than the page can show it.
+  await Promise.all(others.map((node) => node.pause()));
+  const starting = own.start();
+  await verdict("warn", /^This node is catching up/);
+  await picture("catching-up");
+  assert.equal(await page.getByText("offline").count(), 0, "it calls no trustee offline");
+  await Promise.all(others.map((node) => node.resume()));
+  await starting;
+  await verdict("good", "working");
+  assert.deepEqual(
+    (await headlines()).filter((text) => /Quorum lost|too few/.test(text)),
+    [],
+  );
 
   say("a relay is down, and the observer remembers its deposits across a restart");
   await relay.stop();
@@ -122,7 +148,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   await rowOf(held).getByText("needs approval from trustee-4").waitFor();
   await bridge("dollars").getByText("3 of 4").waitFor();
   await inspectState("approvals");
-  await rowOf(held).click();
+  await rowOf(held).getByRole("link").click();
   await dialog.getByText("Missing: trustee-4").waitFor();
   await inspect("held");
   await closeDialog();
@@ -150,7 +176,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   say("a bridge's details show the owner's announcement whole");
   const guardians = euros.guardians.map(({ address }) => address.toLowerCase());
   await dollars.send(guardCalls.announce(guardCalls.setGuardians(guardians)));
-  await bridge("dollars").click();
+  await bridge("dollars").locator("[data-label=Unpaid]").click();
   await dialog.getByText(`setGuardians([${guardians.join()}]), ready at`).first().waitFor();
   await dialog.locator("[data-hold]").getByText("45,000 USDC").waitFor();
   await inspect("bridge");

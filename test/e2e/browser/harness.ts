@@ -14,8 +14,10 @@ const DESKTOP = { width: 1_280, height: 900 };
 const PHONE = { width: 390, height: 844 };
 const VIEWPORTS = { phone: PHONE, desktop: DESKTOP };
 /** Both widths, and both colour schemes. The last is the one that the steps run in. */
-const VIEWS = ["phone-dark", "desktop-light"];
-export const ALL_VIEWS = ["phone-light", "desktop-dark", ...VIEWS];
+export const ALL_VIEWS = ["phone-light", "desktop-dark", "phone-dark", "desktop-light"];
+/** With QUORATE_ALL_VIEWS=1 every step is inspected in all four, which takes longer. */
+const viewsOf = (usual: readonly string[] = ALL_VIEWS.slice(2)): readonly string[] =>
+  process.env["QUORATE_ALL_VIEWS"] === "1" ? ALL_VIEWS : usual;
 /** Runs in the page: numbers that are broken over lines, and text that leaves its panel. */
 const MISPLACED = `(() => {
   const found = [];
@@ -23,12 +25,20 @@ const MISPLACED = `(() => {
   while (texts.nextNode()) {
     const { data, parentElement } = texts.currentNode;
     const panel = parentElement.closest(".facts > div, section, .tile, .dialog");
-    if (panel === null || !parentElement.checkVisibility() || parentElement.closest("thead, pre")) continue;
+    if (panel === null || !parentElement.checkVisibility() || parentElement.closest("thead, pre, .middle")) continue;
     const range = document.createRange();
     range.selectNode(texts.currentNode);
     if (/^\\d+$/.test(data) && range.getClientRects().length > 1) found.push("broken: " + data);
     if (range.getBoundingClientRect().right > panel.getBoundingClientRect().right + 1)
       found.push("sticks out: " + data);
+  }
+  for (const dialog of document.querySelectorAll("dialog"))
+    if (dialog.scrollWidth > dialog.clientWidth) found.push("the dialog scrolls sideways");
+  const controls = innerWidth > 640 ? [] : document.querySelectorAll("button, .button, nav a, .switch a");
+  for (const control of controls) {
+    const { width, height } = control.getBoundingClientRect();
+    if (control.checkVisibility() && Math.min(width, height) < 43.5)
+      found.push("too small for a finger: " + control.outerHTML);
   }
   const { scrollWidth, clientWidth } = document.documentElement;
   return scrollWidth > clientWidth ? [...found, "the page is too wide"] : found;
@@ -56,6 +66,20 @@ export const say = (text: string): void => {
   process.stderr.write(`${((performance.now() - startedMs) / 1_000).toFixed(1)} s  ${text}\n`);
 };
 
+/**
+ * Records the verdict's headlines from now on, however briefly each is shown.
+ * @returns reads them
+ */
+export async function recordHeadlines(page: Page): Promise<() => Promise<string[]>> {
+  await page.evaluate(`(() => {
+    const seen = (window.headlines = new Set());
+    const note = () => seen.add(document.getElementById("verdict-title")?.textContent);
+    new MutationObserver(note).observe(document.body, { subtree: true, childList: true, characterData: true });
+    note();
+  })()`);
+  return () => page.evaluate("[...window.headlines]");
+}
+
 /** A failure is printed, and sets the exit code. */
 export async function inBrowser(play: (harness: Harness) => Promise<void>): Promise<void> {
   await mkdir(ARTIFACTS, { recursive: true });
@@ -64,20 +88,27 @@ export async function inBrowser(play: (harness: Harness) => Promise<void>): Prom
   const undo = [() => rm(directory, { recursive: true, force: true }), () => browser.close()];
   const reader = { colorScheme: "light", locale: "en-GB", timezoneId: "Asia/Tokyo" } as const;
   const page = await browser.newPage({ viewport: DESKTOP, ...reader });
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  // The page must not depend on WebSockets, which many proxies block.
+  await page.addInitScript("delete window.WebSocket");
   page.setDefaultTimeout(STEP_MS);
   /** The faults of each view, and what the page itself complained about, besides requests that failed. */
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(String(error)));
   page.on("console", (message) => {
     const text = message.text();
-    if (message.type() === "error" && !/^Failed to load resource|WebSocket/.test(text))
+    if (message.type() === "error" && !text.startsWith("Failed to load resource"))
       complaints.push(text);
   });
   const picture = (name: string, fullPage = false) =>
     page.screenshot({ path: join(ARTIFACTS, `${name}.png`), fullPage });
-  const inspect = async (name: string, views = VIEWS, onFirstScreen?: string): Promise<void> => {
+  const inspect = async (
+    name: string,
+    views?: readonly string[],
+    onFirstScreen?: string,
+  ): Promise<void> => {
     await page.evaluate(axe.source);
-    for (const [device, colorScheme] of views.map((view) => view.split("-"))) {
+    for (const [device, colorScheme] of viewsOf(views).map((view) => view.split("-"))) {
       await page.setViewportSize(VIEWPORTS[device]);
       await page.emulateMedia({ colorScheme });
       const view = `${name}-${device}-${colorScheme}`;
@@ -102,7 +133,7 @@ export async function inBrowser(play: (harness: Harness) => Promise<void>): Prom
     assert.deepEqual(complaints, [], "no view has a fault, and the page has no error");
   } catch (error) {
     await picture("failed").catch(() => {});
-    console.error(error, complaints, await page.locator("#verdict").allTextContents());
+    console.error(page.url(), error, complaints, await page.locator("#verdict").allTextContents());
     process.exitCode = 1;
   } finally {
     for (const step of undo.toReversed()) await step();

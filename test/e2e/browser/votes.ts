@@ -5,19 +5,18 @@ import { createNodeClient } from "@quorate/api";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/dev/cluster";
 import { recorderAddressOf } from "@quorate/evm";
-import { type Harness, say } from "./harness.ts";
+import { playFinding, playPaging, turnPages } from "./finding.ts";
+import { type Harness, recordHeadlines, say } from "./harness.ts";
+import { playQuestions } from "./questions.ts";
+import { playTokens } from "./tokens.ts";
 
 /** The longest value that a table shows whole. */
 const WIDEST_VALUE = "9".repeat(25);
+const LONG_ID = "an-id-that-is-as-long-as-a-uuid-0001-and-differs-only-in-its-middle";
 const HASH = `0x00${"ab".repeat(31)}`;
 
-export async function playVotes({
-  page,
-  directory,
-  undo,
-  picture,
-  inspect,
-}: Harness): Promise<void> {
+export async function playVotes(harness: Harness): Promise<void> {
+  const { page, directory, undo, picture, inspect } = harness;
   const servers = await startLocalServers({
     directory: join(directory, "servers"),
     etcdMembers: 1,
@@ -55,9 +54,17 @@ export async function playVotes({
   const sections = await page
     .locator("main > section")
     .evaluateAll((all) => all.map(({ id }) => id));
-  assert.deepEqual(sections, ["verdict", "transactions", "trustees"], "it leads with its votes");
+  assert.deepEqual(
+    sections,
+    ["verdict", "trustees", "transactions"],
+    "the trustees come before the votes",
+  );
   // Four are there and four are needed.
-  await page.locator("#verdict.warn").getByText("Working, with").waitFor();
+  await page
+    .locator("#verdict.warn")
+    .getByText("trustee-5 is offline", { exact: true })
+    .first()
+    .waitFor();
   await page.locator("#attention summary").click();
   await page.locator("#attention").getByText("QuorumAtRisk").waitFor();
 
@@ -65,43 +72,53 @@ export async function playVotes({
   const row = page.locator("[data-tx=tx-live]");
   assert.equal(await row.count(), 0);
   for (let i = 0; i < 6; i++) await voteAll(`tx-before-${i}`, `${100 + i}`);
-  await voteAll("an-id-that-is-as-long-as-a-uuid-is-0001", WIDEST_VALUE);
+  await voteAll(LONG_ID, WIDEST_VALUE);
   await voteAll("tx-hash", HASH);
   await client(0).vote("tx-live", "42");
   await row.getByText("collecting").waitFor();
   await row.getByText("1/5").waitFor();
+  await row.getByText("awaits trustee-2, trustee-3, trustee-4, trustee-5").waitFor();
+  await page.getByRole("link", { name: LONG_ID, exact: true }).waitFor();
+
+  say("an open id names who must vote, and its dialog follows the votes");
+  await row.getByRole("link").click();
+  const dialog = page.locator("dialog");
+  await dialog.locator("[data-voter=trustee-3]").getByText("awaited").waitFor();
+  await inspect("1-open");
   await voteAll("tx-live", "42");
   // All run on this machine: no clock is off, and this node's own is compared with nobody's.
   const clock = page.locator("[data-trustee=trustee-2] [data-label=Clock]");
   await clock.getByText(/same|0\.\d\d s behind/).waitFor();
   await row.getByText("confirmed").waitFor();
-  // Rows move while deadlines pass: a click at a position could hit another one.
-  await row.locator("button").dispatchEvent("click");
-  const dialog = page.locator("dialog");
   await dialog.getByText("trustee-3 voted 42").waitFor();
   await dialog.getByText(/in block \d+/).waitFor();
   await inspect("1-transaction");
-  await page.keyboard.press("Escape");
+  await dialog.getByRole("button", { name: "Close" }).click();
   await dialog.waitFor({ state: "detached" });
+  assert.equal(
+    await page.evaluate("document.activeElement.textContent"),
+    "tx-live",
+    "focus returns",
+  );
   await inspect("2-overview");
 
-  say("the keys: j, Enter, Escape and the filter");
-  await page.keyboard.press("j");
-  const selected = await page.locator("tr[data-selected]").getAttribute("data-tx");
-  await page.keyboard.press("Enter");
-  await page.locator("dialog").waitFor();
-  assert.equal(await page.locator("#dialog-title").textContent(), selected);
-  await page.keyboard.press("Escape");
-  await page.locator("dialog").waitFor({ state: "detached" });
-  await page.keyboard.press("/");
-  await page.keyboard.type("tx-before-3");
-  await page.locator("[data-tx]").nth(1).waitFor({ state: "detached" });
-  assert.equal(await page.locator("[data-tx]").count(), 1);
-  await page.locator("#filter").fill("");
-  await page.keyboard.press("Escape");
+  say("one failed request is no outage");
+  const headlines = await recordHeadlines(page);
+  for (const path of ["**/v1/status", "**/v1/problems"]) {
+    const refusal = { status: 400, headers: { "quorate-answer": "1" }, json: { error: {} } };
+    await page.route(path, (route) => route.fulfill(refusal), { times: 1 });
+  }
+  await page.waitForResponse(
+    (answer) => answer.status() === 400 && answer.url().endsWith("/status"),
+  );
+  await page.waitForResponse((answer) => answer.ok() && answer.url().endsWith("/status"));
+  assert.deepEqual(await headlines(), ["trustee-5 is offline"]);
+
+  await playFinding(harness, cluster, { txId: "tx-live", wide: LONG_ID });
 
   say("since when a trustee is absent, and what to do");
   await page.locator("[data-trustee=trustee-5]").getByText("absent since").waitFor();
+  await page.locator("#attention summary").click();
   await page
     .getByText(/trustee-5 is absent: its node is offline, since .*\d:\d\d.* check its node/)
     .waitFor();
@@ -110,16 +127,16 @@ export async function playVotes({
   await picture("2-absent", true);
 
   say("the contract, the ledger, and a hash");
+  await page.locator("[data-tx=tx-hash] [data-label=Value] .hex").dispatchEvent("click");
+  await dialog.locator(".facts").getByText(HASH, { exact: true }).waitFor();
+  await inspect("2-hash");
+  await page.keyboard.press("Escape");
+  await dialog.waitFor({ state: "detached" });
   await page.getByRole("link", { name: "Consensus" }).click();
   await page.locator("#submitter").getByText("leading").waitFor();
   await page.locator("#cluster").getByText(recorderAddressOf(cluster.set)).waitFor();
   await page.locator("#cluster").getByText("256 bits").waitFor();
   await page.locator("#cluster").getByText("checkpoints are being signed").waitFor();
-  await page.locator("[data-tx=tx-hash]").getByText("0x00abab…abababab").dispatchEvent("click");
-  await dialog.getByText(HASH, { exact: true }).waitFor();
-  await inspect("2-hash");
-  await page.keyboard.press("Escape");
-  await dialog.waitFor({ state: "detached" });
   // Its deadline passes during the next step.
   for (const index of [0, 1]) await client(index).vote("tx-slow", "5");
 
@@ -127,12 +144,17 @@ export async function playVotes({
   const peer = await startMisbehavingPeer(cluster, unwrap(parseNodeId("trustee-5")));
   undo.push(() => peer.stop());
   const txId = unwrap(parseTxId("tx-evil"));
+  await page.goto(`${node.url}/#overview?id=tx-evil`);
+  await dialog.getByText("No trustee has voted on this id").waitFor();
   await peer.publish(txId, unwrap(parseValue("1")));
+  await dialog.getByText("trustee-5 voted 1").waitFor();
   await peer.publish(txId, unwrap(parseValue("2")));
+  await dialog.locator(".conditions").getByText("double voting").waitFor();
+  await page.keyboard.press("Escape");
   const ban = page.locator("[data-ban=trustee-5]");
   await ban.getByText("double voting").waitFor();
   await page.locator("[data-trustee=trustee-5]").getByText("banned: double voting").waitFor();
-  await ban.getByRole("button", { name: "Show" }).click();
+  await ban.getByRole("link", { name: "Show" }).click();
   await page.locator("dialog .finding").waitFor();
   await page.locator("dialog").getByText("tx-evil", { exact: true }).waitFor();
   await page.getByText("As stored").click();
@@ -141,14 +163,11 @@ export async function playVotes({
   await page.locator("dialog").waitFor({ state: "detached" });
   await peer.stop();
 
-  say("why each id was aborted, and the plots");
+  say("why each id was aborted");
   await page.locator("[data-tx=tx-evil]").getByText("aborted a trustee voted two values").waitFor();
   await page.locator("[data-tx=tx-slow]").getByText("timed out too few matching votes").waitFor();
-  await page.locator("#plots").getByText("9 decided 2 aborted").waitFor();
-  // Each result has a dot in both plots of latency.
-  await page.locator("#plots circle").nth(17).waitFor();
 
-  say("a split vote, the list of aborts, and the balance");
+  say("a split vote, the list of aborts, the plots and the balance");
   // The last of these votes are answered with the abort.
   await Promise.allSettled([0, 1, 2, 3].map((at) => client(at).vote("tx-split", `${at % 2}`)));
   await page
@@ -159,11 +178,20 @@ export async function playVotes({
   await abort.getByText("the votes are split").waitFor();
   await abort.getByText("final", { exact: true }).waitFor();
   await page.locator("#aborts").getByText("3 in the last two days").waitFor();
+  assert.doesNotMatch(
+    await page.locator("#verdict").textContent(),
+    /[A-Z]{4,}_[A-Z]{4,}/,
+    "no codes",
+  );
+  await picture("4-aborts", true);
+  await page.getByRole("link", { name: "Consensus" }).click();
+  await page.locator("#plots").getByText("9 decided 3 aborted").waitFor();
+  // Each result has a dot in both plots of latency.
+  await page.locator("#plots circle").nth(17).waitFor();
   await page
     .locator("#submitter .facts")
     .getByText(/\d ether$/)
     .waitFor();
-  await picture("4-aborts", true);
 
   say("it fits a phone and the dark");
   await inspect("4-consensus");
@@ -171,6 +199,17 @@ export async function playVotes({
     await page.keyboard.press("t");
     await page.locator(theme ? `html[data-theme=${theme}]` : "html:not([data-theme])").waitFor();
   }
+
+  await playQuestions(harness, cluster);
+  await playPaging(harness, cluster);
+
+  say("an outage takes the headline from an older ban");
+  await page.locator("#verdict.bad h2").getByText("trustee-5 is banned").waitFor();
+  await servers.postgres.stop();
+  await page.locator("#verdict.bad h2").getByText("PostgreSQL does not work").waitFor();
+  await page.locator("#verdict .others").getByText("trustee-5 is banned").waitFor();
+  await inspect("5-outage");
+  await servers.postgres.restart();
 
   say("why the node is not ready while etcd is away, and that it is again");
   // A leader ends when etcd stays away for longer than its lease, and nothing here starts it again.
@@ -183,32 +222,34 @@ export async function playVotes({
   await Promise.all(servers.etcd.members.map((member) => member.restart()));
   await Promise.all([banner.waitFor({ state: "detached" }), cluster.submitter.start()]);
   await client(0).vote("tx-after", "7");
+  await page.getByRole("link", { name: "Overview" }).click();
   await page.locator("[data-tx=tx-after]").waitFor();
 
-  say("without a link's token it asks for a token, for the feed too");
+  say("an unreachable node, and a search after its restart");
   await node.stop();
   await page.locator("#verdict.bad h2").getByText("does not answer").waitFor();
+  await picture("6-unreachable");
   await node.start();
-  await page.getByRole("button", { name: "Forget token" }).click();
-  await page.getByRole("textbox", { name: "Token" }).fill("qrt_wrong");
-  await page.keyboard.press("Enter");
-  await page.getByText("not known here").waitFor();
-  await inspect("8-token");
-  await page.getByRole("textbox", { name: "Token" }).fill(node.token);
-  await page.keyboard.press("Enter");
-  await page.locator("[data-trustee]").nth(4).waitFor();
-  await page.locator("header.top").getByText("live", { exact: true }).waitFor();
-  await client(1).vote("tx-guarded", "9");
-  await page.locator("[data-tx=tx-guarded]").waitFor();
+  const { chain } = await client(0).transaction("tx-live");
+  await page.locator("#filter").fill(chain.txHash);
+  await page.locator("#matches [data-tx=tx-live]").getByText("its chain transaction").waitFor();
+  await page.keyboard.press("Escape");
+
+  await playTokens(harness, node);
 
   say("the submitter's own page");
   await page.goto(cluster.submitter.pageUrl);
+  await turnPages(page, 2);
   await page.locator("#submissions").getByText("tx-live").waitFor();
   const ids = await page.locator("#submissions tbody th").allTextContents();
   assert.ok(ids.indexOf("tx-live") < ids.indexOf("tx-before-0"), "the newest come first");
   // Whole, for it is the one to be funded.
   await page.locator("#submitter .facts").getByText(cluster.submitterAddress).waitFor();
   await inspect("7-submitter");
+  await page.locator("#filter").fill("tx-live");
+  await page.keyboard.press("Enter");
+  await dialog.getByText(chain.txHash).waitFor();
+  await picture("7-submission");
 
   say("without TLS on another machine, it sends a token only after consent");
   // The browser sets this flag for such a page. The test's nodes are on loopback.

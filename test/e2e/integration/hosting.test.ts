@@ -143,6 +143,18 @@ describe("below a path of nginx, set up as the manual says", () => {
       await page.goto(`${proxied}#token=${read("anna/read.token")}`);
       await page.locator("header.top").getByText("live", { exact: true }).waitFor();
       await page.locator("[data-tx=tx-1]").waitFor();
+      // The page polls, but a program in a browser may follow the events.
+      const protocols = ["quorate.events.v1", `quorate.token.${read("anna/read.token")}`];
+      const hello = await page.evaluate(
+        ([url, offered]) =>
+          new Promise((resolve, reject) => {
+            const socket = new WebSocket(url, offered);
+            socket.addEventListener("message", ({ data }) => resolve(JSON.parse(data)));
+            socket.addEventListener("error", reject);
+          }),
+        [`${proxied.replace(/^http/, "ws")}/v1/events`, protocols],
+      );
+      expect(hello).toMatchObject({ type: "hello" });
       await page.goto(`${proxied}/runbooks`);
       expect(asked.filter((url) => !url.startsWith(proxied))).toEqual([]);
     },

@@ -1,0 +1,82 @@
+import type { NodeStatus, Problem } from "@quorate/api";
+import { verdictOf } from "@quorate/api/internal";
+import type { ComponentChildren } from "preact";
+import type { ApiError } from "../shared/api.ts";
+import { clockTime, type Tone } from "../shared/format.ts";
+import { Icon, type IconName, Prose } from "../shared/parts.tsx";
+import type { Polled } from "../shared/use-polled.ts";
+import { describeFailure } from "./failure.ts";
+
+const ICONS = { good: "check", warn: "alert", bad: "cross" } as const;
+/** How many other problems the card names before its list is opened. */
+const OTHERS_MAX = 3;
+
+/**
+ * The headline card that says whether the cluster is working. It is never green until the node or
+ * submitter has reported its problems.
+ */
+export function Verdict({ status, polled }: { status: NodeStatus | null; polled: Polled<{ problems: readonly Problem[] }> }) {
+  if (polled.failure !== null)
+    return <Card tone="bad" icon="cross" headline="Health is unknown" detail={`The page can't read the list of problems: ${polled.failure.message}`} />;
+  if (polled.answer === null) return <Checking />;
+  const { problems } = polled.answer;
+  const { tone, headline, detail, problem, others = [] } = verdictOf(status, problems, Date.now());
+  const unnamed = others.length - OTHERS_MAX;
+  return (
+    <Card tone={tone} icon={problem?.alert === "GuardPaused" ? "pause" : ICONS[tone]} headline={headline} detail={detail}>
+      {problem && (
+        <p class="advice">
+          <Prose text={problem.remedy} /> <a href={`runbooks#${problem.alert}`}>Runbook</a>
+        </p>
+      )}
+      {others.length > 0 && <p class="others"><b>Also:</b> {others.slice(0, OTHERS_MAX).join(" · ")}{unnamed > 0 && ` · and ${unnamed} more`}</p>}
+      {problems.length > 0 && <Problems problems={problems} />}
+    </Card>
+  );
+}
+
+export const Checking = () => <Card tone="quiet" icon="clock" headline="Checking…" detail="" />;
+
+/** Takes the verdict's place while the process that serves the page gives no status. */
+export function Outage({ subject, failure }: { subject: "node" | "submitter"; failure: ApiError }) {
+  const { tone, headline, detail, alert } = describeFailure(subject, failure);
+  return (
+    <Card tone={tone} icon={ICONS[tone]} headline={headline} detail={detail}>
+      {alert && <p class="advice"><a href={`runbooks#${alert}`}>Runbook</a></p>}
+    </Card>
+  );
+}
+
+function Card(props: { tone: Tone; icon: IconName; headline: string; detail: string; children?: ComponentChildren }) {
+  return (
+    <section id="verdict" class={`verdict ${props.tone}`} aria-labelledby="verdict-title">
+      <Icon name={props.icon} />
+      <h2 id="verdict-title" aria-live="polite">{props.headline}</h2>
+      <div>
+        <p><Prose text={props.detail} /></p>
+        {props.children}
+      </div>
+    </section>
+  );
+}
+
+/**
+ * Lists the current problems under the names of their Prometheus alerts. It needs no Prometheus,
+ * and has no alerting delay.
+ */
+function Problems({ problems }: { problems: readonly Problem[] }) {
+  return (
+    <details id="attention">
+      <summary>{problems.length === 1 ? "Details" : `All ${problems.length} problems`}</summary>
+      <ul class="conditions">
+        {problems.map(({ alert, severity, cause, remedy, since }) => (
+          <li key={cause}>
+            <a href={`runbooks#${alert}`} class={`badge ${severity === "critical" ? "bad" : "warn"}`}>{alert}</a>{" "}
+            <b><Prose text={cause} /></b>
+            {since !== null && `, since ${clockTime(since)}`}. <span class="remedy"><Prose text={remedy} /></span>
+          </li>
+        ))}
+      </ul>
+    </details>
+  );
+}

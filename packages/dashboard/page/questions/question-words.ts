@@ -1,0 +1,44 @@
+// Describes questions in plain words. A state of a later release is shown unchanged.
+
+import type { QuestionView } from "@quorate/api";
+import { clockTime, someNames, type Tone } from "../shared/format.ts";
+
+const TONES: Readonly<Record<string, Tone>> = {
+  waiting: "busy",
+  disputed: "warn",
+  answered: "good",
+  overruled: "bad",
+  exhausted: "bad",
+};
+
+export const toneOfQuestion = ({ state }: QuestionView): Tone => TONES[state] ?? "quiet";
+
+/** A few words beside a question's state in a list. */
+export function noteOn({ state, awaited, nextAttempt }: QuestionView): string {
+  if (state === "disputed") return `needs a value for attempt ${nextAttempt}`;
+  if (state === "overruled") return "the result differs from this trustee's value";
+  return awaited.length === 0 ? "" : `awaits ${someNames(awaited)}`;
+}
+
+/** What a question's state means, and what this trustee can do. */
+export function meaningOf({ state, retryAt, nextAttempt, dispute }: QuestionView): string {
+  const retry =
+    retryAt === null
+      ? ""
+      : ` Its last attempt has timed out. The node votes again once enough trustees do, or at ${clockTime(retryAt)}.`;
+  const cause =
+    dispute === "unknown" ? "its votes could not be verified" : "a trustee voted for another value";
+  const meanings: Readonly<Record<string, string>> = {
+    waiting: `The node votes and retries, so this trustee has nothing to do.${retry}`,
+    disputed: `An attempt was aborted, and ${cause}, so this node does not retry. Compare the votes below, and find out with the other trustees which value is right. Then give it for attempt ${nextAttempt}, even if it is the same as before, or withdraw the question.`,
+    answered: "The contract holds this trustee's value.",
+    overruled:
+      "The contract holds another value, and that never changes. Find out why this trustee's program computed a different one. If the result is wrong, pause the programs that act on it.",
+    withdrawn:
+      "This node casts no further votes. The others can still reach a result, and giving the same value again resumes the question.",
+    expired:
+      "It has waited too long, so this node casts no further votes. Giving the same value again resumes it.",
+    exhausted: "All its attempts were aborted. Ask it again under a new name.",
+  };
+  return meanings[state] ?? "";
+}

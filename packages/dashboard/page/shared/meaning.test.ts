@@ -1,0 +1,66 @@
+import { expect, it } from "vitest";
+import {
+  balanceInWords,
+  checkInWords,
+  outcomeOf,
+  valueInFull,
+  violationsOf,
+  votesInWords,
+} from "./meaning.ts";
+
+it("tells a late vote from a missing one", () => {
+  const violations = ["a", "b", "c"].map(
+    (nodeId) => ({ nodeId, type: "SILENT_FAILURE", grade: "OPINION" }) as const,
+  );
+  const phrases = violationsOf({
+    txId: "t",
+    status: "CONFIRMED",
+    violations,
+    votes: [{ nodeId: "b", value: "1", issuedAt: "" }],
+  });
+  expect(phrases.map(({ text }) => text)).toEqual(["no vote from a, c", "late vote from b"]);
+});
+
+it("keeps the cause of a degraded ledger", () => {
+  expect(checkInWords({ name: "ledger", ok: false, detail: "DEGRADED: disk full" })).toMatch(
+    /^no checkpoints.*: disk full$/,
+  );
+});
+
+it("shows an amount in decimal, and a hash with its leading zeros", () => {
+  const hash = `0x00${"ab".repeat(31)}`;
+  expect(valueInFull(`${BigInt(hash)}`)).toBe(hash);
+  expect(valueInFull("25000000000000000000")).toBe("25000000000000000000");
+});
+
+it("calls a deposit's record neither confirmed nor good, and says who refutes it", () => {
+  const key = `0x${"5e".repeat(32)}`;
+  const logHash = `0x00${"ab".repeat(31)}`;
+  const record = { txId: `${key}:1`, status: "CONFIRMED", value: `${BigInt(logHash)}` } as const;
+  const watches = [
+    { nodeId: "b", report: { refuted: { first: [{ logHash }] } } },
+    { report: null },
+  ];
+  expect(outcomeOf({ ...record, txId: "tx-1" })).toMatchObject({ label: "confirmed" });
+  expect(outcomeOf(record)).toMatchObject({ label: "recorded", tone: "busy" });
+  const displaced = outcomeOf({ ...record, value: `${2n ** 200n}` }, [{ watches }] as never);
+  expect(displaced.label).toBe("recorded");
+  expect(outcomeOf(record, [{ watches }] as never)).toEqual({
+    label: "refuted",
+    tone: "bad",
+    reason: "according to b",
+  });
+});
+
+it("shows a split vote as split", () => {
+  const shown = ["777", "87787", "1234"].map((values) => {
+    const votes = values.split("").map((value) => ({ nodeId: "", value, issuedAt: "" }));
+    return votesInWords({ txId: "t", status: "COLLECTING", votes }, 5);
+  });
+  expect(shown).toEqual(["3/5", "split 3:2", "split 4 ways"]);
+});
+
+it("does not round a small balance to zero", () => {
+  const shown = ["0", "12346000000000", "10000499000000000000000", null].map(balanceInWords);
+  expect(shown).toEqual(["0 ether", "0.00001235 ether", "10,000 ether", "unknown"]);
+});
