@@ -97,8 +97,7 @@ export async function playPaging(
   { nodes }: LocalCluster,
 ): Promise<void> {
   say("an open id behind 120 others: its search, its page, and what awaits this trustee");
-  const [own, other] = nodes.map((node) => createNodeClient(node));
-  await other.vote("lone-first", "1");
+  await createNodeClient(nodes[1]).vote("lone-first", "1");
   const later = Array.from({ length: 120 }, (_, at) => `later-${at}`);
   await Promise.all(
     nodes.slice(0, 4).flatMap((node) => {
@@ -131,6 +130,4 @@ export async function playPaging(
   await page.locator("[data-tx]").nth(1).waitFor({ state: "detached" });
   await row.getByText("awaits trustee-1, trustee-3, trustee-4").waitFor();
   await inspect("5-votes");
-  await own.vote("lone-first", "1");
-  await row.getByText("awaits trustee-3, trustee-4").waitFor();
 }

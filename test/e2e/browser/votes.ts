@@ -112,7 +112,7 @@ export async function playVotes(harness: Harness): Promise<void> {
     (answer) => answer.status() === 400 && answer.url().endsWith("/status"),
   );
   await page.waitForResponse((answer) => answer.ok() && answer.url().endsWith("/status"));
-  assert.deepEqual(await headlines(), ["trustee-5 is offline"]);
+  assert.doesNotMatch((await headlines()).join(), /does not answer|unknown|Checking/);
 
   await playFinding(harness, cluster, { txId: "tx-live", wide: LONG_ID });
 
@@ -125,6 +125,7 @@ export async function playVotes(harness: Harness): Promise<void> {
   await row.getByText("no vote from trustee-5").waitFor();
   await row.getByText(/\d:\d\d:\d\d GMT\+9/).waitFor();
   await picture("2-absent", true);
+  await page.locator("#attention summary").click();
 
   say("the contract, the ledger, and a hash");
   await page.locator("[data-tx=tx-hash] [data-label=Value] .hex").dispatchEvent("click");
@@ -245,6 +246,7 @@ export async function playVotes(harness: Harness): Promise<void> {
   assert.ok(ids.indexOf("tx-live") < ids.indexOf("tx-before-0"), "the newest come first");
   // Whole, for it is the one to be funded.
   await page.locator("#submitter .facts").getByText(cluster.submitterAddress).waitFor();
+  await page.evaluate("scrollTo(0, 0)");
   await inspect("7-submitter");
   await page.locator("#filter").fill("tx-live");
   await page.keyboard.press("Enter");

@@ -33,7 +33,7 @@ export function Filters({ address, choices }: { address: Address; choices: Reado
 export function Pages({ address, next, what }: { address: Address; next: string | null | undefined; what: string }) {
   if (address.after === undefined && !next) return null;
   return (
-    <nav class="pages" aria-label={`Pages of ${what}`}>
+    <nav class="pages" aria-label={`Pages of ${what}`} onClick={({ currentTarget }) => currentTarget.closest("section")?.scrollIntoView()}>
       {address.after !== undefined && <a class="button" href={linkTo({ after: undefined })}>First page</a>}
       {next && <a class="button" href={linkTo({ after: next })}>Next page</a>}
     </nav>

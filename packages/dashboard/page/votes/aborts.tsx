@@ -26,7 +26,7 @@ export function Aborts({ aborts }: { aborts: RecentAborts }) {
       />
       <p class="note">
         {rows.length < aborts.count && <>These are the newest {rows.length}. <a href={hashOf({ view: "votes", only: "aborted" })}>More aborted ids</a>. </>}
-        Retry under a new id only once the abort is final, or both ids could be recorded.
+        Retry a plain vote under a new id only once the abort is final, or both ids could be recorded.
       </p>
     </Section>
   );
