@@ -132,7 +132,7 @@ test.skipIf(whatIsMissing())(
 
 test("the demo fetches the missing servers into the user's cache, and passes", SLOW, async () => {
   const { stdout, stderr } = await type("npx quorate demo");
-  expect(stdout).toContain("7 of 7 scenarios ended as expected");
+  expect(stdout).toContain("8 of 8 scenarios ended as expected");
   expect(stdout).not.toContain(" unknown");
   for (const server of ["etcd", "anvil"])
     if ((await type(`command -v ${server} || true`)).stdout === "")
@@ -199,7 +199,7 @@ test("dev up puts a value on the chain, by the lines that it prints", SLOW, asyn
     stdout.split("\n").find((line) => line.includes(words)) ?? expect.fail(stdout);
   // Another cluster may have the usual ports.
   env.QUORATE_NODE = /export QUORATE_NODE=(.*)/.exec(stdout)?.[1];
-  expect((await type(printed("vote tx-1 42 --all --wait"))).stdout).toContain("CONFIRMED");
+  expect((await type(printed("ask report-1 42 --all"))).stdout).toContain("is answered");
   expect((await type(printed("trustee list"))).stdout).toContain("trustee-5");
 });
 

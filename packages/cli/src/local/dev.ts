@@ -181,8 +181,8 @@ const demo = command({
     "quorate demo --only consensus,double-vote",
     "quorate demo --json 2>/dev/null | jq '.scenarios[] | [.name, .status]'",
   ],
-  notes: `Scenarios (t = 4 of 5): consensus, minority-late, minority-first, double-vote, bad-signature,
-silent, split. Exit code 0 only if each ended as expected.`,
+  notes: `Scenarios (t = 4 of 5): question, consensus, minority-late, minority-first, double-vote,
+bad-signature, silent, split. Exit code 0 only if each ended as expected.`,
   run: async (options, out) =>
     (await import("./demo/run-demo.ts")).runDemo({ ...options, json: out.json }, out),
 });

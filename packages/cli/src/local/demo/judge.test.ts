@@ -38,8 +38,9 @@ describe("the demo's judge", () => {
     const accepted = SCENARIOS.filter(
       (other) => deviations(one.expected, evidenceOf(other)).length === 0,
     );
-    // The two minority scenarios share their outcome.
-    expect(accepted).toEqual(SCENARIOS.filter(({ expected }) => expected === one.expected));
+    // Some scenarios share their outcome.
+    const outcomeOf = ({ expected }: Scenario) => JSON.stringify({ ...expected, words: "" });
+    expect(accepted).toEqual(SCENARIOS.filter((other) => outcomeOf(other) === outcomeOf(one)));
   });
 
   it.each<[string, Exclude<keyof Evidence, "others">, object]>([
@@ -68,6 +69,6 @@ describe("the demo's judge", () => {
   it("keeps the scenarios' own order when some are chosen", () => {
     const names = chooseScenarios("split, consensus").map((s) => s.name);
     expect(names).toEqual(["consensus", "split"]);
-    expect(chooseScenarios(undefined)).toHaveLength(7);
+    expect(chooseScenarios(undefined)).toHaveLength(8);
   });
 });

@@ -107,6 +107,19 @@ async function perform(
     until(what, async () => (await readTally(place))[list].includes(name));
   const stage: Stage = {
     say,
+    give: async (nodeId, name, value) => {
+      place.waitsFor(`the value of ${nodeId}`);
+      await createNodeClient(nodeOf(nodeId)).give(name, value, { signal });
+      say(`${nodeId} answers ${name} with ${value}`);
+    },
+    aborted: async (id) => {
+      const clients = cluster.nodes.map((node) => createNodeClient(node));
+      await until(`the deadline of ${id}`, async () => {
+        const views = await Promise.all(clients.map((one) => one.transaction(id, { signal })));
+        return views.every((tx) => tx?.status === "ABORTED_BYZANTINE" && tx.final);
+      });
+      say(`the attempt ${id} has timed out`);
+    },
     cast: async (nodeId, value) => {
       place.waitsFor(`the vote of ${nodeId}`);
       const outcome = await createNodeClient(nodeOf(nodeId))

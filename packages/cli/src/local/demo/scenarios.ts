@@ -16,6 +16,10 @@ export interface Expectation {
 
 /** The actions available to a scenario's script. */
 export interface Stage {
+  /** A trustee gives its node a value for a question, and leaves the votes to the node. */
+  give(nodeId: string, name: string, value: string): Promise<void>;
+  /** Waits until every node knows that the abort of this id is final. */
+  aborted(txId: string): Promise<void>;
   /** A trustee votes through its own node. */
   cast(nodeId: string, value: string): Promise<void>;
   /**
@@ -63,7 +67,7 @@ const LAST = "trustee-5";
 
 // A settle window long enough for a dissenting vote to arrive, even on a busy machine.
 const SETTLE = { settleMs: 1_500 };
-// Only the `silent` scenario waits for the deadline, so the others get a distant one. `double-vote`
+// Only `question` and `silent` wait for the deadline, so the others get a distant one. `double-vote`
 // shares the cluster of `silent`, and ends before its near deadline.
 const FAR_DEADLINE = { ...SETTLE, deadlineMs: 60_000 };
 // A long settle window, so that a dissent after four matching votes arrives in time even while
@@ -89,8 +93,26 @@ const MINORITY: Expectation = {
   words: "aborted, nothing on the chain, trustee-5 banned",
 };
 
-/** The demo's seven scenarios, in the order in which they are printed. */
+/** The demo's eight scenarios, in the order in which they are printed. */
 export const SCENARIOS: readonly Scenario[] = [
+  {
+    ...HONEST,
+    rules: NEAR_DEADLINE,
+    name: "question",
+    title: "three answer a question at once, and two after its deadline",
+    txId: "report:2",
+    expected: {
+      ...PAID,
+      votes: { "1": 5 },
+      words: "value 1 on the chain at the second attempt, although each trustee answered once",
+    },
+    act: async (stage) => {
+      for (const nodeId of FOUR.slice(0, 3)) await stage.give(nodeId, "report", "1");
+      await stage.aborted("report:1");
+      stage.say("the nodes keep the three values, and wait for the other trustees");
+      await Promise.all([FOUR[3], LAST].map((nodeId) => stage.give(nodeId, "report", "1")));
+    },
+  },
   {
     ...HONEST,
     name: "consensus",

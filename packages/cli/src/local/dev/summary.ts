@@ -109,7 +109,7 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     style.bold("Try next, with the web page open:"),
     ...(dir === "" ? [] : [`  export QUORATE_CLUSTER_DIR=${shellWord(home)}`]),
     ...(url === apiUrlFrom("node", undefined, process.env) ? [] : [`  export QUORATE_NODE=${url}`]),
-    `  ${COMMAND} vote tx-1 42 --all --wait`,
+    `  ${COMMAND} ask report-1 42 --all`,
     `  ${COMMAND} dev stop ${victim} ${dir}`,
     `  ${COMMAND} status`,
     `  ${COMMAND} dev restart ${victim} ${dir}`,
