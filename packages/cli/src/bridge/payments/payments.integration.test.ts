@@ -249,9 +249,10 @@ describe("quorate deposit", () => {
     const place = ["--rpc", destination.rpcUrl, "--contract", cluster.recorder];
     const { stderr } = await quorate("result", NO_HASH, ...place, "--cluster-id", "first");
     expect(stderr).toContain(`quorate deposit ${NO_HASH}`);
-    const node = await serve((_request, response) => {
+    const node = await serve(({ url }, response) => {
+      const code = url?.startsWith("/v1/questions") ? "QUESTION_UNKNOWN" : "TX_UNKNOWN";
       response.writeHead(404, { "content-type": "application/json" });
-      response.end(JSON.stringify({ error: { code: "TX_UNKNOWN", message: "unknown" } }));
+      response.end(JSON.stringify({ error: { code, message: "unknown" } }));
     });
     expect(await quorate("tx", NO_HASH, "--node", node)).toEqual(
       failure(1, `quorate deposit ${NO_HASH}`),

@@ -113,6 +113,24 @@ test("a file of questions is checked whole, and a refused row does not stop the 
   );
 });
 
+test("a dispute ends only with a value that names the next attempt", async () => {
+  const ask = (number, ...words) => quorate("ask", "split", ...words, "-t", "1m", ...at(number));
+  const disputed = {
+    code: 1,
+    stdout: expect.stringMatching(/split is disputed: .* ask split VALUE --attempt 2$/),
+  };
+  const first = await Promise.all([1, 2, 3].map((number) => ask(number, String(number))));
+  expect(first).toMatchObject([disputed, disputed, disputed]);
+  expect(await ask(3, "3")).toMatchObject(disputed);
+  // Otherwise it would vote its old value as soon as another node opens the attempt.
+  await done("questions", "withdraw", "split", ...at(1));
+  await done("ask", "split", "3", "--attempt=2", "--no-wait", ...at(2));
+  expect(await ask(3, "3", "--attempt=2")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("attempt 2 has recorded 3"),
+  });
+});
+
 test("with the ledger off, audit says so, and export reads the node's submitter", async () => {
   await done("vote", "exported", "9", "--all");
   const exported = (...flags) => quorate("export", "--json", ...at(1), ...flags);
