@@ -2,6 +2,7 @@ import type { NodeClient, PendingEntry, PendingPage } from "@quorate/api";
 import { formatDuration } from "@quorate/platform/settings/duration";
 import { nodeClientFrom } from "../shell/clients.ts";
 import { command, flag } from "../shell/command.ts";
+import { COMMAND } from "../shell/command-name.ts";
 import { NODE, wholeNumber } from "../shell/options.ts";
 import { table } from "../shell/table.ts";
 import { paintStatus } from "./render/transaction.ts";
@@ -39,6 +40,12 @@ If NAME:1 or NAME:2 is an attempt of a question, answer with: quorate ask NAME V
         : table(["ID", "STATUS", "DEADLINE", "VOTED"], rows, out.dataStyle.dim),
     );
     if (shown.length < total) out.note(`and ${total - shown.length} more`);
+    // `ask NAME:1` would open another question, and wait for it without a limit.
+    const attempt = shown.find(({ question }) => question !== null);
+    if (attempt !== undefined && !out.json)
+      out.note(
+        `If ${attempt.txId} is an attempt of a question, answer with: ${COMMAND} ask ${attempt.question} VALUE`,
+      );
     const status = await readPatiently(() => client.status());
     if (status.trustees.some((trustee) => trustee.nodeId === nodeId && trustee.banned))
       out.warn(`${nodeId} is banned, and can't vote`);

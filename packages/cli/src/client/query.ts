@@ -4,7 +4,7 @@ import { nodeClientFrom } from "../shell/clients.ts";
 import { argument, choice, command, flag, flagOr, toggle } from "../shell/command.ts";
 import { CliError } from "../shell/failure.ts";
 import { NODE, parsedBy, TX_OR_QUESTION, wholeNumber } from "../shell/options.ts";
-import { findQuestion, latestAttempt, showQuestion } from "./questions/look-up.ts";
+import { describeAttempt, findQuestion, latestAttempt, showQuestion } from "./questions/look-up.ts";
 import { renderQuestion } from "./questions/render.ts";
 import { depositHint } from "./render/deposit-hint.ts";
 import { renderReceipts } from "./render/receipts.ts";
@@ -36,6 +36,9 @@ async function whyUnknown(client: NodeClient, txId: string): Promise<string> {
 }
 
 const NO_ATTEMPT = "This node has no votes on it: none is recorded yet, or they are archived.";
+/** It covers questions too, because an id may be an attempt of one that only others have asked. */
+const RETRY_ADVICE =
+  "Retry a plain vote under a new id only once the abort is final, or both ids could be recorded. A question keeps its name.";
 
 const tx = command({
   inputs: { txId: TX_OR_QUESTION, node: NODE },
@@ -58,9 +61,10 @@ With --json that is the attempt's transaction, and the question in the field "qu
     const health = found.final || out.json ? null : await submitterOf(client);
     out.answer({ ...found, question }, renderTransaction(found, out.dataStyle, health));
     if (question !== null || out.json) return;
+    const ofQuestion = await describeAttempt(client, txId);
+    if (ofQuestion !== null) return out.note(ofQuestion);
     if (found.status === "COLLECTING") await sayMissing(client, txId, out);
-    if (found.status === "ABORTED_BYZANTINE" && !found.final)
-      out.note("Retry under a new id only once the abort is final, or both ids could be recorded.");
+    if (found.status === "ABORTED_BYZANTINE" && !found.final) out.note(RETRY_ADVICE);
   },
 });
 

@@ -153,7 +153,7 @@ export function describeReading({
       ["value", "none in the contract now, but it may still get one"],
       [
         "retry",
-        "a plain vote under a new id only if `quorate tx` shows a final abort. It also says when one will be final",
+        "a plain vote under a new id only if `quorate tx` shows a final abort. It also says when one will be final. A question keeps its name",
       ],
     ];
   return [

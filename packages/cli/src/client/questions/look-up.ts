@@ -1,9 +1,9 @@
 import { ApiError, type NodeClient, type QuestionView, type TransactionView } from "@quorate/api";
-import { parseQuestionName } from "@quorate/core";
+import { attemptOf, parseQuestionName, type TxId } from "@quorate/core";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { lookUp } from "../voting/look-up.ts";
-import { renderQuestion } from "./render.ts";
+import { describeQuestion, renderQuestion } from "./render.ts";
 
 /** The question that has this id as its name. Null if the node has none, as one of release 0.6.0. */
 export async function findQuestion(client: NodeClient, id: string): Promise<QuestionView | null> {
@@ -14,6 +14,15 @@ export async function findQuestion(client: NodeClient, id: string): Promise<Ques
     if (error instanceof ApiError && error.code === "NOT_A_NODE" && !error.retryable) return null;
     throw error;
   }
+}
+
+/** Describes the question of this attempt. Null for a plain id, or if the node can't say. */
+export async function describeAttempt(client: NodeClient, txId: TxId): Promise<string | null> {
+  const attempt = attemptOf(txId);
+  const question = attempt && (await client.question(attempt.name).catch(() => null));
+  if (question === null) return null;
+  const { name, state } = question;
+  return `${txId} is an attempt of the question ${name}, which is ${state}: ${describeQuestion(question)}`;
 }
 
 /** The current attempt, or the one before if the current one has no vote yet. */

@@ -1,0 +1,75 @@
+import { NODE_STATUS } from "@quorate/testkit";
+import { expect, it } from "vitest";
+import { quorate, serve } from "../../testing/fixtures.ts";
+
+const TIME = new Date(0).toISOString();
+const ABORTED = {
+  status: "ABORTED_BYZANTINE",
+  value: null,
+  settled: true,
+  final: false,
+  archived: false,
+  unanimous: true,
+  epoch: 1,
+  reason: "SILENT_FAILURE",
+  openedAt: TIME,
+  deadlineAt: TIME,
+  chain: null,
+  offenders: [],
+  absent: null,
+  violations: [],
+  votes: [],
+};
+const QUESTION = {
+  name: "asked",
+  state: "waiting",
+  value: "7",
+  attempt: 1,
+  nextAttempt: null,
+  awaited: ["trustee-3"],
+  retryAt: null,
+  result: null,
+  askedAt: TIME,
+  expiresAt: TIME,
+};
+const MISSED = { ...ABORTED, txId: "other:1", question: "other", attempt: 1, voters: [] };
+
+const ANSWERS = {
+  "/v1/status": NODE_STATUS,
+  "/v1/transactions/asked:1": { ...ABORTED, txId: "asked:1" },
+  "/v1/transactions/other:1": { ...ABORTED, txId: "other:1" },
+  "/v1/questions/asked": QUESTION,
+  "/v1/pending": { nodeId: "n", total: 1, pending: [MISSED], next: null },
+};
+
+/** Runs a command against a node that has been asked "asked", and not "other". */
+async function run(...words: string[]) {
+  const url = await serve((request, response) => {
+    const answer = ANSWERS[decodeURIComponent(request.url.split("?")[0])];
+    if (answer !== undefined) return response.end(JSON.stringify(answer));
+    response.writeHead(404, { "quorate-answer": "1" }).end('{"error":{"code":"NOT_FOUND"}}');
+  });
+  return await quorate(...words, "--node", url);
+}
+
+it("tx advises no new id for an aborted attempt of this trustee's question", async () => {
+  expect(await run("tx", "asked:1")).toMatchObject({
+    code: 0,
+    stderr:
+      "asked:1 is an attempt of the question asked, which is waiting: attempt 1 waits for trustee-3",
+  });
+});
+
+it("tx limits its advice to plain votes if the node knows no such question", async () => {
+  expect(await run("tx", "other:1")).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/^Retry a plain vote .* A question keeps its name/),
+  });
+});
+
+it("pending says that a question is asked by its name, and not by its attempt's id", async () => {
+  expect(await run("pending")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("ask other VALUE"),
+  });
+});
