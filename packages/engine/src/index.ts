@@ -76,6 +76,7 @@ export { type IdSource, ledgerIds } from "./trustee/feed/id-sources.ts";
 export { type FeedPorts, OutcomeFeed } from "./trustee/feed/outcome-feed.ts";
 export { logMetrics } from "./trustee/monitoring/log-metrics.ts";
 export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
+export { questionMetrics } from "./trustee/monitoring/question-metrics.ts";
 export { summarizeQuestions } from "./trustee/monitoring/question-summary.ts";
 export { VoteTurn } from "./trustee/monitoring/vote-turn.ts";
 export type { RemovedIds, WireOrdering } from "./trustee/ordering-mode.ts";

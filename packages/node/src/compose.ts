@@ -12,7 +12,7 @@ import {
 } from "@quorate/core/ports";
 import { Problems, Tasks } from "@quorate/core/runtime";
 import { dashboardAssets } from "@quorate/dashboard";
-import { summarizeQuestions, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import { questionMetrics, summarizeQuestions, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import {
   countRpcCalls,
   createEvmChain,
@@ -261,6 +261,7 @@ export function composeNode(
   });
   const questionSummary = () =>
     summarizeQuestions(node.questions, { ...settings.questions, nowMs: clock.nowMs() });
+  questionMetrics(metrics, questionSummary);
   const routes = {
     ...self,
     ...keys,

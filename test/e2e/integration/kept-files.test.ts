@@ -104,6 +104,7 @@ for (const [how, damage] of DAMAGES)
       ["votes.journal", node, how === "emptied" ? null : /votes\.journal .*aside/],
       ["votes.journal.spent", node, how === "emptied" ? null : /journal\.spent .*aside/],
       ["votes.journal.records", node, how === "emptied" ? null : /journal\.records .*aside/],
+      ["votes.journal.questions", node, how === "emptied" ? null : /journal\.questions .*aside/],
       // A node votes without its outcome feed.
       ["votes.journal.feed", node, null],
       ["blocks/state.db", orderer, how === "emptied" ? null : /state\.db .*aside/],

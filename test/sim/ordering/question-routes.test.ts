@@ -1,12 +1,13 @@
 // The HTTP routes, status, problems and metrics of questions, on whole nodes.
 
 import { NODE_API } from "@quorate/api";
-import { summarizeQuestions } from "@quorate/engine";
+import { questionMetrics, summarizeQuestions } from "@quorate/engine";
 import { createApiToken, createOpsServer } from "@quorate/platform/http";
 import { createMetrics } from "@quorate/platform/telemetry";
 import { assertDocumented, memoryLogger } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { addOutcomeRoute } from "../../../packages/node/src/http/outcome-route.ts";
+import { problemsOfQuestions } from "../../../packages/node/src/http/questions/question-problems.ts";
 import { addRoutes } from "../../../packages/node/src/http/routes.ts";
 import { openQuestionWorld } from "./question-world.ts";
 import { CLUSTER, RULES } from "./world.ts";
@@ -37,6 +38,7 @@ async function begin(options = {}) {
       nowMs: clock.nowMs() + time.aheadMs,
       overdueAfterMs: OVERDUE_MS,
     });
+  questionMetrics(metrics, questionSummary);
   const self = { ...CLUSTER.nodes[0], clusterId: CLUSTER.set.clusterId, version: "0" };
   addRoutes(app, { ...self, node, store: node.store, clock, questionSummary });
   const parts = { feed: () => node.outcomeFeed, questions: () => node.questions };
@@ -56,6 +58,7 @@ async function begin(options = {}) {
     call,
     get: (path: string) => call("GET", path, undefined, "read"),
     put: (name: string, body: unknown) => call("PUT", `questions/${name}`, body),
+    gauges: async () => (await metrics.text()).match(/^questions(?!_oldest).*$/gm).join(", "),
   };
 }
 
@@ -95,12 +98,7 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
     ["a", { value: 1 }, 400, "VALUE_INVALID"],
     ["a", { value: "1".repeat(79) }, 400, "VALUE_INVALID"],
     ["a", { value: "1", uri: "x" }, 400, "BODY_INVALID"],
-    ...[0, 65, 1.5, "2", null].map((attempt) => [
-      "a",
-      { value: "1", attempt },
-      400,
-      "BODY_INVALID",
-    ]),
+    ...[0, 65, 1.5, "2", null].map((attempt) => ["a", { value: "1", attempt }, 400, "BODY_INVALID"]),
     ["a", { value: "1", attempt: 2 }, 409, "ATTEMPT_INVALID"],
   ];
   for (const [name, body, status, code] of bad)
@@ -115,11 +113,7 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
     { name: "c", httpStatus: 503, error: { code: "QUESTIONS_FULL" } },
   ]);
 
-  for (const [method, path] of [
-    ["PUT", "questions/d"],
-    ["POST", "questions"],
-    ["DELETE", "questions/b"],
-  ])
+  for (const [method, path] of [["PUT", "questions/d"], ["POST", "questions"], ["DELETE", "questions/b"]])
     expect(await call(method, path, {}, "read")).toMatchObject(refused(403, "ROLE_MISSING"));
   expect(await call("DELETE", "questions/b")).toMatchObject({ state: "withdrawn" });
   expect(await call("DELETE", "questions/d")).toMatchObject(refused(404, "QUESTION_UNKNOWN"));
@@ -137,20 +131,48 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
   expect(await get("questions?after=-")).toMatchObject({ error: { code: "QUERY_INVALID" } });
 });
 
+test("disputed, overruled and overdue questions show in status, problems and metrics", async () => {
+  const { put, get, ask, reach, until, at, pass, gauges, time } = await begin();
+  const alerts = async () =>
+    problemsOfQuestions(await get("status")).map(({ alert, cause }) => `${alert} ${cause.split(": ")[1]}`);
+  expect(await alerts()).toEqual([]);
+  expect(await gauges()).toMatch(/^(questions\S* 0(, |$)){6}$/);
+
+  await Promise.all([ask("split", 7, [0, 1]), ask("split", 8, [2, 3]), ask("late", 7, [1, 2, 3])]);
+  await reach("split", "disputed");
+  await until("the result is known", () => at(0).hasRecord("late"));
+  const result = { attempt: 1, value: "7" };
+  expect(await put("late", { value: "8" })).toMatchObject({ state: "overruled", result });
+  await ask(["q1", "q2", "q3", "q4", "q5", "q6", "q7"], 7, [0]);
+  const ended = ["QuestionOverruled late", "QuestionDisputed split"];
+  expect(await alerts()).toEqual(ended);
+  await pass(OVERDUE_MS + 500);
+  const overdue = "QuestionWaiting q1, q2, q3, q4, q5 and 2 more";
+  expect(await alerts()).toEqual([...ended, overdue]);
+  expect(await gauges()).toBe(
+    'questions{state="waiting"} 7, questions{state="disputed"} 1, questions{state="overruled"} 1, questions{state="exhausted"} 0, questions_overdue 7, questions_recorded_twice 0',
+  );
+
+  const disputed = { state: "disputed", dispute: "dissent", attempt: 1, nextAttempt: 2 };
+  expect(await put("split", { value: "7" })).toMatchObject(disputed);
+  const wrong = await put("split", { value: "8", attempt: 3 });
+  expect(wrong.error.message).toContain("the next attempt of split is 2");
+  expect(await put("split", { value: "8", attempt: 2 })).toMatchObject({ state: "waiting" });
+  expect(await alerts()).toEqual([ended[0], overdue]);
+  time.aheadMs = 86_400_000;
+  expect((await alerts()).join()).not.toContain("QuestionOverruled");
+});
+
 test("pending lists what lacks this trustee's vote, without values, also between attempts", async () => {
   const { put, get, ask, cast, pass, reach } = await begin();
-  const listed = async () =>
-    (await get("pending")).pending.map((one) => `${one.txId} ${one.status}`);
+  const listed = async () => (await get("pending")).pending.map((one) => `${one.txId} ${one.status}`);
   await cast("lone", 987_654, [1]);
   await cast("own", 987_654, [0]);
   await ask(["report", "taken"], 987_654, [1, 2]);
   await pass(500);
   const first = await get("pending?limit=2");
   const open = { attempt: 1, status: "COLLECTING", voters: [SECOND, THIRD] };
-  const pending = [
-    { ...open, question: "report" },
-    { ...open, question: "taken" },
-  ];
+  const pending = [{ ...open, question: "report" }, { ...open, question: "taken" }];
   expect(first).toMatchObject({ nodeId: SELF, total: 3, pending });
   expect(JSON.stringify(first)).not.toContain("987654");
   expect(await get(`pending?after=${first.next}`)).toMatchObject({

@@ -15,6 +15,7 @@ import { diagnosed, withProblemsHeard } from "@quorate/api/internal";
 import { problemsOfBridges, problemsOfGuards, problemsOfRoutes } from "@quorate/bridge/reports";
 import { isoTime, type TxStatus } from "@quorate/core";
 import { createOnsets, type OpsServer, serve } from "@quorate/platform/http";
+import { problemsOfQuestions } from "./questions/question-problems.ts";
 import {
   problemsOfSubmitter,
   type SubmitterLink,
@@ -149,6 +150,7 @@ export function problemsOf(
     ...(others.events ?? []),
     ...(knowsCluster ? quorum(status) : []),
     ...(knowsCluster ? status.trustees.flatMap((trustee) => ofTrustee(trustee, status)) : []),
+    ...problemsOfQuestions(status),
     ...problemsOfGuards(status),
     ...problemsOfBridges(status, others.nowMs),
     ...problemsOfRoutes(status),

@@ -15,6 +15,7 @@ import {
   historyStallGauge,
   logMetrics,
   nodeMetrics,
+  questionMetrics,
   receiptMetrics,
   submitterMetrics,
   trusteeMetrics,
@@ -61,6 +62,7 @@ const none = (): number => 0;
 /** The code that declares metrics, by subject: the same functions that the apps call. */
 const SOURCES: readonly Source[] = [
   { subject: "Votes", apps: ["node"], declare: nodeMetrics },
+  { subject: "Questions", apps: ["node"], declare: (f) => questionMetrics(f, () => null) },
   { subject: "Trustees and quorum", apps: ["node"], declare: trusteeMetrics },
   { subject: "Refusals", apps: ["node"], declare: (f) => receiptMetrics(f, none) },
   {

@@ -38,13 +38,21 @@ export function summarizeQuestions(
   const stored = questions && tryToRead(questions, nowMs);
   if (!stored) return null;
   const { counts, open, alarms } = stored;
-  const waiting = open.filter((one) => stateOf(one) === "waiting");
-  const oldestAtMs = waiting.reduce((atMs, one) => Math.min(atMs, one.changedAtMs), nowMs);
+  const overdue: Question[] = [];
+  const disputed: Question[] = [];
+  let oldestAtMs = nowMs;
+  // One pass without a copy, because each status request walks all open questions.
+  for (const question of open) {
+    const { dispute, changedAtMs } = question;
+    if (dispute !== null) disputed.push(question);
+    else if (nowMs - changedAtMs > overdueAfterMs) overdue.push(question);
+    if (dispute === null && changedAtMs < oldestAtMs) oldestAtMs = changedAtMs;
+  }
   return {
     waiting: counts.waiting,
-    oldestWaitingMs: nowMs - oldestAtMs,
-    overdue: some(waiting.filter((one) => nowMs - one.changedAtMs > overdueAfterMs)),
-    disputed: some(open.filter((one) => stateOf(one) === "disputed")),
+    oldestWaitingMs: Math.round(nowMs - oldestAtMs),
+    overdue: some(overdue),
+    disputed: some(disputed),
     overruled: some(alarms.filter((one) => stateOf(one) === "overruled")),
     exhausted: some(alarms.filter((one) => stateOf(one) === "exhausted")),
     recordedTwice: some(alarms.filter((one) => one.secondRecord !== null)),
@@ -56,7 +64,7 @@ function tryToRead(questions: Questions, nowMs: number) {
   try {
     return {
       counts: questions.counts(),
-      open: [...questions.openQuestions()],
+      open: questions.openQuestions(),
       alarms: questions.alarmsSince(nowMs - ALARM_MS, ALARMS_MAX),
     };
   } catch {
