@@ -9,9 +9,11 @@ import { etcdMemory } from "./lib/bench/etcd-memory.ts";
 import { feed } from "./lib/bench/feed.ts";
 import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
+import { manyQuestions } from "./lib/bench/many-questions.ts";
 import { newcomer } from "./lib/bench/newcomer.ts";
 import { order } from "./lib/bench/order.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
+import { questions } from "./lib/bench/questions.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
 import { scaling } from "./lib/bench/scaling.ts";
@@ -48,6 +50,8 @@ const PARTS: readonly Part[] = [
   newcomer,
   age,
   feed,
+  questions,
+  manyQuestions,
   backlog,
   etcdMemory,
   committee,
@@ -78,6 +82,8 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     newcomer: null,
     age: null,
     feed: null,
+    questions: null,
+    manyQuestions: null,
     backlog: null,
     etcdMemory: null,
     committee: null,
@@ -124,7 +130,7 @@ const program = new Command("bench")
   )
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4)",
+    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge, questions: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4)",
     wholeNumberFrom(3),
   )
   .option(
@@ -134,12 +140,12 @@ const program = new Command("bench")
   )
   .option(
     "--seconds <s>",
-    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8)",
+    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8; questions: 6)",
     wholeNumberFrom(1),
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 90; order: 8)",
+    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4)",
     wholeNumberFrom(0),
   )
   .option(
@@ -156,7 +162,7 @@ const program = new Command("bench")
   )
   .option(
     "--ids <n,n>",
-    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); backlog: undelivered results (default: 100000)",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); backlog: undelivered results (default: 100000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
@@ -164,12 +170,12 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--order <order>",
-      "whole, overload, trickle, idle-bridge, scaling, backlog, committee: only this order",
+      "whole, overload, trickle, idle-bridge, scaling, questions, backlog, committee: only this order",
     ).choices(["etcd", "trustees"]),
   )
   .option(
     "--rounds <n>",
-    "whole: runs of each cluster; backlog: starts (default: 3)",
+    "whole: runs of each cluster; backlog: starts (default: 3); questions: pairs of loads (default: 2)",
     wholeNumberFrom(1),
   )
   .addOption(
@@ -198,9 +204,9 @@ const program = new Command("bench")
     "after",
     `
 Parts:
-${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
+${PARTS.map(({ name, question }) => `  ${name.padEnd(16)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, backlog and committee run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, questions, many-questions, backlog and committee run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

@@ -39,6 +39,8 @@ export type Figures = Record<
   | "newcomer"
   | "age"
   | "feed"
+  | "questions"
+  | "manyQuestions"
   | "backlog"
   | "etcdMemory"
   | "committee"

@@ -16,6 +16,8 @@ const REQUEST_TIMEOUT_MS = 60_000;
 interface Result {
   readonly outcome?: "RECORDED" | "PENDING";
   readonly parked?: boolean;
+  /** A question's state. */
+  readonly state?: string;
   readonly error?: { readonly code: string };
 }
 
@@ -37,14 +39,25 @@ export class Surge {
   offered = 0;
   #hasEnded = false;
   readonly #parks: boolean;
+  readonly #asks: boolean;
+  readonly #prefix: string;
   readonly #ballots: readonly Ballot[];
   readonly #signal: AbortSignal;
   readonly #agent = keepAliveAgent();
   readonly #batches: Promise<unknown>[] = [];
 
-  /** @param options.parks asks for parking. A parked vote counts as taken */
-  constructor(ballots: readonly Ballot[], signal: AbortSignal, { parks = false } = {}) {
+  /**
+   * @param options.parks asks for parking. A parked vote counts as taken
+   * @param options.asks sends questions in place of votes. A stored one counts as accepted
+   */
+  constructor(
+    ballots: readonly Ballot[],
+    signal: AbortSignal,
+    { parks = false, asks = false, prefix = "surge" } = {},
+  ) {
     this.#parks = parks;
+    this.#asks = asks;
+    this.#prefix = prefix;
     this.#ballots = ballots;
     this.#signal = signal;
   }
@@ -107,7 +120,7 @@ export class Surge {
 
   /** @param insists whether nothing is withdrawn */
   async #offer(insists: boolean, size = BATCH, dueMs = performance.now()): Promise<void> {
-    const live = new Set(Array.from({ length: size }, () => `surge-${this.offered++}`));
+    const live = new Set(Array.from({ length: size }, () => `${this.#prefix}-${this.offered++}`));
     for (const txId of live) this.dueMs.set(txId, dueMs);
     let asking = 0;
     const unheard = new Set(this.#ballots);
@@ -133,19 +146,21 @@ export class Surge {
     const { name } = ballot;
     try {
       const options = {
-        ...requestTo(ballot, "/v1/votes/batch", this.#agent),
+        ...requestTo(ballot, this.#asks ? "/v1/questions" : "/v1/votes/batch", this.#agent),
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       };
       if (this.#parks) Object.assign(options.headers!, { prefer: "respond-async" });
-      const votes = txIds.map((txId) => ({ txId, value: SURGE_VALUE }));
-      const answer = await post(options, JSON.stringify({ votes }));
+      const sent = this.#asks
+        ? { questions: txIds.map((name) => ({ name, value: SURGE_VALUE })) }
+        : { votes: txIds.map((txId) => ({ txId, value: SURGE_VALUE })) };
+      const answer = await post(options, JSON.stringify(sent));
       if (answer.status === 0) throw new Error(answer.body);
       const body = JSON.parse(answer.body) as Result & { readonly results?: readonly Result[] };
       const pauseMs = 1_000 * (answer.retryAfterSeconds || 0);
       const again = txIds.filter((txId, i) => {
-        const { outcome: told, parked, error } = body.results?.[i] ?? body;
+        const { outcome: told, parked, state, error } = body.results?.[i] ?? body;
         // A vote on an aborted transaction is recorded too.
-        const outcome = error?.code === "TX_ABORTED" ? "RECORDED" : told;
+        const outcome = error?.code === "TX_ABORTED" || state !== undefined ? "RECORDED" : told;
         if (error?.code !== "OVERLOADED") this.taken.add(txId);
         else if (pauseMs === 0) throw new Error("OVERLOADED has no Retry-After");
         if (outcome === "RECORDED") this.accepted.set(`${txId}/${name}`, SURGE_VALUE);
