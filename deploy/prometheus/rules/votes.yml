@@ -18,7 +18,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A transaction was aborted: {{ $labels.reason }}"
-          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. quorate status names them. See the votes: quorate tx ID. Retry under a new id only once the abort is final."
+          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. quorate status names them. See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
       - alert: TransactionTimedOut
         expr: sum by (quorate_cluster) (increase(transactions_aborted_byzantine_total{reason="SILENT_FAILURE"}[5m])) > 0

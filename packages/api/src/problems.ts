@@ -69,6 +69,14 @@ export const REMEDIES = {
     "Check whether the token is paused, or has blocked the guard, and whether the guard has funds. If a new small deposit is paid, only those recipients are at fault. See: quorate deposit TXHASH",
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
+  QuestionDisputed:
+    "See the votes: quorate tx NAME. Check your backend's value, and then give one for the next attempt: quorate ask NAME VALUE --attempt N",
+  QuestionOverruled:
+    "Find out which value is right: quorate tx NAME. If the result is wrong, pause the consumers, and call the other trustees. Otherwise fix your backend.",
+  QuestionRecordedTwice:
+    "Treat it as a theft of keys: pause the consumers, and call the other trustees. Make sure that no consumer has acted on both records.",
+  QuestionWaiting:
+    "See which trustees are awaited: quorate tx NAME. Ask them to check their backends. Do not ask again under another name.",
   QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
   QuorumLost: "Bring back the trustees that are offline, absent or banned.",
   RecordsUnjudged: "Remove the cause, or look into the records: quorate records list",
@@ -79,7 +87,7 @@ export const REMEDIES = {
   TokenFileUnusable:
     "Repair the file, or its mode. It is read again without a restart. To remove a token, use: quorate token revoke NAME",
   TransactionAborted:
-    "See the votes: quorate tx ID. Retry under a new id only once the abort is final.",
+    "See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name.",
   TransactionTimedOut: "See who has not voted: quorate tx ID",
   TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
   TrusteeBanned:
