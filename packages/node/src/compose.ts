@@ -12,7 +12,13 @@ import {
 } from "@quorate/core/ports";
 import { Problems, Tasks } from "@quorate/core/runtime";
 import { dashboardAssets } from "@quorate/dashboard";
-import { questionMetrics, summarizeQuestions, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import {
+  questionMetrics,
+  summarizeQuestions,
+  TrustedCharters,
+  TrusteeNode,
+  verifyOnce,
+} from "@quorate/engine";
 import {
   countRpcCalls,
   createEvmChain,

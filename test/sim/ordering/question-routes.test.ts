@@ -98,7 +98,12 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
     ["a", { value: 1 }, 400, "VALUE_INVALID"],
     ["a", { value: "1".repeat(79) }, 400, "VALUE_INVALID"],
     ["a", { value: "1", uri: "x" }, 400, "BODY_INVALID"],
-    ...[0, 65, 1.5, "2", null].map((attempt) => ["a", { value: "1", attempt }, 400, "BODY_INVALID"]),
+    ...[0, 65, 1.5, "2", null].map((attempt) => [
+      "a",
+      { value: "1", attempt },
+      400,
+      "BODY_INVALID",
+    ]),
     ["a", { value: "1", attempt: 2 }, 409, "ATTEMPT_INVALID"],
   ];
   for (const [name, body, status, code] of bad)
@@ -113,7 +118,11 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
     { name: "c", httpStatus: 503, error: { code: "QUESTIONS_FULL" } },
   ]);
 
-  for (const [method, path] of [["PUT", "questions/d"], ["POST", "questions"], ["DELETE", "questions/b"]])
+  for (const [method, path] of [
+    ["PUT", "questions/d"],
+    ["POST", "questions"],
+    ["DELETE", "questions/b"],
+  ])
     expect(await call(method, path, {}, "read")).toMatchObject(refused(403, "ROLE_MISSING"));
   expect(await call("DELETE", "questions/b")).toMatchObject({ state: "withdrawn" });
   expect(await call("DELETE", "questions/d")).toMatchObject(refused(404, "QUESTION_UNKNOWN"));
@@ -134,7 +143,9 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
 test("disputed, overruled and overdue questions show in status, problems and metrics", async () => {
   const { put, get, ask, reach, until, at, pass, gauges, time } = await begin();
   const alerts = async () =>
-    problemsOfQuestions(await get("status")).map(({ alert, cause }) => `${alert} ${cause.split(": ")[1]}`);
+    problemsOfQuestions(await get("status")).map(
+      ({ alert, cause }) => `${alert} ${cause.split(": ")[1]}`,
+    );
   expect(await alerts()).toEqual([]);
   expect(await gauges()).toMatch(/^(questions\S* 0(, |$)){6}$/);
 
@@ -165,14 +176,18 @@ test("disputed, overruled and overdue questions show in status, problems and met
 
 test("pending lists what lacks this trustee's vote, without values, also between attempts", async () => {
   const { put, get, ask, cast, pass, reach } = await begin();
-  const listed = async () => (await get("pending")).pending.map((one) => `${one.txId} ${one.status}`);
+  const listed = async () =>
+    (await get("pending")).pending.map((one) => `${one.txId} ${one.status}`);
   await cast("lone", 987_654, [1]);
   await cast("own", 987_654, [0]);
   await ask(["report", "taken"], 987_654, [1, 2]);
   await pass(500);
   const first = await get("pending?limit=2");
   const open = { attempt: 1, status: "COLLECTING", voters: [SECOND, THIRD] };
-  const pending = [{ ...open, question: "report" }, { ...open, question: "taken" }];
+  const pending = [
+    { ...open, question: "report" },
+    { ...open, question: "taken" },
+  ];
   expect(first).toMatchObject({ nodeId: SELF, total: 3, pending });
   expect(JSON.stringify(first)).not.toContain("987654");
   expect(await get(`pending?after=${first.next}`)).toMatchObject({

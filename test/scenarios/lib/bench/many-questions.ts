@@ -79,7 +79,10 @@ export const manyQuestions: Part = {
     const [early, settled] = (["early", "settled"] as const).map((phase) =>
       [few, old, open].map((trial) => rowOf(trial.label, trial[phase], few[phase])),
     );
-    const bytes = { finished: rounded(old.bytes / finished), waiting: rounded(open.bytes / waiting) };
+    const bytes = {
+      finished: rounded(old.bytes / finished),
+      waiting: rounded(open.bytes / waiting),
+    };
     return {
       figures: { manyQuestions: { early, settled, bytes } },
       lines: [
