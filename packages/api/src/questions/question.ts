@@ -2,8 +2,8 @@ import { z } from "zod";
 import { type Json, text, time, txId, txStatus, value, whole } from "../fields.ts";
 
 // They are core's limits. test/repo/architecture/api-words.test.ts checks that they match.
-export const QUESTION_LIMITS = { nameCharsMax: 125, attemptsMax: 64 } as const;
-const { nameCharsMax, attemptsMax } = QUESTION_LIMITS;
+const nameCharsMax = 125;
+const attemptsMax = 64;
 
 export const questionName = text
   .regex(
