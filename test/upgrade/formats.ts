@@ -149,7 +149,7 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...sqlite("votes.journal.feed", "made/votes.journal.feed", "the outcome feed"),
     versions: { "0.6.0": 1 },
-    note: `Older releases ignore it. The node votes on if it can't open this file. ${ADDITIONS}, among them its [checksums](#checksums)`,
+    note: `Older releases ignore it. The node votes on if it can't open this file. ${ADDITIONS}, among them its [checksums](#checksums), and an index of chain transactions for searches`,
     write: writeFeedFile,
   },
   {
