@@ -11,6 +11,7 @@
 //   waiting, disputed ── final abort of attempt 64 ──► exhausted
 //   any state ── the first record ──► answered, overruled
 
+import type { Value } from "../ids.ts";
 import { type AttemptRecord, changed, isOpenQuestion, type Question } from "./question.ts";
 import { type AttemptFacts, disputeOf, verdictOn } from "./verdict.ts";
 
@@ -18,6 +19,10 @@ import { type AttemptFacts, disputeOf, verdictOn } from "./verdict.ts";
 export function advanceQuestion(question: Question, facts: AttemptFacts, nowMs: number): Question {
   if (!isOpenQuestion(question)) return question;
   if (nowMs >= question.expiresAtMs) return changed(question, { stopped: "expired" }, nowMs);
+  // The file is older than the journal of votes, and lacks a correction that the backend has given.
+  const voted = facts.ownVote?.value ?? question.value;
+  if (voted !== question.value && question.attempt > question.valueAttempt)
+    return withValue(question, voted, question.attempt, nowMs);
   const verdict = verdictOn(question, facts);
   // Only a final abort opens the way to the next attempt.
   if (!facts.isAbortFinal)
@@ -39,6 +44,19 @@ export function advanceQuestion(question: Question, facts: AttemptFacts, nowMs: 
     dispute: question.dispute ?? (isSettled || isSkipped ? null : disputeOf(verdict)),
   };
   return changed(question, next, nowMs);
+}
+
+/** Applies the backend's value for this attempt, which ends a dispute. */
+export function withValue(
+  question: Question,
+  value: Value,
+  valueAttempt: number,
+  nowMs: number,
+): Question {
+  // The stored verdict compares the votes with the old value.
+  const verdict = value === question.value ? question.verdict : null;
+  const given = { value, valueAttempt, dispute: null, verdict, earlierVoters: [] };
+  return changed(question, given, nowMs);
 }
 
 /** Applies a final record of any attempt. The first one is the result, and a second never is. */

@@ -1,7 +1,7 @@
 import type { QuestionName, Value } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
-import { withRecord } from "./advance.ts";
+import { withRecord, withValue } from "./advance.ts";
 import { type AttemptRecord, changed, isOpenQuestion, type Question, stateOf } from "./question.ts";
 
 export interface QuestionRequest {
@@ -88,9 +88,16 @@ function askFirst(request: QuestionRequest, context: AskContext): Result<Questio
   while (current < LIMITS.questionAttemptsMax && context.isAbortFinal(current)) current++;
   // A value for a future attempt would settle disputes that have not happened yet.
   if (valueAttempt > current) return err({ kind: "ATTEMPT_INVALID", nextAttempt: null });
-  const voted = context.voteOn(current) ?? value;
-  if (voted !== value) return err({ kind: "ALREADY_VOTED", value: voted, attempt: current });
-  return ok(question);
+
+  const votes = Array.from({ length: current }, (_, i) => context.voteOn(i + 1));
+  const newest = votes.findLastIndex((voted) => voted !== null) + 1;
+  const voted = votes[newest - 1] ?? value;
+  // After the loss of the file, a repeated first request must not undo a correction.
+  if (voted !== value && valueAttempt <= newest)
+    return err({ kind: "ALREADY_VOTED", value: voted, attempt: newest });
+  // Earlier votes for another value show that the backend has corrected it since.
+  const lastOther = votes.findLastIndex((one) => one !== null && one !== value) + 1;
+  return ok({ ...question, valueAttempt: Math.max(valueAttempt, lastOther + 1) });
 }
 
 function giveValue(
@@ -104,10 +111,7 @@ function giveValue(
     if (attempt > nextAttempt) return err({ kind: "ATTEMPT_INVALID", nextAttempt });
     const voted = voteOn(attempt) ?? value;
     if (voted !== value) return err({ kind: "ALREADY_VOTED", value: voted, attempt });
-    // The stored verdict compares the votes with the old value.
-    const verdict = value === stored.value ? stored.verdict : null;
-    const given = { value, valueAttempt: attempt, dispute: null, verdict, earlierVoters: [] };
-    return ok(changed(stored, given, nowMs));
+    return ok(withValue(stored, value, attempt, nowMs));
   }
   const reached = Math.max(stored.attempt, stored.valueAttempt);
   if (stored.result === null && (attempt ?? 1) > reached)

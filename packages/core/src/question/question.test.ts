@@ -187,6 +187,37 @@ describe("safety", () => {
   });
 });
 
+describe("a lost or older file", () => {
+  /** This trustee has voted these values on attempts that are all aborted. */
+  const voted = (...values: Value[]): Partial<AskContext> => ({
+    isAbortFinal: (attempt) => attempt <= values.length,
+    voteOn: (attempt) => values[attempt - 1] ?? null,
+  });
+
+  test("another value than that of the newest vote must name a later attempt", () => {
+    const corrected = voted(OTHER, OURS);
+    const refusal = { kind: "ALREADY_VOTED", value: OURS, attempt: 2 };
+    for (const attempt of [undefined, 2])
+      expect(ask(undefined, OTHER, attempt, corrected)).toEqual({ ok: false, error: refusal });
+    expect(unwrap(ask(undefined, OTHER, 3, corrected)).valueAttempt).toBe(3);
+  });
+
+  test("a corrected value that is given again has settled the attempts before it", () => {
+    const asked = unwrap(ask(undefined, OURS, undefined, voted(OTHER, OTHER, OURS)));
+    const passed = ["88--", "8877", "77--"].reduce(
+      (question, ballot) => advanceQuestion(question, aborted(ballot), 0),
+      asked,
+    );
+    expect(passed).toMatchObject({ value: OURS, attempt: 4, dispute: null });
+  });
+
+  test("a vote that is newer than the stored value replaces it", () => {
+    const corrected = advanceQuestion(DISPUTED, facts("8---"), 0);
+    expect(corrected).toEqual(unwrap(ask(DISPUTED, OTHER, 2)));
+    expect(advanceQuestion(DISPUTED, facts("7---"), 0)).toBe(DISPUTED);
+  });
+});
+
 describe("progress", () => {
   test("a trustee that was absent votes at once, and earlier voters once they are enough", () => {
     expect(voteAtMs(after(aborted("-77-")), facts("----"))).toBe(0);
