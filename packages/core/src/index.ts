@@ -227,7 +227,7 @@ export {
   nextAttemptOf,
   type QuestionRequest,
 } from "./question/ask.ts";
-export { attemptId, attemptOf } from "./question/attempt-id.ts";
+export { attemptId, attemptIds, attemptOf } from "./question/attempt-id.ts";
 export { nextVote, retryAtMs } from "./question/next-vote.ts";
 export {
   type AttemptRecord,

@@ -15,6 +15,7 @@ import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
 import { AbortDeadlines } from "./trustee/outcomes/abort-deadlines.ts";
 import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
+import { unfinishedAttempts } from "./trustee/questions/attempt-ids.ts";
 import { QuestionBook } from "./trustee/questions/question-book.ts";
 import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
 import { RecordFollower } from "./trustee/records/record-follower.ts";
@@ -171,6 +172,7 @@ export function createNodeParts(
       {
         ...keeping,
         ...deps.feed,
+        candidates: deps.questions && unfinishedAttempts(() => questions),
         confirmed,
         requestCertificate,
         pendingAbortOf: (txId) =>
@@ -180,7 +182,7 @@ export function createNodeParts(
       },
     );
 
-  const questions =
+  const questions: QuestionBook | undefined =
     outcomeFeed &&
     deps.questions &&
     new QuestionBook(

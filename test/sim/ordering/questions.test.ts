@@ -2,7 +2,7 @@
 // faults, in both ordering modes.
 
 import { LIMITS } from "@quorate/core";
-import { memoryQuestionStore } from "@quorate/testkit";
+import { memoryQuestionStore, txIdOf, valueOf } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ALL, openQuestionWorld } from "./question-world.ts";
 import { CLUSTER, RULES } from "./world.ts";
@@ -39,6 +39,52 @@ test("a split is disputed until the backends name the next attempt", async () =>
   await pass(1_000);
   await ask("split", 7, [0], 2);
   await reach("split", "answered");
+});
+
+test.each(["lost", "older"])("a file that is %s undoes no correction", async (kind) => {
+  const { ask, at, pass, until, reach, disks, stop, start, seats } = await openQuestionWorld();
+  await Promise.all([ask("job", 8, [0, 1]), ask("job", 7, [2, 3])]);
+  await reach("job", "disputed");
+  const backup = kind === "lost" ? memoryQuestionStore() : disks[0].questions.restarted();
+  await ask("job", 7, [0, 1], 2);
+  await until("attempt 2 times out", () => [2, 3].every((i) => at(i).get("job").nextAttempt === 3));
+  await stop(0);
+  disks[0].questions = backup;
+  await start(0);
+  // The backend repeats its first request.
+  await ask("job", 8, [0]);
+  await ask("job", 7, [2, 3], 3);
+  await pass(5_000);
+  expect(disks[0].journal.get(txIdOf("job:3"))?.value).not.toBe(8n);
+  expect(seats[1].node.view.bans.size).toBe(0);
+  await ask("job", 7, [0]);
+  await reach("job", "answered");
+});
+
+test("a result that the feed would list without its id answers its question", async () => {
+  const { ask, at, reach, chain, seats } = await openQuestionWorld();
+  await Promise.all([ask(["open", "stopped"], 7, [0, 1]), ask(["open", "stopped"], 8, [2, 3])]);
+  for (const name of ["open", "stopped"]) await reach(name, "disputed");
+  await at(0).withdraw("stopped");
+  // No tally and no ledger knows these ids.
+  for (const id of ["open:2", "stopped:64"]) chain.plant(txIdOf(id), valueOf(7));
+  for (const name of ["open", "stopped"]) await reach(name, "answered", [0, 1]);
+  const listed = seats[0].node.outcomeFeed.read(null, 9).entries.map(({ txId }) => txId);
+  expect(listed).toEqual(expect.arrayContaining(["open:2", "stopped:64"]));
+});
+
+test("a tally that can't be read for one question delays no other's timer", async () => {
+  const { ask, pass, reach, seats } = await openQuestionWorld({ expireAfterMs: 10_000 });
+  await ask("broken", 7, [0]);
+  await pass(3_000);
+  const { view, store } = seats[0].node;
+  const [snapshot, read] = [view.snapshot.bind(view), store.read.bind(store)];
+  vi.spyOn(view, "snapshot").mockImplementation((id) => (id === "broken:1" ? null : snapshot(id)));
+  vi.spyOn(store, "read").mockImplementation((id, options) =>
+    id === "broken:1" ? Promise.reject(new Error("unreadable")) : read(id, options),
+  );
+  await ask("later", 7, [0]);
+  await reach("later", "expired", [0]);
 });
 
 test("plain votes on a question's attempts are refused, and earlier ones are adopted", async () => {

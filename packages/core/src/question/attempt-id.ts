@@ -14,6 +14,10 @@ export function attemptId(name: QuestionName, attempt: number): TxId {
   return unwrap(parseTxId(`${name}:${attempt}`));
 }
 
+export function attemptIds(name: QuestionName): readonly TxId[] {
+  return Array.from({ length: LIMITS.questionAttemptsMax }, (_, i) => attemptId(name, i + 1));
+}
+
 /**
  * Reads an id as an attempt, or returns null if it has another form. The form alone does not make
  * it one: the name is a question only if this node's backend has asked it.

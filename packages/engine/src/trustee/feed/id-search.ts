@@ -13,7 +13,7 @@ export interface SearchDependencies extends Uses<"clock" | "logger" | "problems"
   readonly records: Pick<FeedRecords, "isFilling">;
   /** The node's own journal and its tally. */
   readonly nearSources: readonly IdSource[];
-  /** The ledger and the submitter, which also know retired ids, but take longer to read. */
+  /** The ledger, the submitter and the questions. They also know retired ids, but take longer. */
   readonly farSources: readonly IdSource[];
   /** Whether the tally may lack results that the cluster has decided. */
   readonly isBehind: () => boolean;

@@ -47,6 +47,8 @@ export interface FeedDependencies
   readonly onOmitted?: RecordsDependencies["onOmitted"];
   readonly store: Pick<TallyFeed, "read"> & TransactionLists;
   readonly outcomes: OutcomeJournal;
+  /** Ids that may have a record. Unlike `sources`, they are not looked up in the contract. */
+  readonly candidates?: IdSource | undefined;
   readonly confirmed: (txId: TxId) => Value | null;
   readonly requestCertificate: (txId: TxId) => void;
   readonly pendingAbortOf: AbortsDependencies["pendingAbortOf"];
@@ -150,7 +152,8 @@ export class OutcomeFeed implements Running {
     this.#writer = writer;
     this.#records = records;
     this.#aborts = new FeedAborts({ ...parts, listAborted: listAborted ?? listDecided });
-    this.#search = new IdSearch({ ...parts, nearSources, farSources: sources });
+    const farSources = [...sources, dependencies.candidates ?? []].flat();
+    this.#search = new IdSearch({ ...parts, nearSources, farSources });
     const tallyFrom = (bookmark: Bookmark): IdSource => tallyIds(store, listDecided, bookmark);
     this.#omissions = new OmissionSearch({ ...parts, tallyFrom, recent, farSources: sources });
     this.lost = new LostResults(parts);

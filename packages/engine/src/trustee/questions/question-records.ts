@@ -1,7 +1,6 @@
 import {
-  attemptId,
+  attemptIds,
   attemptOf,
-  LIMITS,
   type Question,
   type QuestionName,
   type TxId,
@@ -103,9 +102,7 @@ export class QuestionRecords implements Running {
     options: Options,
   ): Promise<ReadonlySet<QuestionName>> {
     const { chain, confirmed, confirm } = this.#deps;
-    const txIds = names.flatMap((name) =>
-      Array.from({ length: LIMITS.questionAttemptsMax }, (_, i) => attemptId(name, i + 1)),
-    );
+    const txIds = names.flatMap(attemptIds);
     const spent = await readSpent(chain, txIds, await agreedHead(chain, options), options);
     const found = [...spent.keys()].map((txId) => ({ txId, value: confirmed(txId) }));
     for (const { txId, value } of found) if (value === null) confirm(txId);

@@ -184,7 +184,8 @@ export class QuestionVoter implements Running {
     const { book, clock } = this.#deps;
     const beganMs = clock.monotonicMs();
     for (const { name } of book.loadPage()) this.#backlog.add(name);
-    if (this.#backlog.size === 0) this.#collectDue();
+    // A question whose review keeps failing stays in the backlog, and must not hold up the timers.
+    this.#collectDue();
     if (this.#backlog.size === 0) return;
     await this.#review(this.#backlog, REVIEWED_MAX.backlog, options);
     await clock.sleep(
