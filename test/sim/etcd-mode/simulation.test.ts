@@ -59,7 +59,7 @@ test.each<{ kinds: FaultKind[] }>([
 
 /** Each digit is one trustee's vote. They come 200 ms apart. */
 const ballot = (txId: string, atMs: number, digits: string): Plan["casts"] =>
-  [...digits].map((digit, node) => {
+  digits.split("").map((digit, node) => {
     return { txId, node, value: BigInt(digit), atMs: atMs + 200 * node, mistake: null };
   });
 

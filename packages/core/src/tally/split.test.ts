@@ -48,17 +48,17 @@ test("a split is proven exactly if no way of casting the missing votes gives a r
   const ballots = (choices: string, length: number): string[] =>
     length === 0
       ? [""]
-      : ballots(choices, length - 1).flatMap((b) => [...choices].map((c) => b + c));
+      : ballots(choices, length - 1).flatMap((b) => choices.split("").map((c) => b + c));
   for (const threshold of [1, 2, 3, 4]) {
     const set = charter(threshold, 4);
     // A dot is a missing vote, and an x is a double voter.
     for (const ballot of ballots("789.x", 4)) {
-      const signs = [...ballot];
+      const signs = ballot.split("");
       const votes = signs.flatMap((sign, i) => (/\d/.test(sign) ? `${i + 1}=${sign}` : []));
       const doubles = signs.flatMap((sign, i) => (sign === "x" ? `t-${i + 1}` : []));
-      const canWin = [..."789"].some(
-        (value) => ballot.replaceAll(".", value).split(value).length > threshold,
-      );
+      const canWin = "789"
+        .split("")
+        .some((value) => ballot.replaceAll(".", value).split(value).length > threshold);
       const proven = isSplit(votes.join(" "), guilty("DOUBLE_VOTING", ...doubles), set);
       expect(proven, `${ballot} with t = ${threshold}`).toBe(!canWin);
     }
