@@ -4,8 +4,10 @@ import {
   LIMITS,
   parseNodeId,
   parsePeerId,
+  parseQuestionName,
   parseTxId,
   parseValueInput,
+  QUESTION_STATES,
   REFUSAL_REASONS,
   SLOT_MOVES,
   SUBMISSION_MOVES,
@@ -24,6 +26,7 @@ it("the API has core's states and reasons", () => {
   expect(state.options).toEqual(Object.keys(SUBMISSION_MOVES));
   expect(slots.element.shape.state.options).toEqual(Object.keys(SLOT_MOVES));
   expect(node.transaction.answer.shape.status.options).toEqual(TX_STATUSES);
+  expect(node.question.answer.shape.state.options).toEqual(QUESTION_STATES);
   expect(node.evidenceOf.params.shape.type.options).toEqual(VIOLATION_TYPES);
   expect(node.receipts.query.shape.reason.unwrap().options).toEqual(REFUSAL_REASONS);
 });
@@ -38,6 +41,7 @@ it("the API has core's bounds", () => {
     LIMITS.operatorCharsMax,
     LIMITS.reasonCharsMax,
   ]);
+  expect(node.question.answer.shape.attempt.maxValue).toBe(LIMITS.questionAttemptsMax);
   const takes = (length: number) =>
     node.voteBatch.body.safeParse({ votes: Array.from({ length }, () => ({})) }).success;
   const max = LIMITS.votesPerFrameMax;
@@ -53,6 +57,9 @@ it("the API takes the ids that core takes", () => {
   const takes = (query: object): boolean =>
     !(checkRequest(node.receipts, { params: {}, query, body: undefined }) instanceof Refusal);
   expect(names.filter((tx) => takes({ tx }))).toEqual(names.filter((tx) => parseTxId(tx).ok));
+  expect(names.filter((name) => node.question.answer.shape.name.safeParse(name).success)).toEqual(
+    names.filter((name) => parseQuestionName(name).ok),
+  );
   expect(names.filter((name) => takes({ node: name }))).toEqual(
     names.filter((name) => parseNodeId(name).ok || parsePeerId(name).ok),
   );

@@ -182,3 +182,16 @@ test("an empty account is named once", () => {
   expect(text.split(addressOf(7))).toHaveLength(2);
   expect(text).toMatch(/^submitter +not ready: see the problems above$/m);
 });
+
+test("questions get a line only if some are open or need attention", () => {
+  const some = (count) => ({ count, names: [] });
+  const none = { waiting: 0, overdue: some(0), disputed: some(0), overruled: some(0) };
+  const lineOf = (counts) =>
+    /^questions +(.*)$/m.exec(
+      render({ questions: { ...none, exhausted: some(0), ...counts } }),
+    )?.[1];
+  expect(lineOf({})).toBeUndefined();
+  expect(lineOf({ waiting: 7, overdue: some(2), overruled: some(1) })).toBe(
+    "7 waiting (2 overdue), 1 overruled in the last day",
+  );
+});
