@@ -39,6 +39,8 @@ const ANSWERS = {
   "/v1/transactions/asked:1": { ...ABORTED, txId: "asked:1" },
   "/v1/transactions/other:1": { ...ABORTED, txId: "other:1" },
   "/v1/questions/asked": QUESTION,
+  "/v1/questions/due": { ...QUESTION, retryAt: TIME },
+  "/v1/questions/pausing": { ...QUESTION, retryAt: "9999-01-01T00:00:00.000Z" },
   "/v1/pending": { nodeId: "n", total: 1, pending: [MISSED], next: null },
 };
 
@@ -72,4 +74,9 @@ it("pending says that a question is asked by its name, and not by its attempt's 
     code: 0,
     stderr: expect.stringContaining("ask other VALUE"),
   });
+});
+
+it("status gives the time of a retry only while it is in the future", async () => {
+  expect((await run("status", "pausing")).stdout).toContain("votes again at 9999-01-01");
+  expect((await run("status", "due")).stdout).toContain("waits for trustee-3\n");
 });

@@ -16,7 +16,9 @@ export function describeQuestion(question: QuestionView): string {
   switch (state) {
     case "waiting": {
       const what = awaited.length === 0 ? "its final outcome" : awaited.join(", ");
-      const retry = retryAt === null ? "" : `. Without them, the node votes again at ${retryAt}`;
+      // Just after a dispute has ended, the vote is due and its time has passed.
+      const isPausing = retryAt !== null && Date.parse(retryAt) > Date.now();
+      const retry = isPausing ? `. Without them, the node votes again at ${retryAt}` : "";
       return `attempt ${attempt} waits for ${what}${retry}`;
     }
     case "answered":
