@@ -49,7 +49,7 @@ const SWEEPS = [
   "packages/platform/src/settings/all-settings.test.ts",
 ];
 /** Simulators that run for seconds. */
-const SEEDED = ["test/sim/{bft-mode,consensus}/**/*.test.ts"];
+const SEEDED = ["test/sim/{bft-mode,consensus,questions}/**/*.test.ts"];
 /** Simulator and model checks that run for minutes. The fuzzer counts coverage, so it needs a new process. */
 const MODELS = ["test/{models/tla,models/trace,sim/etcd-mode,sim/fuzz}/**/*.test.ts"];
 /**

@@ -123,6 +123,7 @@ export const COMMANDS = {
     parts: {
       etcd: program("whole clusters in etcd mode", "test/sim/etcd-mode/main.ts"),
       bft: program("whole clusters in BFT mode", "test/sim/bft-mode/main.ts"),
+      questions: program("questions, in both ordering modes", "test/sim/questions/main.ts"),
       consensus: program("the BFT consensus protocol alone", "test/sim/consensus/main.ts"),
       fuzz: program("one node that receives mutated frames", "test/sim/fuzz/main.ts"),
     },

@@ -24,6 +24,7 @@ test("at least 40 faults have a name of their own, and no part is left out", () 
       "log",
       "etcd",
       "trustee",
+      "questions",
       "journals",
       "sender",
       "observer",

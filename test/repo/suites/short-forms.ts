@@ -22,6 +22,7 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "sim etcd": { args: "--seeds 1 --threads 1" },
   "sim consensus": { args: "--seeds 3" },
   "sim bft": { args: "--seeds 1" },
+  "sim questions": { args: "--seeds 1 --scene recipes --mode etcd" },
   "check observability": { args: "--short --order etcd" },
   "check planted": { args: "lowest-lock-wins vote-journal-not-synced nonce-not-advanced" },
   "check tla": { args: "--only Submission-crash.cfg" },

@@ -43,6 +43,7 @@ export const SUITES: readonly Suite[] = [
   suite("gated", null, "check gated alerts dashboards helm install tlog", ...KUBERNETES),
   suite("sim", "etcd", "sim etcd"),
   suite("sim-mutants", "etcd", "sim etcd --mutants"),
+  inBackground(suite("sim-questions", null, "sim questions")),
   inBackground(suite("sim-consensus", "trustees", "sim consensus")),
   inBackground(suite("sim-log", "trustees", "sim bft")),
   inBackground(suite("sim-blocks", "trustees", "sim bft --blocks")),
@@ -80,6 +81,7 @@ export const SUITES: readonly Suite[] = [
 export const SHORTER_COMMANDS: Readonly<Record<string, string | null>> = {
   fuzz: "sim fuzz --frames 10000",
   "sim-etcd": "sim etcd --seeds 100",
+  "sim-questions": "sim questions --seeds 30",
   "sim-log-trustees": "sim bft --seeds 100",
   "sim-blocks-trustees": "sim bft --blocks --seeds 400",
   release: "scenarios --short migrate-etcd upgrade-trustees",

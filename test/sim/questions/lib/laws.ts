@@ -1,0 +1,225 @@
+import {
+  type Attempt,
+  type AttemptRecord,
+  attemptId,
+  attemptOf,
+  type NodeId,
+  parseQuestionName,
+  type QuestionName,
+  recordKeyOf,
+  type TxId,
+  unwrap,
+  type Value,
+} from "@quorate/core";
+import type { Change, QuestionWrites } from "@quorate/core/ports";
+import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
+import { ALL_ATTEMPTS } from "./faulty.ts";
+import type { Seat } from "./seat.ts";
+import type { World } from "./world.ts";
+
+export const LAWS = {
+  one: "no question has two results",
+  result: "a question on which t honest trustees agree, without dissent, gets its result",
+  answer: "a node reports the first record, and whether it overrules the trustee",
+  final: "a node votes on an attempt only after every earlier abort is final",
+  recorded: "a node votes on no attempt once another has a record",
+  consent: "a node retries after dissent only with a value that names a later attempt",
+  dissent: "a disputed node casts its dissent",
+  double: "no honest trustee votes twice",
+  durable: "an accepted value survives a crash",
+  attempts: "a faulty trustee can't use up a question's attempts quickly",
+  store: "a node stores only its own backend's questions, and the contract's records",
+  ends: "the cluster recovers from each fault",
+  bug: "nothing throws",
+} as const;
+
+/** A node learns of a record within this many blocks, also if the chain is unreachable for a while. */
+export const RECORD_LAG_BLOCKS = 15;
+/** No run is long enough for honest retries to reach a later attempt. */
+const ATTEMPTS_MAX = 24;
+
+interface ChainRecord extends AttemptRecord {
+  readonly block: bigint;
+}
+
+/** Judges the honest nodes by the contract, the tally's changes, and their own votes and files. */
+export class Laws {
+  readonly broken: string[] = [];
+  /** The questions that a script gives a second record on purpose, or exhausts. */
+  readonly exempt = new Set<QuestionName>();
+  readonly #world: World;
+  readonly #attempts = new Map<string, Attempt>();
+  /** Each question's records, oldest first. */
+  readonly #records = new Map<QuestionName, ChainRecord[]>();
+  #nextBlock = 0n;
+  /** Each trustee's first signed value, by id. */
+  readonly #signed = new Map<string, Map<string, bigint>>();
+  readonly #doubleVoters = new Set<string>();
+  /** The votes that the tally has recorded for each id, until it was aborted. */
+  readonly #tallied = new Map<TxId, Map<NodeId, Value>>();
+  readonly #aborted = new Set<TxId>();
+  readonly #purged = new Set<TxId>();
+  /** The ids whose votes a rollback of etcd may have changed. Nodes may have seen either set. */
+  readonly #rolledBack = new Set<TxId>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  accuse(law: keyof typeof LAWS, text: string): void {
+    this.broken.push(`${LAWS[law]}: ${text}`);
+    this.#world.trace.note(`BROKEN ${this.broken.at(-1)}`);
+  }
+
+  /** Makes a name whose records are watched. */
+  newName(text: string): QuestionName {
+    const name = unwrap(parseQuestionName(text));
+    this.#records.set(name, []);
+    for (const attempt of ALL_ATTEMPTS) {
+      const key = recordKeyOf(this.#world.first.clusterId, attemptId(name, attempt));
+      this.#attempts.set(key, { name, attempt });
+    }
+    return name;
+  }
+
+  resultOf(name: QuestionName): AttemptRecord | null {
+    return this.#records.get(name)?.[0] ?? null;
+  }
+
+  /** Whether the tally has ever aborted the attempt. */
+  isAborted(name: QuestionName, attempt: number): boolean {
+    return this.#aborted.has(attemptId(name, attempt));
+  }
+
+  isPurged(name: QuestionName, attempt: number): boolean {
+    return this.#purged.has(attemptId(name, attempt));
+  }
+
+  /** Call when etcd is copied. @returns what to call when it is rolled back to that copy */
+  onCopy(): () => void {
+    const kept = new Set(this.#aborted);
+    return () => {
+      for (const txId of this.#tallied.keys()) if (!kept.has(txId)) this.#rolledBack.add(txId);
+    };
+  }
+
+  onChanges(changes: readonly Change[]): void {
+    for (const change of changes) {
+      if (change.kind !== "vote" || this.#aborted.has(change.txId)) continue;
+      const { nodeId, value } = change.vote.vote;
+      const votes = this.#tallied.get(change.txId) ?? new Map();
+      this.#tallied.set(change.txId, votes.set(nodeId, value));
+    }
+    for (const change of changes) {
+      if (change.kind === "archived") this.#purged.add(change.txId);
+      if (change.kind !== "decision" || change.decision?.kind !== "ABORT") continue;
+      if (this.#aborted.has(change.txId)) continue;
+      this.#aborted.add(change.txId);
+      this.#world.note("aborts", `${change.txId} is aborted: ${change.decision.reason}`);
+    }
+  }
+
+  onFrame({ name, isHonest }: Seat, frame: Uint8Array): void {
+    for (const { txId, value } of readFrame(frame).leaves.map(readVote)) {
+      const signed = this.#signed.get(txId) ?? new Map();
+      this.#signed.set(txId, signed);
+      if (!signed.has(name)) signed.set(name, value);
+      if (signed.get(name) === value) continue;
+      this.#doubleVoters.add(name);
+      if (isHonest) this.accuse("double", `${name} signs a second value for ${txId}`);
+    }
+  }
+
+  /** Call when a node binds itself to a vote, before it signs it. */
+  onVote(seat: Seat, txId: TxId, value: Value): void {
+    const what = `${seat.name} votes ${value} on ${txId}`;
+    this.#world.note(seat.recipe === null ? "votes" : "votes of recipes", what);
+    const { name, attempt } = attemptOf(txId)!;
+    if (seat.recipe !== null || !seat.backend.given.has(name)) return;
+
+    const earlier = ALL_ATTEMPTS.slice(0, attempt - 1).map((one) => attemptId(name, one));
+    const open = earlier.find((one) => !this.#isFinalAbort(one));
+    if (open !== undefined) this.accuse("final", `${what} while ${open} can get a result`);
+
+    const knownBlock = this.#world.chain.tip.number - BigInt(RECORD_LAG_BLOCKS);
+    const other = this.#records.get(name)?.find((one) => one.attempt !== attempt);
+    if (other !== undefined && other.block < knownBlock)
+      this.accuse("recorded", `${what} although attempt ${other.attempt} has a record`);
+
+    const sinceNamed = earlier.slice((seat.backend.named.get(name) ?? 1) - 1);
+    // A late backend retries nothing. It needs only the votes of the newest attempt.
+    const isSkipped = (one: TxId): boolean =>
+      one !== earlier.at(-1) && this.#purged.has(one) && seat.votes.get(one) === undefined;
+    const disputed = sinceNamed.find((one) => !isSkipped(one) && this.#hasDissent(one, value));
+    const isDissent = this.#signed
+      .get(txId)
+      ?.values()
+      .some((one) => one !== value);
+    if (disputed !== undefined && !isDissent)
+      this.accuse("consent", `${what} after another value on ${disputed}`);
+
+    if (attempt > ATTEMPTS_MAX) this.accuse("attempts", what);
+  }
+
+  onWrites({ name: trustee, backend }: Seat, writes: QuestionWrites): void {
+    for (const { name } of writes.questions ?? [])
+      if (!backend.given.has(name)) this.accuse("store", `${trustee} stores the question ${name}`);
+    for (const { name, attempt } of writes.records ?? [])
+      if (!this.#records.get(name)?.some((one) => one.attempt === attempt))
+        this.accuse("store", `${trustee} stores a record of ${name}:${attempt}`);
+  }
+
+  /** Call after each step. */
+  async check(): Promise<void> {
+    await this.#readContract();
+    for (const seat of this.#world.seats)
+      for (const [name, value] of seat.backend.accepted) this.#checkAnswer(seat, name, value);
+  }
+
+  async #readContract(): Promise<void> {
+    const world = this.#world;
+    const { number } = world.chain.tip;
+    if (this.#nextBlock > number) return;
+    // The laws read the contract also while no endpoint answers.
+    const { isChainAway } = world;
+    world.isChainAway = false;
+    const events = world.chain.recordedEvents(this.#nextBlock, number);
+    world.isChainAway = isChainAway;
+    this.#nextBlock = number + 1n;
+    for (const { key, value, blockNumber: block } of await events) {
+      const { name, attempt } = this.#attempts.get(key)!;
+      const records = this.#records.get(name)!;
+      records.push({ attempt, value, block });
+      const event = attempt === 1 ? "results" : "results after a retry";
+      world.note(event, `the contract records ${name}:${attempt} = ${value}`);
+      if (records.length > 1 && !this.exempt.has(name))
+        this.accuse("one", `${name} has records on attempts ${records[0]!.attempt} and ${attempt}`);
+    }
+  }
+
+  #checkAnswer({ name: trustee, backend }: Seat, name: QuestionName, value: Value): void {
+    const view = backend.view(name);
+    if (view === null) this.accuse("durable", `${trustee} has forgotten ${name}`);
+    if (view?.state === "exhausted" && !this.exempt.has(name))
+      this.accuse("attempts", `${name} is exhausted at ${trustee}`);
+    if (!view?.result) return;
+    const { state, result } = view;
+    const first = this.resultOf(name);
+    if (result.attempt !== first?.attempt || result.value !== first.value)
+      this.accuse("answer", `${trustee} reports ${name}:${result.attempt} = ${result.value}`);
+    else if (backend.isIdle && state !== (result.value === value ? "answered" : "overruled"))
+      this.accuse("answer", `${name} is ${state} at ${trustee}, whose value is ${value}`);
+  }
+
+  #isFinalAbort(txId: TxId): boolean {
+    return this.#world.seats.some(({ isHonest, outcomes }) => {
+      const outcome = outcomes.kept.get(txId);
+      return isHonest && outcome?.kind === "abort" && outcome.final;
+    });
+  }
+
+  #hasDissent(txId: TxId, own: Value): boolean {
+    const votes = this.#rolledBack.has(txId) ? [] : [...(this.#tallied.get(txId) ?? [])];
+    return votes.some(([nodeId, value]) => value !== own && !this.#doubleVoters.has(nodeId));
+  }
+}
