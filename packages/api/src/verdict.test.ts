@@ -19,7 +19,7 @@ test.each([
   ["bob is offline", ABORT, OFFLINE],
   ["bob is offline", ABORT, of("bob", "warning", "TrusteeAbsent")],
   ["eve is banned", problemOf("warning", "QuorumAtRisk", "cause"), BAN],
-  ["This node is banned", OFFLINE, problemOf("critical", "TrusteeBanned", "cause")],
+  ["This node is banned", OFFLINE, problemOf("critical", "TrusteeBanned", "ada is banned")],
 ])("the headline is %s, in either order of the problems", (headline, lesser, worse) => {
   expect([headlineOf(lesser, worse), headlineOf(worse, lesser)]).toEqual([headline, headline]);
 });
@@ -37,4 +37,16 @@ test("every alert has a headline of its own words", () => {
   expect(
     alerts.filter((alert) => headlineOf(problemOf("critical", alert, "cause")) === unknown),
   ).toEqual([]);
+});
+
+test("without a subject, another trustee's problem is not blamed on this node", () => {
+  expect(headlineOf(problemOf("critical", "TrusteeBanned", "eve is banned"))).toBe(
+    "A trustee is banned",
+  );
+  expect(headlineOf(problemOf("warning", "ProcessUnhealthy", "bob is offline"))).toBe(
+    "A process has a fault",
+  );
+  expect(headlineOf(problemOf("warning", "ProcessUnhealthy", "ada, jobs: one fails"))).toBe(
+    "ada has a fault",
+  );
 });

@@ -40,7 +40,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   JournalStale: "This node's keys have signed more than its journals show",
   WatchBlind: "A theft could go unseen",
   TokenFileUnusable: "A process refuses every token",
-  TrusteeBanned: "This node is banned",
+  TrusteeBanned: "A trustee is banned",
   PostgreSQLDown: "PostgreSQL does not work",
   ChainEndpointDown: "A chain endpoint does not work",
   SubmitterLowBalance: "The account that pays for gas is out of funds",
@@ -62,6 +62,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   NodeBehind: "This node is catching up",
   NodeOverloaded: "This node is overloaded",
   OutcomeFeedStalled: "The outcome feed is stalled or incomplete",
+  ProcessUnhealthy: "A process has a fault",
   QuestionDisputed: "A disputed question needs a new value",
   QuestionOverruled: "A result differs from this trustee's value",
   QuestionRecordedTwice: "A question has two results",
@@ -116,15 +117,20 @@ function headlineOf(
 function headlineOfSubject(problem: Problem, status: NodeStatus | null): string | undefined {
   const { alert, subject, severity } = problem;
   const trustee = status?.trustees.find(({ nodeId }) => nodeId === subject);
-  if (alert === "TrusteeBanned") return subject && `${subject} is banned`;
+  if (alert === "TrusteeBanned" && subject !== undefined) return `${subject} is banned`;
+  if (alert === "TrusteeBanned") return isOwn(problem, status) ? "This node is banned" : undefined;
   if (trustee?.online === false) return `${subject} is offline`;
   if (alert === "TrusteeAbsent") return subject && `${subject} has missed a vote`;
   if (alert === "ClockSkew") return subject && `${subject} has a different time`;
   if (alert !== "ProcessUnhealthy") return undefined;
-  const name =
-    status === null || subject === "the submitter" ? "The submitter" : (subject ?? status.nodeId);
-  return `${name} ${severity === "critical" ? "does not work" : "has a fault"}`;
+  const state = severity === "critical" ? "does not work" : "has a fault";
+  if (status === null || subject === "the submitter") return `The submitter ${state}`;
+  return isOwn(problem, status) ? `${status.nodeId} ${state}` : undefined;
 }
+
+/** A missing `subject` does not prove this, because a node of release 0.6.0 sends none. */
+const isOwn = ({ cause }: Problem, status: NodeStatus | null): boolean =>
+  cause.split(/[ ,]/, 1)[0] === status?.nodeId;
 
 /** Says how many of the bridges a pause affects. */
 function headlineOfPause(rows: readonly BridgeRow[]): string | undefined {

@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type Address, hashOf } from "./shared/address.ts";
 import { Icon } from "./shared/parts.tsx";
+import { withoutTokens } from "./shared/token.ts";
 
 /** The pause between the last keystroke and the search, in ms. */
 const TYPING_MS = 200;
@@ -22,7 +23,8 @@ export function SearchBox({ address, hint, onEnter }: { address: Address; hint: 
 
   const search = (typed: string): void => {
     clearTimeout(timer.current);
-    const wanted = typed.replaceAll(/\p{C}/gu, "").trim();
+    // A token that is pasted here by mistake must not reach a URL, which a proxy would log.
+    const wanted = withoutTokens(typed.replaceAll(/\p{C}/gu, "")).trim();
     if (wanted === sent.current) return;
     sent.current = wanted;
     const hash = hashOf(wanted === "" ? { view: "overview" } : { view: "search", text: wanted });

@@ -87,7 +87,7 @@ function FoundIds({ text, showsAll, guards }: { text: string; showsAll: boolean;
   return (
     <Section id="matches" title="Ids">
       <Progress polled={polled} what="the matches" />
-      {gaps.map((gap) => <p key={gap} class="empty bad" role="alert">The search is incomplete: {gap}.</p>)}
+      {gaps.map((gap) => <p key={gap} class="empty bad" role="alert">The matches may be incomplete: {gap}.</p>)}
       {polled.answer && matches.length === 0 && <p class="empty" role="status">No id matches <q><bdi>{text}</bdi></q>.</p>}
       <Table
         kind="cards"
@@ -104,7 +104,7 @@ function FoundIds({ text, showsAll, guards }: { text: string; showsAll: boolean;
       />
       <p class="note">
         {more && <>These are the first {matches.length} matches. {!showsAll && <><a href={linkTo({ only: "all" })}>Show more</a>. </>}</>}
-        A whole id, a key and a chain transaction's hash are found at any age, and a part of an id only among the ids in this node's memory.
+        A whole id is found at any age, and a finished one also by its key or chain transaction. Other searches cover the ids in this node's memory.
       </p>
     </Section>
   );

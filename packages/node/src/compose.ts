@@ -79,7 +79,7 @@ import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { addOutcomeRoute } from "./http/outcome-route.ts";
-import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
+import { addProblemRoute, hearSubmitter, problemsOf, timeLag } from "./http/problems.ts";
 import { recentEvents } from "./http/recent-events.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, submitterIds } from "./http/submitter-routes.ts";
@@ -235,6 +235,7 @@ export function composeNode(
   const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());
   const link = { submitter, nowMs: () => clock.monotonicMs() };
   const heard = hearSubmitter(link);
+  const lagMsOf = timeLag(clock);
   const tokens = tokensOf(api.tokensFile, shared);
   tokenMetrics(metrics, tokens);
   const server = createOpsServer({
@@ -249,9 +250,11 @@ export function composeNode(
     heard: heard.soon,
     problems: () => {
       const others = { waitsMs, missing: node.missingConfirmations, nowMs: clock.nowMs() };
-      return problemsOf(statusJson(routes), {
+      const status = statusJson(routes);
+      return problemsOf(status, {
         ...others,
         upMs: clock.monotonicMs() - startedAtMs,
+        lagMs: lagMsOf(status),
         events: recentEvents(node, others.nowMs),
       });
     },

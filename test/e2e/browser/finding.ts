@@ -57,8 +57,9 @@ export async function playFinding(
   await field.fill(MARKUP);
   await page.getByText(`No id matches ${MARKUP}`).waitFor();
   await field.fill(`see ${node.token}`);
-  await page.waitForURL(/text=see/);
-  assert.doesNotMatch(page.url(), /qrt_/);
+  const asked = page.waitForRequest(/search.text=see.*limit=2/);
+  await page.keyboard.press("Enter");
+  assert.doesNotMatch(`${(await asked).url()} ${page.url()}`, /qrt_/);
   await page.keyboard.press("Escape");
   await page.locator("[data-trustee]").first().waitFor();
   assert.equal(await field.inputValue(), "", "Escape ends the search");

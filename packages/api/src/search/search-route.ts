@@ -18,7 +18,7 @@ export type SearchMatch = Json<typeof match>;
 const searchResult = z.object({
   matches: z.array(match).describe("Exact matches first."),
   more: flag.describe("There are more matches than `limit`."),
-  gaps: z.array(text).describe("Why the node may know a match that it has not found."),
+  gaps: z.array(text).describe("Why the matches may be incomplete or misleading."),
 });
 export type SearchResult = Json<typeof searchResult>;
 

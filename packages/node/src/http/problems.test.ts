@@ -1,7 +1,7 @@
 import type { NodeStatus, TrusteeView } from "@quorate/api";
 import { NODE_STATUS } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { problemsOf } from "./problems.ts";
+import { problemsOf, timeLag } from "./problems.ts";
 
 const NOW_MS = 4_000_000;
 
@@ -16,6 +16,7 @@ function said(
     order = "etcd",
     state = "THRESHOLD_REACHED",
     upMs = 3_600_000,
+    lagMs = 0,
   } = {},
 ) {
   const trustees = [0, 1, 2, 3, 4].map((i) => ({
@@ -36,7 +37,13 @@ function said(
     log,
   };
   const waitsMs = (one: string) => (one === state ? decidedAtMs.map((ms) => NOW_MS - ms) : []);
-  return problemsOf(status as unknown as NodeStatus, { waitsMs, nowMs: NOW_MS, missing, upMs });
+  return problemsOf(status as unknown as NodeStatus, {
+    waitsMs,
+    nowMs: NOW_MS,
+    missing,
+    upMs,
+    lagMs,
+  });
 }
 
 const causes = (...args: Parameters<typeof said>) => said(...args).map(({ cause }) => cause);
@@ -161,5 +168,30 @@ test("a node that is catching up does not claim that the quorum is lost, and kee
   expect(said([], { checks, order: "trustees", decidedAtMs: [0] })).toMatchObject([
     { alert: "NodeBehind", cause: "t0 is behind the others: it lacks 900 blocks" },
     { alert: "DiskNearlyFull" },
+  ]);
+});
+
+const FETCHING = [{ name: "log", ok: false, detail: "it fetches", diagnosis: "catching-up" }];
+
+test("catching up hides neither a lost quorum nor a ban, and becomes critical if it lasts", () => {
+  const rankedOf = (changes, more) =>
+    said(changes, { checks: FETCHING, ...more }).map(
+      ({ alert, severity }) => `${alert} ${severity}`,
+    );
+  expect(rankedOf([], { log: { connected: 1, signing: 1, needed: 4 } })).toContain(
+    "QuorumLost critical",
+  );
+  expect(rankedOf([{}, { banned: true }], {})).toEqual([
+    "TrusteeBanned critical",
+    "NodeBehind warning",
+  ]);
+  expect(rankedOf([], { lagMs: 121_000 })).toEqual(["NodeBehind critical"]);
+});
+
+test("the time of a lag starts anew once the node has caught up", () => {
+  let nowMs = 0;
+  const lagMsOf = timeLag({ monotonicMs: () => (nowMs += 5) });
+  expect([FETCHING, FETCHING, [], FETCHING].map((checks) => lagMsOf({ checks }))).toEqual([
+    0, 5, 0, 0,
   ]);
 });

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AlertName,
+  type Check,
   LOG_REMEDIES,
   NODE_API,
   type NodeStatus,
@@ -14,6 +15,7 @@ import {
 import { diagnosed, withProblemsHeard } from "@quorate/api/internal";
 import { problemsOfBridges, problemsOfGuards, problemsOfRoutes } from "@quorate/bridge/reports";
 import { isoTime, type TxStatus } from "@quorate/core";
+import type { Clock } from "@quorate/core/ports";
 import { createOnsets, type OpsServer, serve } from "@quorate/platform/http";
 import { problemsOfQuestions } from "./questions/question-problems.ts";
 import {
@@ -46,6 +48,15 @@ const UNCONFIRMED_MS = 3_600_000;
  * It needs about 3 s to connect on an idle machine.
  */
 const CONNECTING_MS = 15_000;
+/** How long a node may catch up before that is critical, in ms. It casts no votes meanwhile. */
+const LASTING_LAG_MS = 120_000;
+
+interface Ages {
+  /** How long ago the node finished its start. */
+  readonly upMs?: number;
+  /** How long it has been catching up. */
+  readonly lagMs?: number;
+}
 
 const BAN_REASONS: ReadonlyMap<string, string> = new Map([
   ["DOUBLE_VOTING", "double voting"],
@@ -112,12 +123,10 @@ export function addProblemRoute(
  */
 export function problemsOf(
   status: NodeStatus,
-  others: {
+  others: Ages & {
     waitsMs: (state: TxStatus) => number[];
     nowMs: number;
     missing: number;
-    /** How long ago the node finished its start. */
-    upMs?: number;
     events?: readonly Problem[];
   },
 ): Problem[] {
@@ -137,10 +146,11 @@ export function problemsOf(
   ];
   const falsely = `${words.tally} lists results as confirmed that the contract lacks: ${others.missing}`;
   const tampered = problemOf("critical", "StoreTampered", falsely);
-  const lag = lagOf(status, others.upMs ?? Number.POSITIVE_INFINITY);
+  const lag = lagOf(status, others);
   // A node that lags, or is cut off by its own ban, knows nothing about the other trustees or their
-  // results.
+  // results, except the bans that it has verified.
   const knowsCluster = lag === null && !isCutOffByBan(status);
+  const known = status.trustees.filter(({ banned }) => knowsCluster || banned);
   return worstFirst([
     ...ofOwnBan(status),
     ...(lag === null ? [] : [lag]),
@@ -149,7 +159,7 @@ export function problemsOf(
     ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
     ...(others.events ?? []),
     ...(knowsCluster ? quorum(status) : []),
-    ...(knowsCluster ? status.trustees.flatMap((trustee) => ofTrustee(trustee, status)) : []),
+    ...known.flatMap((trustee) => ofTrustee(trustee, status)),
     ...problemsOfQuestions(status),
     ...problemsOfGuards(status),
     ...problemsOfBridges(status, others.nowMs),
@@ -160,21 +170,37 @@ export function problemsOf(
 const isAboutPeers = ({ alert }: Problem): boolean =>
   alert === "QuorumLost" || alert === "NetworkPartitionSuspected";
 
+const catchingUpIn = ({ checks }: NodeStatus): Check | undefined =>
+  checks.find(({ diagnosis }) => diagnosis === "catching-up");
+
+/** Returns a function that says how long the node has been catching up, in ms. Call it regularly. */
+export function timeLag(clock: Pick<Clock, "monotonicMs">): (status: NodeStatus) => number {
+  let sinceMs: number | null = null;
+  return (status) => {
+    const nowMs = clock.monotonicMs();
+    sinceMs = catchingUpIn(status) === undefined ? null : (sinceMs ?? nowMs);
+    return nowMs - (sinceMs ?? nowMs);
+  };
+}
+
 /** The problem of a node that has yet to catch up, which would otherwise report a lost quorum. */
-function lagOf(status: NodeStatus, upMs: number): Problem | null {
-  const { nodeId, checks, log } = status;
-  const behind = (detail: string, diagnosis: string): Problem =>
-    diagnosed(
-      problemOf("warning", "NodeBehind", `${nodeId} is behind the others: ${detail}`),
-      diagnosis,
-    );
-  const catchingUp = checks.find(({ diagnosis }) => diagnosis === "catching-up");
-  if (catchingUp !== undefined) return behind(catchingUp.detail, "catching-up");
-  if (upMs > CONNECTING_MS || log?.hasDiverged || selfIn(status)?.banned) return null;
+function lagOf(status: NodeStatus, { upMs = Infinity, lagMs = 0 }: Ages): Problem | null {
+  const { nodeId, log } = status;
+  const behind = (detail: string, diagnosis: string): Problem => {
+    const severity = lagMs > LASTING_LAG_MS ? "critical" : "warning";
+    const cause = `${nodeId} is behind the others: ${detail}`;
+    return diagnosed(problemOf(severity, "NodeBehind", cause), diagnosis);
+  };
+  const isConnecting = upMs <= CONNECTING_MS;
+  const catchingUp = catchingUpIn(status);
+  // Even a node that lags knows when too few trustees are there to sign.
+  const hasQuorum = !log || log.signing >= log.needed;
+  if (catchingUp !== undefined && (hasQuorum || isConnecting))
+    return behind(catchingUp.detail, "catching-up");
+  if (!isConnecting || log?.hasDiverged || selfIn(status)?.banned) return null;
   const lacksPeers = [...ofChecks(status), ...quorum(status)].some(isAboutPeers);
-  return lacksPeers
-    ? behind("it has just started, and connects to the others", "connecting")
-    : null;
+  if (!lacksPeers) return null;
+  return behind("it has just started, and connects to the others", "connecting");
 }
 
 /**
@@ -183,9 +209,11 @@ function lagOf(status: NodeStatus, upMs: number): Problem | null {
  */
 function ofChecks(status: NodeStatus): Problem[] {
   const { nodeId, checks, log } = status;
-  const unexplained = checks.map((check) =>
-    isExplained(check.name, status) ? { ...check, ok: true } : check,
-  );
+  const unexplained = checks.map((check) => {
+    if (isExplained(check.name, status)) return { ...check, ok: true };
+    // If `lagOf` does not replace this problem, waiting is not its remedy.
+    return check === catchingUpIn(status) ? { ...check, diagnosis: undefined } : check;
+  });
   return problemsOfChecks(nodeId, unexplained).map((one) =>
     log?.hasDiverged && one.alert === "QuorumLost"
       ? problemOf("critical", "LogDiverged", one.cause)

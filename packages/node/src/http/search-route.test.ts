@@ -18,7 +18,14 @@ async function startNode() {
     await kit.castVotes(store, cluster.set, epochVersion, { txId, votes, nowMs: 0 });
     if (txId !== "stored") view.adopt(await store.read(txId));
   }
-  const result = { kind: "result", value: 7n, block: 9n, txHash: HASH, reason: null };
+  const result = {
+    kind: "result",
+    value: 7n,
+    block: 9n,
+    txHash: HASH,
+    reason: null,
+    forgedAtMs: null,
+  };
   const entries = ["old-1", "old-2"].map((txId) => ({ ...result, txId, key: keyOf(txId) }));
   const outcomeFeed = {
     problem: null,
@@ -37,7 +44,7 @@ async function startNode() {
   addSearchRoute(app, { node, store });
   const search = async (text, limit = 50) =>
     (await ask(`/v1/search?text=${encodeURIComponent(text)}&limit=${limit}`)).json;
-  return { ask, search, etcd, outcomeFeed };
+  return { ask, search, etcd, outcomeFeed, entries };
 }
 
 test.each([
@@ -89,4 +96,10 @@ test("a result that the chain has lost is not called confirmed", async () => {
   const { search, outcomeFeed } = await startNode();
   outcomeFeed.lost.withholds = () => true;
   expect((await search("old-1")).matches).toMatchObject([{ status: "SUBMITTED", chain: null }]);
+});
+
+test("a record that contradicts a final abort is not shown without a warning", async () => {
+  const { search, entries } = await startNode();
+  entries[1].forgedAtMs = 5;
+  expect((await search(HASH)).gaps).toEqual([expect.stringMatching(/^old-2 has both/)]);
 });

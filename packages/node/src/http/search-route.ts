@@ -98,6 +98,9 @@ class Search {
     try {
       const entries = read(feed);
       for (const entry of entries) this.#add(matchOfOutcome(matchedBy, entry, feed));
+      for (const { txId, key, forgedAtMs } of entries)
+        if (forgedAtMs !== null)
+          this.#gaps.add(`${txId ?? key} has both a record and a final abort, so do not act on it`);
       const doubt = entries.length === 0 ? feed.problem : null;
       if (doubt !== null) this.#gaps.add(`the outcome feed has a problem: ${doubt}`);
     } catch (error) {
