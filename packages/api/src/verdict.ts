@@ -61,6 +61,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   NetworkPartitionSuspected: "This node reaches too few trustees",
   NodeBehind: "This node is catching up",
   NodeOverloaded: "This node is overloaded",
+  ObserverLagging: "An observer lags, or its route differs",
   OutcomeFeedStalled: "The outcome feed is stalled or incomplete",
   ProcessUnhealthy: "A process has a fault",
   QuestionDisputed: "A disputed question needs a new value",
@@ -109,7 +110,7 @@ function headlineOf(
   const specific =
     alert === "GuardPaused" ? headlineOfPause(rows) : headlineOfSubject(problem, status);
   // A later release may report an alert that this one does not know.
-  const unknown = severity === "critical" ? "Not working" : "Working, with a warning";
+  const unknown = severity === "critical" ? "Not working" : "A warning needs attention";
   return specific ?? HEADLINE_OF.get(alert) ?? unknown;
 }
 
