@@ -36,6 +36,7 @@ export async function playQuestions(
   for (const [at, node] of others.entries()) await call(node, "", { value: at === 0 ? "6" : "5" });
   await dialog.getByText(`quorate ask ${NAME} VALUE --attempt 2`).waitFor();
   await vote(1, "trustee-2").getByText("6", { exact: true }).waitFor();
+  await page.locator("#verdict h2").getByText("A disputed question needs a new value").waitFor();
   await inspect("5-dispute");
 
   say("the second attempt gets the result, and a search finds the question");
