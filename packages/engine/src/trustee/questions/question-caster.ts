@@ -1,4 +1,5 @@
 import {
+  attemptOf,
   LIMITS,
   type NodeId,
   type Question,
@@ -25,7 +26,7 @@ export interface Ballot {
 export interface CasterDependencies extends Uses<"clock" | "logger" | "problems"> {
   readonly book: QuestionBook;
   readonly records: QuestionRecords;
-  readonly intake: Pick<Intake, "cast" | "hasRoom">;
+  readonly intake: Pick<Intake, "cast" | "roomFor">;
   readonly lone: Pick<LoneTransactions, "isOpen" | "roomBelow">;
   /** False while this trustee's votes would be refused, as under a ban. */
   readonly mayVote: () => boolean;
@@ -90,6 +91,14 @@ export class QuestionCaster implements Running {
     this.#retries.delete(name);
   }
 
+  /** A vote that waits for room needs none once another trustee has opened its id. */
+  onOpened(txId: TxId): void {
+    if (this.#first.size + this.#retries.size === 0) return;
+    const name = attemptOf(txId)?.name;
+    const ballot = name && (this.#first.get(name) ?? this.#retries.get(name));
+    if (ballot && ballot.txId === txId) this.add(ballot);
+  }
+
   /** Call when the tally has changed, since that may have made room. */
   onChanges(): void {
     if (this.#size > 0) this.#job.wake();
@@ -134,10 +143,7 @@ export class QuestionCaster implements Running {
     if (wanted === 0) return 0;
     for (const txId of this.#opening) if (lone.isOpen(txId)) this.#opening.delete(txId);
     const room = Math.min(wanted, lone.roomBelow(this.#nodeId, LONE_MAX) - this.#opening.size);
-    if (room <= 0) return 0;
-    if (intake.hasRoom(room)) return room;
-    // An overloaded node still opens single ids at its minimum rate.
-    return intake.hasRoom(1) ? 1 : 0;
+    return room > 0 ? intake.roomFor(room) : 0;
   }
 
   /** Whether the ballot is still due. A review of its unchanged question may have renewed it. */

@@ -123,6 +123,11 @@ export class QuestionVoter implements Running {
     }
   }
 
+  /** Call when another trustee has voted on the id, before the tally shows it. */
+  onOpened(txId: TxId): void {
+    this.#caster.onOpened(txId);
+  }
+
   onFinalAborts(txIds: readonly TxId[]): void {
     for (const { name } of txIds.flatMap((txId) => attemptOf(txId) ?? [])) this.#reviewSoon(name);
   }
