@@ -12,12 +12,19 @@ const GOAL = 0.85;
 const BACKLOG_MAX = 4_000;
 const DRAIN_MS = 120_000;
 const POLL_MS = 100;
+/**
+ * The share of a load's results that its rate counts. The test chain at times leaves a load's last
+ * transaction unmined until it is replaced, which takes longer than the whole load.
+ */
+const COUNTED = 0.9;
 
 type Kind = "votes" | "questions";
 
 interface Load {
   readonly kind: Kind;
   readonly results: number;
+  /** The results that the rate counts, and their time. */
+  readonly counted: number;
   readonly ms: number;
   readonly cpuMs: number;
 }
@@ -67,7 +74,7 @@ export const questions: Part = {
         ...table(rows),
         "",
         `The goal is a ratio of at least ${GOAL}. ${nodes} nodes take ${rounds} loads of each kind in turns, each for ${seconds} s.`,
-        "A rate counts results, from the first request to the last record on the chain. Plain votes use parking.",
+        `A rate counts from the first request until ${100 * COUNTED} % of the results are on the chain. Plain votes use parking.`,
       ],
     };
   },
@@ -80,10 +87,10 @@ function profiled(folder: string | undefined, order: string) {
   return { env: { NODE_OPTIONS: `--cpu-prof ${file}` } };
 }
 
-const totalOf = (loads: readonly Load[], field: "results" | "ms" | "cpuMs"): number =>
+const totalOf = (loads: readonly Load[], field: Exclude<keyof Load, "kind">): number =>
   sum(loads.map((load) => load[field]));
 const rateOf = (loads: readonly Load[]): number =>
-  (1_000 * totalOf(loads, "results")) / totalOf(loads, "ms");
+  (1_000 * totalOf(loads, "counted")) / totalOf(loads, "ms");
 const cpuMsPerResultOf = (loads: readonly Load[]): number =>
   totalOf(loads, "cpuMs") / totalOf(loads, "results");
 
@@ -101,20 +108,22 @@ async function saturate(
   const surge = new Surge(cluster.nodes, signal, how);
   const missing = (): number => surge.offered - (records.count - before.results);
   const endMs = before.ms + 1_000 * seconds;
+  const progress: Pick<Load, "counted" | "ms">[] = [];
   const isRecorded = async (): Promise<boolean> => {
     await records.refresh();
+    progress.push({ counted: records.count - before.results, ms: performance.now() - before.ms });
     return performance.now() > endMs && missing() === 0;
   };
   const [isComplete] = await Promise.all([
     within(1_000 * seconds + DRAIN_MS, isRecorded, { pollMs: POLL_MS, signal }),
     surge.saturate(1_000 * seconds, () => missing() >= BACKLOG_MAX),
   ]);
-  const ms = performance.now() - before.ms;
   if (!isComplete || surge.faults.size > 0)
     throw new Error(`${missing()} ${kind} have no result. ${[...surge.faults].join(", ")}`);
   if (!(await within(DRAIN_MS, () => areIdle(cluster), { pollMs: 5 * POLL_MS, signal })))
     throw new Error(`a node does not finish its ${kind}`);
-  return { kind, results: surge.offered, ms, cpuMs: cpuMs() - before.cpuMs };
+  const most = progress.find(({ counted }) => counted >= COUNTED * surge.offered);
+  return { kind, results: surge.offered, ...most, cpuMs: cpuMs() - before.cpuMs };
 }
 
 async function areIdle({ nodes }: Cluster): Promise<boolean> {
