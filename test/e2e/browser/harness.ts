@@ -15,9 +15,9 @@ const PHONE = { width: 390, height: 844 };
 const VIEWPORTS = { phone: PHONE, desktop: DESKTOP };
 /** Both widths, and both colour schemes. The last is the one that the steps run in. */
 export const ALL_VIEWS = ["phone-light", "desktop-dark", "phone-dark", "desktop-light"];
-/** With QUORATE_ALL_VIEWS=1 every step is inspected in all four, which takes longer. */
+/** With TEST_ALL_VIEWS=1 every step is inspected in all four, which takes longer. */
 const viewsOf = (usual: readonly string[] = ALL_VIEWS.slice(2)): readonly string[] =>
-  process.env["QUORATE_ALL_VIEWS"] === "1" ? ALL_VIEWS : usual;
+  process.env["TEST_ALL_VIEWS"] === "1" ? ALL_VIEWS : usual;
 /** Runs in the page: numbers that are broken over lines, and text that leaves its panel. */
 const MISPLACED = `(() => {
   const found = [];

@@ -4,8 +4,8 @@ import { bareText } from "./shell.ts";
 const PREFIX = "QUORATE_";
 
 /**
- * QUORATE_ variables that are not settings. The command line, tools, tests, start scripts and the
- * compose file use them.
+ * QUORATE_ variables that are not settings. The command line, the recipes, tests, start scripts and
+ * the compose file use them.
  */
 const OTHER_VARIABLES: readonly string[] = [
   "QUORATE_ANVIL",
@@ -13,6 +13,8 @@ const OTHER_VARIABLES: readonly string[] = [
   "QUORATE_CONFIG",
   "QUORATE_ETCD",
   "QUORATE_ETCDCTL",
+  "QUORATE_FEED_NODE",
+  "QUORATE_FEED_TOKEN_FILE",
   "QUORATE_GID",
   "QUORATE_IMAGE",
   "QUORATE_NODE",
