@@ -14,6 +14,7 @@ groups:
         expr: |
           sum by (quorate_cluster, reason) (increase(transactions_aborted_byzantine_total{reason!="SILENT_FAILURE"}[5m])) > 0
           or round(sum by (quorate_cluster, reason) (increase(transactions_aborted_byzantine_total{reason="SILENT_FAILURE"}[5m]))) >= 2
+            unless on (quorate_cluster) max_over_time(questions{state="waiting"}[5m]) > 0
         labels:
           severity: critical
         annotations:

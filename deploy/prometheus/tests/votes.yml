@@ -227,6 +227,20 @@ tests:
       - expr: count(ALERTS{alertname="TransactionAborted", alertstate="firing"})
         eval_time: 9m
         exp_samples: [{ labels: '{}', value: 1 }]
+  - name: 'while questions wait, timeouts are only a warning, and a split is still critical'
+    interval: 15s
+    input_series:
+      - { series: 'transactions_aborted_byzantine_total{reason="SILENT_FAILURE",instance="a"}', values: '0x20 2x40 4x20' }
+      - { series: 'transactions_aborted_byzantine_total{reason="SPLIT_VOTE",instance="a"}', values: '0x20 1x60' }
+      - { series: 'questions{state="waiting",instance="a"}', values: '0x18 2x6 0x56' }
+      - { series: 'questions{state="waiting",instance="b"}', values: '0x18 2x6 0x56' }
+    promql_expr_test:
+      - expr: count by (reason) (ALERTS{alertname="TransactionAborted", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{reason="SPLIT_VOTE"}', value: 1 }]
+      - expr: count by (reason) (ALERTS{alertname="TransactionAborted", alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{ labels: '{reason="SILENT_FAILURE"}', value: 1 }]
   - name: 'a lost result fires at once, until it is on the chain again'
     interval: 15s
     input_series:
