@@ -106,7 +106,7 @@ const VOTES = {
     // Reuses "already_voted", because older releases verify receipts against a fixed set of reasons.
     reason: "already_voted",
     message:
-      "{txId} is an attempt of the question {name}, on which only the node votes: give the value with PUT /v1/questions/{name}",
+      "{txId} is an attempt of the question {name}, on which only the node votes: give the value with quorate ask, or PUT /v1/questions/{name}",
   },
   WRONG_EPOCH: { status: 409, reason: "wrong_epoch", message: "{txId} belongs to another epoch" },
   ARCHIVED: {
@@ -186,13 +186,13 @@ const QUESTIONS = {
   NAME_INVALID: detailed(400, "the question's name is malformed, or too long"),
   QUESTION_UNKNOWN: {
     status: 404,
-    message: "this node has not been asked {name}: give a value with PUT /v1/questions/{name}",
+    message: "this node has not been asked {name}: check the name, or give a value with quorate ask or PUT /v1/questions/{name}",
   },
   VALUE_GIVEN: {
     status: 409,
     code: "ALREADY_VOTED",
     message:
-      "this trustee has given {value} for {name}, and a second value could be a double vote. After a dispute, a new value must name the next attempt",
+      "this trustee has given {value} for {name}, and a second value could be a double vote. Only a disputed question without a result takes a new value, which must name the next attempt",
   },
   ATTEMPT_INVALID: detailed(409, "the value names an attempt that does not follow a dispute"),
   QUESTIONS_FULL: {
