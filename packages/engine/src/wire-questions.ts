@@ -55,11 +55,7 @@ export function wireQuestions(
     seen: cosigner.seen,
     config: () => state.config,
     mayVote: () =>
-      wired.ordering.mayVote &&
-      // Otherwise each start would let questions open another share of the quota.
-      !parts.earlier.hasUnreadLoneIds &&
-      state.config.set.byPeerId.has(peerId) &&
-      !view.bans.has(peerId),
+      wired.ordering.mayVote && state.config.set.byPeerId.has(peerId) && !view.bans.has(peerId),
     isBehind: () => deps.feed?.isBehind?.() === true,
     requestCertificate: (txId) => parts.missedAborts?.note(txId, "listing"),
   });

@@ -61,7 +61,6 @@ class Door {
   readonly #lone = new LoneTransactions({
     ...this.#parts,
     pipeline: { offer: this.#offer, isPending: (txId) => this.pending.has(txId) },
-    isUncounted: () => false,
     verify: CLUSTER.verify,
   });
   readonly #admission = new Admission({

@@ -1,6 +1,5 @@
 import { SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { PAGE_AT_START } from "../../shared/tally/open-index.ts";
 import { quietly } from "../../testing/fixtures.ts";
 import { EarlierIds } from "./earlier-ids.ts";
 
@@ -39,44 +38,4 @@ test("a signal ends the wait for the open ids", async () => {
   const waiting = new EarlierIds("node-001", { clock: new SimClock() }).awaitOpenIds(stopping);
   stopping.abort(new Error("SIGTERM"));
   await expect(waiting).rejects.toThrow("SIGTERM");
-});
-
-test("a start waits for the votes of ids with a deadline, and of one page of lone ids", async () => {
-  const stopping = new AbortController();
-  onTestFinished(() => stopping.abort());
-  const listed = Array.from({ length: 350 }, (_, at) => ({
-    txId: `id-${at}`,
-    status: "COLLECTING",
-    record: { deadlineAtMs: at === 349 ? 1 : null },
-  }));
-  const read = new Set();
-  const earlier = new EarlierIds("node-001", {
-    ...quietly(),
-    clock: new SimClock(),
-    store: {
-      listOpen: async ({ after, limit }) => {
-        const end = Number(after) + limit;
-        const transactions = listed.slice(Number(after), end);
-        return { transactions, orphans: [], next: end < listed.length ? String(end) : null };
-      },
-      read: async (txId) => txId,
-    },
-    view: {
-      noteExisting: () => {},
-      snapshot: (txId) => (read.has(txId) ? {} : null),
-      adopt: (txId) => read.add(txId),
-    },
-    journal: { wholeSinceMs: () => 0, get: () => ({}) },
-    muted: { inherit: () => {} },
-  });
-  await earlier.load(stopping);
-  expect(read.size).toBe(PAGE_AT_START + 1);
-  expect(read).toContain("id-349");
-
-  const found = [];
-  void earlier.sweep(0n, (txIds) => found.push(...txIds), stopping);
-  expect(earlier.hasUnreadLoneIds).toBe(true);
-  await expect.poll(() => earlier.hasUnreadLoneIds).toBe(false);
-  expect(read.size).toBe(350);
-  expect(found).toContain("id-348");
 });

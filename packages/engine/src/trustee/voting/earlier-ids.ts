@@ -57,9 +57,8 @@ const SEARCHED_ENTRIES_MAX = 10_000;
 /**
  * Loads the ids that were stored before this node started. `load` reads the open ids from the
  * index, but stops at a backlog of decided ids. `sweep` first searches that backlog for open ids.
- * The votes of lone ids beyond the first page are read after that, because waiting questions leave
- * thousands, and they have no deadline. Then it reads all ids in the background, to complete the
- * vote journal, restore absences, and find open ids that the index lacks.
+ * Then it reads all ids in the background, to complete the vote journal, restore absences, and find
+ * open ids that the index lacks.
  */
 export class EarlierIds {
   readonly #nodeId: NodeId;
@@ -72,8 +71,6 @@ export class EarlierIds {
   /** Aborting this starts the background scan over. */
   #scan = new AbortController();
   readonly #searched = Promise.withResolvers<void>();
-  /** The lone ids whose votes are still to be read. */
-  readonly #lone = new Map<TxId, ListedTransaction>();
   readonly #swept = Promise.withResolvers<void>();
 
   constructor(nodeId: NodeId, dependencies: Dependencies) {
@@ -89,23 +86,15 @@ export class EarlierIds {
     return this.#isJournalComplete;
   }
 
-  /** True for a moment after a start, while the quota of lone ids may count too few. */
-  get hasUnreadLoneIds(): boolean {
-    return this.#lone.size > 0;
-  }
-
   /** Loads the ids that are still being voted on into the in-memory tally cache. */
   async load(options: AbortOptions): Promise<void> {
     const { journal } = this.#deps;
     if (journal.wholeSinceMs() === null)
       journal.setWholeSince(journal.hasGaps ? this.#nextMs() : 0);
-    let leavesLone = false;
     for await (const page of pagesAtStart(this.#deps.store, options)) {
       await this.#completeJournal(page, options);
       const voting = page.filter(({ status }) => !isSettled(status));
-      await this.#putInView(leavesLone ? this.#withoutLone(voting) : voting, options);
-      // During a reload, `sweep` may already have passed the step that reads them.
-      leavesLone = this.#skippedThrough === null;
+      await this.#putInView(voting, options);
       this.#hasLoadedAll = page.length < PAGE_AT_START;
     }
   }
@@ -177,8 +166,6 @@ export class EarlierIds {
     // reports a failing store.
     if (!this.#hasLoadedAll) await this.#searchBacklog(takeUp, options).catch(() => {});
     this.#searched.resolve();
-    if (this.hasUnreadLoneIds) await takeUp([...this.#lone.values()]).catch(() => {});
-    if (!options.signal.aborted) this.#lone.clear();
     const plan: SweepPlan = {
       onPage: async (page) => {
         this.#deps.onListed(page);
@@ -212,7 +199,7 @@ export class EarlierIds {
     for await (const page of pagesOf(this.#deps.store, "listOpen", options)) {
       const collecting = page.filter(({ status }) => status === "COLLECTING");
       await this.#completeJournal(collecting, options);
-      await takeUp(this.#withoutLone(collecting));
+      await takeUp(collecting);
       entries += page.length;
       if (entries >= SEARCHED_ENTRIES_MAX) return;
     }
@@ -226,18 +213,6 @@ export class EarlierIds {
   async awaitOpenIds({ signal }: AbortOptions): Promise<void> {
     await untilAborted(this.#waitFor(this.#searched, SEARCH_WAIT_MS), signal);
     await this.#waitFor(this.#swept, SWEEP_WAIT_MS);
-  }
-
-  /** Notes the lone ids in the tally cache, leaves their votes for later, and returns the others. */
-  #withoutLone(voting: readonly ListedTransaction[]): readonly ListedTransaction[] {
-    const lone = voting.filter(
-      ({ status, record }) => status === "COLLECTING" && record.deadlineAtMs === null,
-    );
-    for (const tx of lone) {
-      this.#deps.view.noteExisting(tx.txId, tx.status, tx.record);
-      this.#lone.set(tx.txId, tx);
-    }
-    return voting.filter(({ txId }) => !this.#lone.has(txId));
   }
 
   async #waitFor({ promise, resolve }: PromiseWithResolvers<void>, ms: number): Promise<void> {

@@ -9,14 +9,7 @@ test("one trustee's ids open at a pace, all in the end, and at once with a secon
   const { cluster, clock } = world;
   const { view, pipeline } = world.node;
   const sets = () => onlySet(cluster.set);
-  const lone = new LoneTransactions({
-    view,
-    pipeline,
-    sets,
-    verify: cluster.verify,
-    clock,
-    isUncounted: () => false,
-  });
+  const lone = new LoneTransactions({ view, pipeline, sets, verify: cluster.verify, clock });
   const hear = (by: number, txId: string) => {
     const one = vote(cluster, by, txId, 7);
     expect(lone.take(one) && lone.offer(one)).toBe(true);

@@ -13,8 +13,6 @@ import type { NodeUses } from "../uses.ts";
 
 export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" | "sets"> {
   readonly pipeline: Pick<VoteRecorder, "offer" | "isPending">;
-  /** Whether the trustee's count may be too low, so that it gets no room for now. */
-  readonly isUncounted: (nodeId: NodeId) => boolean;
 }
 
 /** One trustee's use of its quota of lone ids (ids with too few votes to start a deadline). */
@@ -212,8 +210,7 @@ export class LoneTransactions {
 
   /** How many more ids a trustee may open before it has `limit` lone ones. It may be negative. */
   roomBelow(nodeId: NodeId, limit: number): number {
-    const { clock, pipeline, isUncounted } = this.#deps;
-    if (isUncounted(nodeId)) return 0;
+    const { clock, pipeline } = this.#deps;
     const account = this.#accounts.get(nodeId);
     if (account === undefined) return limit;
     const isReviewed = clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS;
