@@ -52,9 +52,13 @@ export async function* pagesAtStart(
 ): AsyncGenerator<readonly ListedTransaction[], void, void> {
   for await (const page of pagesOf(store, "listOpen", options, PAGE_AT_START)) {
     yield page;
-    const collecting = page.filter(({ status }) => status === "COLLECTING");
-    if (collecting.length < page.length / 2) return;
+    if (isBacklog(page)) return;
   }
+}
+
+/** Whether most ids of the page are decided. */
+export function isBacklog(page: readonly ListedTransaction[]): boolean {
+  return page.filter(({ status }) => status === "COLLECTING").length < page.length / 2;
 }
 
 /** Whether the id is confirmed and expects no more votes. */

@@ -8,9 +8,9 @@ import {
   type StaleMark,
   untilAborted,
 } from "@quorate/core/ports";
-import { eachAlone } from "@quorate/core/runtime";
 import type { Muted } from "../../shared/evidence/muted.ts";
 import {
+  isBacklog,
   isIndexFilled,
   PAGE_AT_START,
   pagesAtStart,
@@ -95,7 +95,7 @@ export class EarlierIds {
       await this.#completeJournal(page, options);
       const voting = page.filter(({ status }) => !isSettled(status));
       await this.#putInView(voting, options);
-      this.#hasLoadedAll = page.length < PAGE_AT_START;
+      this.#hasLoadedAll = page.length < PAGE_AT_START || !isBacklog(page);
     }
   }
 
@@ -231,6 +231,7 @@ export class EarlierIds {
     const partial = voting.filter(
       ({ txId, status }) => status === "COLLECTING" && view.snapshot(txId) === null,
     );
-    await eachAlone(partial, async ({ txId }) => view.adopt(await store.read(txId, options)));
+    // All at once, because the store joins the reads of one tick into few requests.
+    await Promise.all(partial.map(async ({ txId }) => view.adopt(await store.read(txId, options))));
   }
 }

@@ -15,16 +15,21 @@ export type StoredVote = Extract<Change, { readonly kind: "vote" }>;
  */
 const PROOFS_PER_READ = 20;
 
+/** Shared proofs that were read already, by their name, with the revision that wrote them. */
+export type KnownProofs = Map<string, { readonly written: string; readonly proofs: Proofs }>;
+
 /**
  * Parses vote keys, fetching the shared proofs that they refer to. Unreadable votes are logged and
  * skipped.
  * @param revision the revision at which the keys were read, or undefined to use the current one
+ * @param known lets several calls fetch and open the same proofs only once
  */
 export async function readVotes(
   etcd: Etcd,
   kvs: readonly IKeyValue[],
   revision: string | undefined,
   options?: AbortOptions,
+  known: KnownProofs = new Map(),
 ): Promise<ReadonlyMap<IKeyValue, StoredVote>> {
   const { hosts, keys } = etcd;
   const votes = new Map<IKeyValue, StoredVote>();
@@ -35,7 +40,14 @@ export async function readVotes(
   };
   const byName = Map.groupBy(kvs, (kv) => proofsNamedBy(textOf(kv.value)));
   for (const kv of byName.get(null) ?? []) take(kv);
-  const names = [...byName.keys()].filter((name) => name !== null);
+  const names: string[] = [];
+  for (const [name, named] of byName) {
+    if (name === null) continue;
+    const read = known.get(name);
+    if (read && named.every((kv) => kv.mod_revision === read.written))
+      for (const kv of named) take(kv, read.proofs);
+    else names.push(name);
+  }
   for (const some of chunksOf(names, PROOFS_PER_READ)) {
     const readAt = (how: IRangeRequest) =>
       readRanges(
@@ -50,9 +62,12 @@ export async function readVotes(
       if (hasCode(error, "CORRUPT")) return readAt({});
       throw error;
     });
+    // Only the last read is kept, which bounds the memory.
+    known.clear();
     for (const [at, name] of some.entries()) {
       const stored = ranges[at]?.kvs[0];
       const proofs = stored && new Proofs(stored.value);
+      if (stored && proofs) known.set(name, { written: stored.mod_revision, proofs });
       for (const kv of byName.get(name) ?? [])
         take(kv, kv.mod_revision === stored?.mod_revision ? proofs : undefined);
     }

@@ -14,7 +14,7 @@ import { chunksOf, get, getRange, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import { type Etcd, readKeys } from "./changes.ts";
 import type { Keys } from "./keys.ts";
-import { readVotes, type StoredVote } from "./read-votes.ts";
+import { type KnownProofs, readVotes, type StoredVote } from "./read-votes.ts";
 import { readBanGrade } from "./values.ts";
 
 type Conflict = Extract<CommitOutcome, { readonly kind: "conflict" }>;
@@ -42,6 +42,7 @@ export async function readSnapshots(etcd: Etcd, wanted: readonly Wanted[], optio
   const peersOf = (some: readonly Wanted[]) => [...new Set(some.flatMap((one) => one.unbanned))];
   const size = Math.floor((LIMITS.etcdTxnOpsMax - peersOf(wanted).length) / GETS);
   const read = new Map<TxId, Conflict>();
+  const known: KnownProofs = new Map();
   for (const some of chunksOf(wanted, Math.max(1, size))) {
     const peers = peersOf(some);
     const reads = some.flatMap(({ txId }) => snapshotOps(keys, txId));
@@ -49,7 +50,7 @@ export async function readSnapshots(etcd: Etcd, wanted: readonly Wanted[], optio
     const { ranges, revision } = await readRanges(hosts, "read", reads, options);
     assert(ranges.length === reads.length, "etcd answers every get");
     const voteKeys = some.flatMap((_, at) => ranges[GETS * at + VOTES]?.kvs ?? []);
-    const votes = await readVotes(etcd, voteKeys, revision, options);
+    const votes = await readVotes(etcd, voteKeys, revision, options, known);
     for (const [at, { txId, unbanned }] of some.entries()) {
       const own = ranges.slice(GETS * at, GETS * (at + 1));
       const bans = new Map<PeerId, EvidenceGrade>();
