@@ -186,7 +186,8 @@ const QUESTIONS = {
   NAME_INVALID: detailed(400, "the question's name is malformed, or too long"),
   QUESTION_UNKNOWN: {
     status: 404,
-    message: "this node has not been asked {name}: check the name, or give a value with quorate ask or PUT /v1/questions/{name}",
+    message:
+      "this node has not been asked {name}: check the name, or give a value with quorate ask or PUT /v1/questions/{name}",
   },
   VALUE_GIVEN: {
     status: 409,
