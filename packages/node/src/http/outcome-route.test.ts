@@ -112,7 +112,7 @@ async function setUp(nodeId = "t1") {
         outcomes,
         file: { ...file, sync: () => world.sync() },
         metrics: gauges,
-        view: { record: () => null },
+        view: { record: () => null, status: () => null },
         sources: world.sources,
         listDecided: (page, options) => world.listDecided(page, options),
         listAborted: world.listAborted,

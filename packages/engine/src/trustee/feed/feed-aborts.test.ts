@@ -21,7 +21,10 @@ async function start(tally = {}, more = {}) {
     outcomes,
     store,
     problems: new Problems({ clock, logger: memoryLogger() }),
-    view: { record: (txId) => (txId === "viewed" ? { reason: "SPLIT_VOTE" } : null) },
+    view: {
+      record: (txId) => (txId === "viewed" ? { reason: "SPLIT_VOTE" } : null),
+      status: () => null,
+    },
     listAborted: async () => ({ txIds: Object.keys(tally), next: null }),
     writer: {
       has: isListed,
@@ -67,6 +70,14 @@ test("a scan tells claims from aborts, and each abort is listed once, with its r
     purged: null,
   });
   expect([batches.flat().length, aborts.pending, aborts.isComplete]).toEqual([4, 0, true]);
+});
+
+test("a scan reads no id that the cache holds as open or agreed", async () => {
+  const cached = { claimed: "SUBMITTED", open: "COLLECTING", recent: "ABORTED_BYZANTINE" };
+  const view = { status: (txId) => cached[txId] ?? null };
+  const { aborts, store, noted } = await start(TALLY, { view });
+  expect(store.read.mock.calls.map(([txId]) => txId)).toEqual(["old", "recent"]);
+  expect([noted, aborts.pending]).toEqual([["claimed"], 2]);
 });
 
 test.each(["isFilling", "isBehind"])("the scan waits while the node %s", async (name) => {

@@ -245,9 +245,13 @@ export class FeedAborts implements Running {
   }
 
   async #scanPage(txIds: readonly TxId[], options: Options): Promise<void> {
-    const { writer, store, onScannedAbort } = this.#deps;
+    const { writer, store, view, onScannedAbort } = this.#deps;
     const unknown = txIds.filter((txId) => !writer.knows(txId));
     await eachAlone(unknown, async (txId) => {
+      // A cached id needs no read unless it is aborted: `onChanges` gets all its later changes.
+      const status = view.status(txId);
+      if (status === "SUBMITTED" || status === "CONFIRMED") writer.noteId(txId);
+      if (status !== null && status !== "ABORTED_BYZANTINE") return;
       const { snapshot } = await store.read(txId, options);
       if (snapshot.claim !== null) writer.noteId(txId);
       else if (abortReasonOf(snapshot) !== null) {
