@@ -271,6 +271,7 @@ export {
   votedUnder,
 } from "./tally/claim.ts";
 export { clockVoters, hasClock, votersForClock } from "./tally/clock.ts";
+export { Tally } from "./tally/compact-tally.ts";
 export { conflictOf } from "./tally/conflict.ts";
 export { isProvenSplit } from "./tally/split.ts";
 export {

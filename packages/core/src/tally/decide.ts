@@ -1,12 +1,13 @@
 import type { Charter, Trustee } from "../charter/charter.ts";
 import { hasClock, withDeadline } from "./clock.ts";
+import { Tally } from "./compact-tally.ts";
 import {
   convictsMinority,
   doubleVotingEvidence,
   type Evidence,
   minorityEvidence,
 } from "../evidence/evidence.ts";
-import type { NodeId, PeerId, Value } from "../ids.ts";
+import type { PeerId, Value } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { assert } from "../result.ts";
 import { isArchived } from "./retention.ts";
@@ -16,7 +17,6 @@ import {
   type AbortReason,
   addViolation,
   type Ban,
-  countVotes,
   sameRecord,
   type TxRecord,
   type TxSnapshot,
@@ -185,8 +185,8 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
 
 function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
   const { set, bans } = draft;
-  const { nodeId, value } = vote.vote;
-  assert(vote.vote.txId === draft.txId, "a vote is judged in its own transaction");
+  const { txId, nodeId, value, charter } = vote.vote;
+  assert(txId === draft.txId, "a vote is judged in its own transaction");
   const member = set.byNodeId.get(nodeId);
   const recorded = draft.votes.get(nodeId);
   // Compare the keys too. A node id that got a new key in another epoch is a different signer.
@@ -197,11 +197,11 @@ function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
     return { kind: "EQUIVOCATION" };
   }
   // Compare fingerprints, because competing charters can have the same epoch.
-  if (vote.vote.charter !== set.fingerprint) return { kind: "WRONG_EPOCH" };
+  if (charter !== set.fingerprint) return { kind: "WRONG_EPOCH" };
   if (member === undefined) return { kind: "UNKNOWN_TRUSTEE" };
   if (recorded !== undefined) return { kind: "DUPLICATE" };
   if (bans.has(vote.peerId)) return { kind: "BANNED" };
-  draft.votes.set(nodeId, vote);
+  draft.votes = draft.votes.with(vote);
   draft.newVotes.push(vote);
   return { kind: "RECORDED" };
 }
@@ -213,23 +213,25 @@ function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
  * verifies them before anything reaches the chain.
  */
 function standingVotes(
-  { txId, status, votes }: TxSnapshot,
+  snapshot: TxSnapshot,
   input: DecideInput,
   { set, verify }: DecideContext,
-): Map<NodeId, SignedVote> {
+): Tally {
+  const votes = Tally.of(snapshot.votes);
+  const differs = (one: VerifiedVote): boolean => {
+    const { nodeId, value } = one.vote;
+    const stored = votes.get(nodeId);
+    return votes.countOf(value) < votes.size || (stored !== undefined && !isSameVote(stored, one));
+  };
   const isInDoubt =
-    countVotes([...votes.values(), ...input.votes]).size > 1 ||
-    input.votes.some((one) => !isSameVote(votes.get(one.vote.nodeId) ?? one, one)) ||
-    (input.deadlinePassed && status === "COLLECTING");
-  const stands = (nodeId: NodeId, stored: SignedVote): boolean =>
-    set.byNodeId.has(nodeId) &&
-    stored.vote.nodeId === nodeId &&
-    stored.vote.txId === txId &&
-    stored.vote.charter === set.fingerprint &&
-    (!isInDoubt || isGenuine(stored, set, verify));
-  const standing = new Map<NodeId, SignedVote>();
-  for (const [nodeId, stored] of votes) if (stands(nodeId, stored)) standing.set(nodeId, stored);
-  return standing;
+    !votes.isUniform ||
+    input.votes.some(differs) ||
+    (input.deadlinePassed && snapshot.status === "COLLECTING");
+  return votes.filter((stored, key) => {
+    const { nodeId, txId, charter } = stored.vote;
+    const isInPlace = nodeId === key && txId === snapshot.txId && charter === set.fingerprint;
+    return isInPlace && set.byNodeId.has(key) && (!isInDoubt || isGenuine(stored, set, verify));
+  });
 }
 
 function accuse(
@@ -264,10 +266,9 @@ function openRecord({ set, bans, nowMs }: Draft): TxRecord {
 /**
  * The votes that count towards the threshold. Neither vote of a trustee that voted twice counts.
  */
-function effectiveVotes(draft: Draft): readonly SignedVote[] {
-  return [...draft.votes.values()].filter(
-    (v) => draft.guilty.get(v.vote.nodeId)?.has("DOUBLE_VOTING") !== true,
-  );
+function effectiveVotes({ votes, guilty }: Draft): Tally {
+  if (guilty.size === 0) return votes;
+  return votes.filter((_, nodeId) => guilty.get(nodeId)?.has("DOUBLE_VOTING") !== true);
 }
 
 type Winner =
@@ -279,12 +280,12 @@ type Winner =
    */
   | { readonly kind: "several" };
 
-function winningValue({ snapshot, set }: Draft, effective: readonly SignedVote[]): Winner {
+function winningValue({ snapshot, set }: Draft, effective: Tally): Winner {
   // A submitted value remains the winner, even if its voters are later found to be Byzantine.
   const submitted = snapshot.status === "SUBMITTED" || snapshot.status === "CONFIRMED";
   const value = snapshot.record?.value ?? null;
   if (submitted && value !== null) return { kind: "one", value };
-  const winners = [...countVotes(effective)].filter(([, count]) => count >= set.threshold);
+  const winners = [...effective.counts()].filter(([, count]) => count >= set.threshold);
   const first = winners[0];
   if (first === undefined) return { kind: "none" };
   return winners.length === 1 ? { kind: "one", value: first[0] } : { kind: "several" };
@@ -295,15 +296,17 @@ function winningValue({ snapshot, set }: Draft, effective: readonly SignedVote[]
  * vote came first.
  * @returns whether some dissenters are left for the next commit
  */
-function judgeMinority(draft: Draft, effective: readonly SignedVote[], winner: Winner): boolean {
+function judgeMinority(draft: Draft, effective: Tally, winner: Winner): boolean {
   const { set } = draft;
   if (winner.kind !== "one" || !convictsMinority(set)) return false;
-  const dissenters = effective.filter((v) => v.vote.value !== winner.value);
+  if (effective.countOf(winner.value) === effective.size) return false;
+  const votes = [...effective.values()];
+  const dissenters = votes.filter((v) => v.vote.value !== winner.value);
   const unjudged = dissenters.filter(
     (v) => draft.guilty.get(v.vote.nodeId)?.has("MINORITY_VOTE") !== true,
   );
   if (unjudged.length === 0) return false;
-  const majority = effective.filter((v) => v.vote.value === winner.value);
+  const majority = votes.filter((v) => v.vote.value === winner.value);
   // A double vote found after submission may have left fewer than t majority votes. A minority vote
   // can then no longer be proven.
   if (majority.length < set.threshold) return false;
@@ -326,7 +329,7 @@ interface Verdict {
 function nextStatus(
   draft: Draft,
   record: TxRecord,
-  effective: readonly SignedVote[],
+  effective: Tally,
   winner: Winner,
 ): Verdict | null {
   const { snapshot, set, verify } = draft;
@@ -346,7 +349,7 @@ function nextStatus(
     const isDisputed =
       winner.kind === "one" &&
       !convictsMinority(set) &&
-      effective.some((v) => v.vote.value !== winner.value);
+      effective.countOf(winner.value) < effective.size;
     if (crimes.has("MINORITY_VOTE") || isDisputed)
       return abort("MINORITY_VOTE", "ByzantineDetected");
   }
@@ -369,23 +372,16 @@ function nextStatus(
  * Rule 4: returns an abort reason if no value can reach t, even if all remaining trustees voted for
  * it.
  */
-function unreachable(
-  { set, bans, votes }: Draft,
-  effective: readonly SignedVote[],
-): AbortReason | null {
-  const pending = set.trustees.filter((t) => !votes.has(t.nodeId) && !bans.has(t.peerId)).length;
-  const counts = countVotes(effective);
+function unreachable({ set, bans, votes }: Draft, effective: Tally): AbortReason | null {
+  const isBarred = (t: Trustee): boolean => bans.has(t.peerId) && !votes.has(t.nodeId);
+  const pending = set.trustees.length - votes.size - set.trustees.filter(isBarred).length;
+  const counts = effective.counts();
   const best = Math.max(0, ...counts.values());
   if (best + pending >= set.threshold) return null;
   return counts.size > 1 ? "SPLIT_VOTE" : "QUORUM_UNREACHABLE";
 }
 
-function nextRecord(
-  draft: Draft,
-  before: TxRecord,
-  effective: readonly SignedVote[],
-  verdict: Verdict,
-): TxRecord {
+function nextRecord(draft: Draft, before: TxRecord, effective: Tally, verdict: Verdict): TxRecord {
   const { set, bans, nowMs } = draft;
   const offenders = [...draft.guilty]
     .filter(([, types]) => types.has("DOUBLE_VOTING") || types.has("MINORITY_VOTE"))
@@ -401,20 +397,27 @@ function nextRecord(
   const unanimous =
     reached &&
     offenders.length === 0 &&
-    expected.every((t) => draft.votes.get(t.nodeId)?.vote.value === verdict.value) &&
-    effective.length >= expected.length;
+    effective.size >= expected.length &&
+    expected.every((t) => draft.votes.get(t.nodeId)?.vote.value === verdict.value);
   const thresholdAtMs = reached ? (before.thresholdAtMs ?? nowMs) : null;
   const { value, abort: reason } = verdict;
   return { ...before, value, unanimous, thresholdAtMs, reason, offenders };
 }
 
-function changedCounts({ snapshot, votes, newVotes }: Draft): ReadonlyMap<Value, number> {
-  const all = countVotes(votes.values());
-  const touched = new Set(newVotes.map((v) => v.vote.value));
-  const counts = new Map([...all].filter(([value]) => touched.has(value)));
-  for (const { vote } of newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
-    counts.set(vote.value, all.get(vote.value) ?? 0);
+function changedCounts(draft: Draft): ReadonlyMap<Value, number> {
+  const { votes, newVotes } = draft;
+  const counts = votes.counts();
+  for (const value of counts.keys())
+    if (!newVotes.some(({ vote }) => vote.value === value)) counts.delete(value);
+  for (const { vote } of overwrittenVotes(draft)) counts.set(vote.value, votes.countOf(vote.value));
   return counts;
+}
+
+/** The stored votes that the new votes replace. */
+function overwrittenVotes({ snapshot, votes, newVotes }: Draft): readonly SignedVote[] {
+  // A new vote can only replace a stored vote that does not count.
+  if (votes.size === snapshot.votes.size + newVotes.length) return [];
+  return newVotes.flatMap(({ vote }) => snapshot.votes.get(vote.nodeId) ?? []);
 }
 
 /** The bans that this commit adds: at most one per peer, for its strongest violation. */
@@ -439,10 +442,10 @@ function bansFor({ violations, bans }: Draft): readonly Ban[] {
 /** Asserts the invariants of a commit, as a safeguard against a bug in the rules. */
 function checkWrites(draft: Draft, writes: TxWrites): void {
   const { snapshot, set, verify } = draft;
-  for (const old of writes.newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
+  for (const old of overwrittenVotes(draft))
     assert(!isGenuine(old, set, verify), "a genuine vote is never overwritten");
   for (const [value, count] of writes.counts) {
-    const votes = [...draft.votes.values()].filter((v) => v.vote.value === value).length;
+    const votes = draft.votes.since(0).filter((v) => v.vote.value === value).length;
     assert(count === votes, "a counter is the number of distinct votes");
   }
   for (const ban of writes.bans)

@@ -2,7 +2,7 @@ import type { Charter } from "../charter/charter.ts";
 import type { EvidenceGrade, ViolationType } from "../evidence/violation.ts";
 import type { NodeId, PeerId, TxId } from "../ids.ts";
 import type { VerifiedVote, Verify } from "../vote/verify.ts";
-import type { SignedVote } from "../vote/vote.ts";
+import type { Tally } from "./compact-tally.ts";
 import type { TxSnapshot, Violation } from "./tally.ts";
 
 /** The working state of one `decide` call: its inputs, and the writes collected so far. */
@@ -20,7 +20,7 @@ export interface Draft {
    */
   readonly storeTrouble: boolean;
   /** The stored and the new votes, by node id. */
-  readonly votes: Map<NodeId, SignedVote>;
+  votes: Tally;
   readonly guilty: Map<NodeId, Set<ViolationType>>;
   readonly newVotes: VerifiedVote[];
   readonly violations: Violation[];

@@ -3,6 +3,7 @@ import type { Epoch, NodeId, PeerId, TxId, Value } from "../ids.ts";
 import type { BanReason, EvidenceGrade, ViolationType } from "../evidence/violation.ts";
 import type { VerifiedVote } from "../vote/verify.ts";
 import type { SignedVote } from "../vote/vote.ts";
+import { Tally } from "./compact-tally.ts";
 import type { TxStatus } from "./vote-fsm.ts";
 
 /** Why an id ended without a submission. */
@@ -57,7 +58,8 @@ export interface TxSnapshot {
   readonly record: TxRecord | null;
   /**
    * At most one vote per trustee, not yet verified. A vote that is valid under the record's charter
-   * is never overwritten.
+   * is never overwritten. A holder of many ids should keep a `Tally`, which `decide` and
+   * `applyWrites` need not copy.
    */
   readonly votes: ReadonlyMap<NodeId, SignedVote>;
   /** Violations recorded on this id. */
@@ -98,13 +100,11 @@ export function claimOf({ decision }: Pick<TxWrites, "decision">): Value | null 
  * any commit.
  */
 export function applyWrites(before: TxSnapshot, writes: TxWrites): TxSnapshot {
-  const votes = new Map(before.votes);
-  for (const vote of writes.newVotes) votes.set(vote.vote.nodeId, vote);
   return {
     ...before,
     status: writes.status,
     record: writes.record ?? before.record,
-    votes,
+    votes: Tally.of(before.votes).withAll(writes.newVotes),
     claim: before.claim ?? claimOf(writes),
     decision: before.decision ?? writes.decision,
   };
