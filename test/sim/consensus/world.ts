@@ -305,6 +305,7 @@ export class World {
       // A cut cable closes no connection, and a crash does.
       isConnected: (peer) => this.#machines.some((one) => one.peer === peer && one.state !== null),
       hasWork: () => machine.waiting.size > 0 || (this.#stretch !== null && !this.#stretch.asking),
+      isUrgent: () => false,
       payload: () => [machine.name, ...machine.waiting].join(" "),
       isValid: () => true,
     };

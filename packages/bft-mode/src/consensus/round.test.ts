@@ -38,8 +38,20 @@ describe("the leader of round 1", () => {
     expect(own.tick(900)).toEqual([]);
   });
 
+  const URGENT = { ...BUSY, isUrgent: () => true };
+
+  test("proposes urgent work at once, even right after the last proposal", () => {
+    const own = trustee();
+    own.hear(C, proposalOf(C, 1, X), 1_000);
+    own.tell(...all("COMMIT", 1, X));
+    Object.assign(own.context, URGENT);
+    own.feed({ kind: "executed", committee: [B, C, D, A] });
+    expect(proposals(own)).toHaveLength(1);
+  });
+
   test.for([
     ["with work", BUSY, 100],
+    ["with urgent work, after many empty blocks,", { ...URGENT, isIdling: true }, 100],
     ["without work", {}, 100],
     ["with work, after many empty blocks,", { ...BUSY, isIdling: true }, 100],
     ["without work, after many empty blocks,", { isIdling: true }, 600],

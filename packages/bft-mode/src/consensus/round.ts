@@ -71,9 +71,7 @@ export function propose(next: Transition, activeMs: number): void {
     .filter((one) => one.round === round && (one.prepared === 0 || shownLock(next, one) !== null))
     .slice(0, next.quorum);
   if (round === 1) {
-    const paceMs = context.isIdling && !context.hasWork() ? TIMES.idlePace : TIMES.pace;
-    const dueMs = Math.max(activeMs + TIMES.gather, state.proposedMs + paceMs);
-    if (next.waitUntil(dueMs) === "waiting") return;
+    if (next.waitUntil(proposalDueMs(next, activeMs)) === "waiting") return;
   } else if (changes.length < next.quorum) return;
 
   const highest = highestPrepared(changes);
@@ -85,6 +83,17 @@ export function propose(next: Transition, activeMs: number): void {
   state.proposal = { ...unsigned, statement };
   state.proposedMs = context.nowMs;
   next.send(null, state.proposal);
+}
+
+/**
+ * When the first round's leader proposes. It waits for more work, because each block costs every
+ * trustee two quorums of signature checks. Only the leader keeps this pace: no peer enforces it.
+ */
+function proposalDueMs({ state, context }: Transition, activeMs: number): number {
+  // While blocks change nothing, urgent work may be stuck, and must not cause blocks without pause.
+  if (!context.isIdling && context.isUrgent()) return context.nowMs;
+  const paceMs = context.isIdling && !context.hasWork() ? TIMES.idlePace : TIMES.pace;
+  return Math.max(activeMs + TIMES.gather, state.proposedMs + paceMs);
 }
 
 /**

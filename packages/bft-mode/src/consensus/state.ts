@@ -5,7 +5,7 @@ import type { Block, Certified, Committee, Packet, PacketOf, Statement } from ".
 export const TIMES = {
   /**
    * How long a leader waits for more work before it proposes. `pace` is the minimum interval
-   * between proposals.
+   * between proposals. Urgent work waits for neither.
    */
   gather: 20,
   pace: 100,
@@ -184,6 +184,8 @@ export interface Context {
   /** Whether this trustee has pending work for a block. `payload` encodes that work. */
   hasWork(): boolean;
   payload(): string;
+  /** Whether that work must not wait for more, because it fills a block or holds evidence. */
+  isUrgent(): boolean;
   /**
    * A simpler fallback payload, used if a leader's own block is invalid. If this is absent, a
    * leader does not validate its own block.

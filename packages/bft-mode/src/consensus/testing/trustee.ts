@@ -102,6 +102,7 @@ export function trustee({ recalledBy = [B, C], host, ...kept }: Start = {}) {
     verify,
     ...offline(),
     hasWork: () => false,
+    isUrgent: () => false,
     payload: () => "own",
     isValid: ({ payload }: Block) => payload !== "bad",
     ...host,

@@ -27,6 +27,8 @@ export interface Application {
   segment(): Segment;
   isHalted(): boolean;
   hasWork(): boolean;
+  /** Whether the work fills a block or holds evidence, so that a leader proposes it at once. */
+  isUrgent(): boolean;
   /** The next time at which a timer may create work, on the monotonic clock. */
   dueAfter(nowMs: number): number;
   /** The payload of this trustee's next block. */
@@ -152,6 +154,7 @@ export class Driver {
       // A frozen process keeps its connections open for a while, so also require recent messages.
       isConnected: (peer) => network.isConnected(peer) && store.isOnline(peer),
       hasWork: () => application.hasWork(),
+      isUrgent: () => application.isUrgent(),
       payload: () => application.propose(),
       plainPayload: () => application.proposePlain(),
       isValid: (block) => application.isValid(block),

@@ -76,6 +76,10 @@ export class LogApplication implements Application {
     return this.#parts.gate.awaitsBlocks || this.#parts.mempool.hasWork();
   }
 
+  isUrgent(): boolean {
+    return this.#parts.mempool.isUrgent();
+  }
+
   dueAfter(nowMs: number): number {
     const { mempool, gate } = this.#parts;
     return Math.min(mempool.dueAfter(nowMs), gate.opensAtMs > nowMs ? gate.opensAtMs : Infinity);

@@ -1,6 +1,6 @@
 import { renewCharter, unwrap } from "@quorate/core";
-import { signedCharter, vote, votes } from "@quorate/testkit";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { signedCharter, txIdOf, vote, votes } from "@quorate/testkit";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { PAYLOAD_MAX } from "../replicated/payload.ts";
 import { TALLY_MAX } from "../replicated/tally-state.ts";
 import { clusterOf, DOMAIN, openBench } from "../testing/bench.ts";
@@ -21,6 +21,58 @@ test("a backlog of confirmations costs a block's worth of reads, and each awaite
     for (const txId of confirmed) awaited.delete(txId);
   }
   expect(proposed).toEqual(even);
+});
+
+describe("work is urgent", () => {
+  const cluster = clusterOf({ trustees: 4, threshold: 3 });
+  const idsUpTo = (length: number) => Array.from({ length }, (_, i) => txIdOf(`tx-${i}`));
+
+  test("once the votes fill a block", async () => {
+    const { at, hear } = await openBench(cluster);
+    const specs = idsUpTo(PAYLOAD_MAX.votes / 8).map((txId) => ({ txId, value: 1 }));
+    const frames = [0, 1, 2, 3].flatMap((index) =>
+      ["a", "b"].map((tag) =>
+        votes(
+          cluster,
+          index,
+          specs.map((spec) => ({ ...spec, txId: spec.txId + tag })),
+        ),
+      ),
+    );
+    const all = frames.flat();
+    hear(all.slice(1), [0]);
+    expect(at(0).mempool.isUrgent()).toBe(false);
+    hear(all, [0]);
+    expect(at(0).mempool.isUrgent()).toBe(true);
+  });
+
+  test("once the confirmations fill a block", async () => {
+    const { mempool, tally } = (await openBench(cluster)).at(0);
+    vi.spyOn(tally, "awaitsWordOf").mockReturnValue(true);
+    mempool.attest(idsUpTo(PAYLOAD_MAX.confirmed - 1));
+    expect(mempool.isUrgent()).toBe(false);
+    mempool.attest(idsUpTo(PAYLOAD_MAX.confirmed));
+    expect(mempool.isUrgent()).toBe(true);
+  });
+
+  test("once a vote has missed a block", async () => {
+    const { at, hear, clock } = await openBench(cluster);
+    hear([vote(cluster, 1, "slow", 1)]);
+    await clock.advance(199);
+    expect(at(0).mempool.isUrgent()).toBe(false);
+    await clock.advance(1);
+    expect(at(0).mempool.isUrgent()).toBe(true);
+  });
+
+  test("while a double vote waits", async () => {
+    const { at, hear, run } = await openBench(cluster);
+    hear([vote(cluster, 1, "twice", 1)]);
+    run();
+    hear([vote(cluster, 1, "twice", 2)]);
+    expect(at(0).mempool.isUrgent()).toBe(true);
+    run();
+    expect(at(0).mempool.isUrgent()).toBe(false);
+  });
 });
 
 /** The last trustee's votes on 50 ids wait at node 0, and no other node has them. */

@@ -20,6 +20,7 @@ import {
 } from "@quorate/core/ports";
 import { countWrites, News } from "@quorate/core/runtime";
 import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
+import { TIMES } from "../../consensus/state.ts";
 import type { Executed } from "../replicated/block-execution.ts";
 import {
   CLOCKS,
@@ -57,6 +58,11 @@ export interface MempoolDependencies extends RecorderHooks {
 
 /** How long a stopping node waits for its pending votes to enter the consensus log, in ms. */
 const DRAIN_MS = 3_000;
+/**
+ * A vote that has waited this long, in ms, has missed a block. So blocks are full by some limit,
+ * which for long ids or small frames is not the number of votes.
+ */
+const BACKLOG_MS = 2 * TIMES.pace;
 
 interface Waiting {
   readonly vote: VerifiedVote;
@@ -80,6 +86,8 @@ export class Mempool implements VoteRecorder {
    * overload that is a small part of the backlog.
    */
   #toReview: Set<TxId> | "all" = new Set();
+  /** The waiting votes that contradict another vote of their trustee, and so are evidence. */
+  readonly #doubleVotes = new Set<Waiting>();
   readonly #offences = new Set<StandaloneViolation>();
   /**
    * The results that this node has seen on the chain and must report to the consensus log, oldest
@@ -180,6 +188,7 @@ export class Mempool implements VoteRecorder {
     if (conflict !== null) onConflict(conflict.rival, vote);
     const waiting = { vote, sinceMs: clock.monotonicMs(), waiters };
     this.#waiting.add(waiting);
+    if (conflict !== null) this.#doubleVotes.add(waiting);
     this.#byId.set(txId, [...others, waiting]);
     if (conflict?.isSurplus) this.#settle(waiting, "EQUIVOCATION");
     else this.#review(waiting);
@@ -202,6 +211,7 @@ export class Mempool implements VoteRecorder {
     if (rest.length > 0) this.#byId.set(vote.vote.txId, rest);
     else this.#byId.delete(vote.vote.txId);
     this.#waiting.delete(waiting);
+    this.#doubleVotes.delete(waiting);
     if (kind === "QUOTA") this.#beyondQuota.hold(vote);
     // Defer the callback, because the vote's gossip message may still be in validation.
     if (kind !== "RECORDED" && kind !== "QUOTA" && kind !== "STOPPED")
@@ -371,8 +381,8 @@ export class Mempool implements VoteRecorder {
     return votes.filter((vote) => this.#deps.tally.standingOf(vote) === "NEW");
   }
 
-  #proposable() {
-    return this.#waiting.values().filter(({ vote }) => this.#deps.tally.standingOf(vote) === "NEW");
+  #proposable(among = this.#waiting) {
+    return among.values().filter(({ vote }) => this.#deps.tally.standingOf(vote) === "NEW");
   }
 
   #oldestMs(): number {
@@ -400,6 +410,14 @@ export class Mempool implements VoteRecorder {
       (one) =>
         (isDue(one) && runs(one, said[one], marks[one])) || runs(one, 0, tally.agreedMark(one)),
     );
+  }
+
+  /** Whether the next block would be full or hold evidence, so that waiting for more gains nothing. */
+  isUrgent(): boolean {
+    if (this.#offences.size > 0 || !this.#proposable(this.#doubleVotes).next().done) return true;
+    if (this.#confirmed.size >= PAYLOAD_MAX.confirmed) return true;
+    const waitMs = this.#waiting.size >= PAYLOAD_MAX.votes ? 0 : BACKLOG_MS;
+    return this.#oldestMs() + waitMs <= this.#deps.clock.monotonicMs();
   }
 
   /**
