@@ -34,7 +34,7 @@ services:
     stop_grace_period: 30s
     mem_limit: 512m
 
-  # Runs only with COMPOSE_PROFILES=observer. See docs/bridge/observer.md#in-containers.
+  # Runs only with COMPOSE_PROFILES=observer. See docs/bridge/services.md#compose.
   observer:
     profiles: [observer]
     image: ${QUORATE_IMAGE:-quorate:local}

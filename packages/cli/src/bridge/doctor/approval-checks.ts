@@ -48,7 +48,7 @@ export function checkApprovalRule(
     return [
       verdicts("guard approvals").warn(
         "it is a basic guard, which pays a hold without approvals unless a watch pauses it in time. It also lacks withdraw, settle, and the counter that reveals omitted events",
-        "replace it with an approval guard: see docs/bridge/guards.md#replace-a-consumer",
+        "replace it with an approval guard: see docs/bridge/tasks.md#replace-a-guard",
       ),
     ];
   const safety = compareWithThreshold(rule, threshold);

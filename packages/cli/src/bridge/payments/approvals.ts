@@ -26,7 +26,7 @@ export async function requireApprovalGuard(
   const rule = await readApprovalRule(guard, block);
   if (rule !== null) return rule;
   throw new CliError(
-    `${guard.address} is a basic guard, which ${lack}. This command needs a QuorateApprovalGuard: docs/bridge/guards.md#replace-a-consumer says how to replace a guard`,
+    `${guard.address} is a basic guard, which ${lack}. This command needs a QuorateApprovalGuard: docs/bridge/tasks.md#replace-a-guard says how to replace a guard`,
   );
 }
 

@@ -55,7 +55,7 @@ export function observerConfig(file: BridgeFile, own: OwnObserver, before: Tree)
   refuseOtherConsumer(
     file,
     old ?? {},
-    `observer.json has a route of this name for another consumer: give the new bridge another name. If it replaces that consumer, first end the old route: see docs/bridge/guards.md#replace-a-consumer`,
+    `observer.json has a route of this name for another consumer: give the new bridge another name. If it replaces that consumer, first end the old route: see docs/bridge/tasks.md#replace-a-guard`,
   );
   for (const other of routes.filter((route) => route !== old)) {
     if (isSameConsumer(file, other))
