@@ -23,6 +23,7 @@ import { idleBridge } from "./lib/cost/idle-bridge.ts";
 import { trickle } from "./lib/cost/trickle.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
 import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
+import { oneNode } from "./lib/one-node/one-node.ts";
 import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 import type { Scenario } from "./lib/scenario.ts";
@@ -54,6 +55,7 @@ const PARTS: readonly Part[] = [
   manyQuestions,
   backlog,
   etcdMemory,
+  oneNode,
   committee,
 ];
 /** More than a part takes with its defaults. */
@@ -86,6 +88,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     manyQuestions: null,
     backlog: null,
     etcdMemory: null,
+    oneNode: null,
     committee: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
@@ -130,22 +133,22 @@ const program = new Command("bench")
   )
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge, questions: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4)",
+    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge, questions: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4; one-node: 50)",
     wholeNumberFrom(3),
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; scaling: 1; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that)",
+    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; scaling: 1; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that; one-node: 1000)",
     wholeNumberFrom(1),
   )
   .option(
     "--seconds <s>",
-    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8; questions: 6)",
+    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8; questions: 6; one-node: 2)",
     wholeNumberFrom(1),
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4)",
+    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4; one-node: 2)",
     wholeNumberFrom(0),
   )
   .option(
@@ -170,7 +173,7 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--order <order>",
-      "whole, overload, trickle, idle-bridge, scaling, questions, backlog, committee: only this order",
+      "whole, overload, trickle, idle-bridge, scaling, questions, backlog, one-node, committee: only this order",
     ).choices(["etcd", "trustees"]),
   )
   .option(
@@ -186,7 +189,7 @@ const program = new Command("bench")
   )
   .option(
     "--slowdown <factor>",
-    "committee: how many times slower the clocks run; 1 is real time (default: by the load)",
+    "committee, one-node: how many times slower the clocks run; 1 is real time (default: by the load; one-node: 6)",
     wholeNumberFrom(1),
   )
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
@@ -206,7 +209,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(16)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, questions, many-questions, backlog and committee run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, questions, many-questions, backlog, one-node and committee run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

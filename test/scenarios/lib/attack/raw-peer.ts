@@ -112,6 +112,24 @@ export class RawPeer {
     return this.write(framed({ messages: [...messages] }), to);
   }
 
+  /** Takes the messages that nodes send in another protocol, each behind its length. */
+  async handle(protocol: string, onMessage: (data: Uint8Array) => void): Promise<void> {
+    await this.#node.handle(protocol, async (stream) => {
+      for await (const data of decode(stream, { maxDataLength: WRITE_BUFFER_BYTES }))
+        onMessage(data.subarray());
+    });
+  }
+
+  /** Opens a stream of another protocol to each joined node. @returns sends a message on them */
+  async speak(protocol: string): Promise<(data: Uint8Array) => void> {
+    const streams = await Promise.all(
+      this.#outbound.values().map(({ connection }) => connection.newStream(protocol)),
+    );
+    return (data) => {
+      for (const stream of streams) if (stream.status === "open") stream.send(framed(data));
+    };
+  }
+
   /** Bytes that wait for the slowest node. */
   get backlog(): number {
     return Math.max(0, ...this.#outbound.values().map(({ stream }) => stream.writeBufferLength));

@@ -37,22 +37,11 @@ const RECORDS_A_REQUEST = 2_000;
 
 export const madeId = (index: number): TxId => txIdOf(`old-${index}`);
 
-/**
- * Writes `log.db` and `state.db` of a cluster whose nodes do not run. Every trustee votes on every id,
- * and each result is confirmed unless `isDelivered` is false. The product's code executes each block once and takes the snapshots.
- * The trustees' keys sign votes, blocks and snapshots. No block is pruned.
- * @returns the last block's height
- */
-export async function makeLog(
-  cluster: Cluster,
-  directory: string,
-  ids: number,
-  { signal, isDelivered = true }: { readonly signal: AbortSignal; readonly isDelivered?: boolean },
-): Promise<number> {
+/** A trustee's replicated state in a folder. It takes every signature for valid. */
+export async function openState(cluster: Cluster, directory: string) {
   const { set: first } = cluster;
   const nodes = membersOf(cluster);
   const { chainId, contractAddress: contract } = cluster.place.chain;
-  // It has just made these signatures. A node that replays the blocks verifies them.
   const verify = (): boolean => true;
   const deps = {
     first,
@@ -68,7 +57,6 @@ export async function makeLog(
     tell: () => {},
   };
   const state = new StateStore(directory);
-  const blocks = new BlockStore(directory);
   const tally = new ReplicatedTally(first, state, deps);
   const ledger = await LogLedger.load({ ...deps, store: { state, tally } });
   const commit = (): void => {
@@ -77,6 +65,25 @@ export async function makeLog(
     state.putHead(tally.head);
     state.db.commit();
   };
+  return { deps, state, tally, ledger, commit };
+}
+
+/**
+ * Writes `log.db` and `state.db` of a cluster whose nodes do not run. Every trustee votes on every id,
+ * and each result is confirmed unless `isDelivered` is false. The product's code executes each block once and takes the snapshots.
+ * The trustees' keys sign votes, blocks and snapshots. No block is pruned.
+ * @returns the last block's height
+ */
+export async function makeLog(
+  cluster: Cluster,
+  directory: string,
+  ids: number,
+  { signal, isDelivered = true }: { readonly signal: AbortSignal; readonly isDelivered?: boolean },
+): Promise<number> {
+  const { deps, state, tally, ledger, commit } = await openState(cluster, directory);
+  const { first, verify } = deps;
+  const nodes = membersOf(cluster);
+  const blocks = new BlockStore(directory);
   const yieldTurn = async (): Promise<void> => {};
   const own = new OwnSnapshots({ ...deps, state, tally, ledger, blocks, commit, yieldTurn });
 

@@ -43,6 +43,7 @@ export type Figures = Record<
   | "manyQuestions"
   | "backlog"
   | "etcdMemory"
+  | "oneNode"
   | "committee"
   | "whole"
   | "overload",

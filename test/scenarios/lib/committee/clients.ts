@@ -39,9 +39,9 @@ export class Clients {
       const dueMs = startMs + elapsedMs;
       await this.#dilated.sleep(dueMs - this.#dilated.nowMs());
       const length = first + Math.floor((rate * elapsedMs) / 1_000) - this.offered.length;
-      const due = Array.from({ length }, () => this.#add(dueMs));
+      const due = this.add(length, dueMs);
       for (const batch of chunksOf(due, BATCH_MAX))
-        for (const node of this.#dilated.nodes) this.#send(node, batch).catch(() => {});
+        for (const node of this.#dilated.nodes) this.send(node, batch).catch(() => {});
     }
     return this.offered.slice(first);
   }
@@ -62,14 +62,18 @@ export class Clients {
     this.#agent.destroy();
   }
 
-  #add(dueMs: number): Offered {
-    const value = String(this.offered.length + 1);
-    const id = { txId: `id-${value}`, value, dueMs, recorded: 0, consensusMs: Infinity };
-    this.offered.push(id);
-    return id;
+  /** Makes so many new ids. */
+  add(length: number, dueMs: number): readonly Offered[] {
+    return Array.from({ length }, () => {
+      const value = String(this.offered.length + 1);
+      const id = { txId: `id-${value}`, value, dueMs, recorded: 0, consensusMs: Infinity };
+      this.offered.push(id);
+      return id;
+    });
   }
 
-  async #send(node: LocalApp, batch: readonly Offered[]): Promise<void> {
+  /** Repeats votes until the node has recorded them all. */
+  async send(node: LocalApp, batch: readonly Offered[]): Promise<void> {
     for (let open = batch; !this.#isStopped; await this.#dilated.sleep(RETRY_MS)) {
       const outcomes = await this.vote(node, open);
       for (const id of open.filter((_, i) => outcomes[i] === "RECORDED"))

@@ -25,7 +25,10 @@ export const committee: Part = {
         const slowdown = options.slowdown ?? chooseSlowdown(load, availableParallelism());
         context.say(`${titleOf({ ...load, order })}: starting, ${slowdown} times slower`);
         const { profile } = options;
-        const dilated = await startDilated(context, { ...load, order, slowdown, profile });
+        const running = load.nodes - load.byzantine;
+        const dilated = await startDilated(context, { ...load, order, running, slowdown, profile });
+        await dilated.untilReady();
+        dilated.govern();
         context.say(`ready; the load takes at least ${(load.warm + load.seconds) * slowdown} s`);
         const result = await runLoad(dilated, load).finally(() => dilated.stop());
         const judged = { missed: missedCriteria(result), invalid: whyInvalid(result) };

@@ -14,12 +14,14 @@ import { within } from "../within.ts";
 export interface DilatedOptions {
   readonly order: "etcd" | "trustees";
   readonly nodes: number;
-  /** The last trustees, whose nodes are not started. */
-  readonly byzantine: number;
+  /** The nodes of the first so many trustees are started. */
+  readonly running: number;
   /** 1 is real time. */
   readonly slowdown: number;
   /** A folder for CPU profiles of the first node and the submitter. */
   readonly profile?: string | undefined;
+  /** Runs the processes from their source, and profiles their allocations too. */
+  readonly bySource?: boolean;
 }
 
 /** A cluster whose processes see slow clocks. Every time that it takes or gives is dilated. */
@@ -33,6 +35,9 @@ export interface DilatedCluster {
   /** The processes' time since the Unix epoch. */
   wallMs(): number;
   sleep(ms: number): Promise<void>;
+  untilReady(): Promise<void>;
+  /** From now on, holds each thread to one core of dilated time. */
+  govern(): void;
   /** Starts the CPU profiles, or writes them if they are running. */
   toggleProfiles(): void;
   stop(): Promise<void>;
@@ -47,12 +52,12 @@ const RENEW_MS = 1_500;
  */
 const BLOCK_GAS = 120_000_000n;
 
-/** Starts servers and a cluster with the ledger, and holds each thread to a core once all are ready. */
+/** Starts servers, and a cluster with the ledger and default settings. */
 export async function startDilated(
   context: ScenarioContext,
   options: DilatedOptions,
 ): Promise<DilatedCluster> {
-  const { order, nodes: size, byzantine, slowdown, profile } = options;
+  const { order, nodes: size, running, slowdown, profile } = options;
   const servers = await startLocalServers({
     directory: join(context.directory, `servers-${Date.now()}`),
     etcdMembers: order === "etcd" ? 1 : 0,
@@ -79,6 +84,7 @@ export async function startDilated(
     // A slow decision must show as slow, and not as an abort.
     protocol: { deadlineMs: 600_000 },
     stepsDirectory: null,
+    unbundled: options.bySource,
     submitterSettings: { historyThread: true },
     // The usual start waits by the real clock, so the processes are started below.
     absent: trusteesUpTo(size),
@@ -88,18 +94,20 @@ export async function startDilated(
       settings: order === "etcd" ? [{ ledger: ledgerOf(name) }] : [],
     }),
   });
-  const nodes = cluster.nodes.slice(0, size - byzantine);
+  const nodes = cluster.nodes.slice(0, running);
   const apps = [...nodes, ...cluster.submitters];
   started.defer(async () => {
     stopping.abort();
     await Promise.all(apps.map((app) => app.kill()));
   });
   for (const app of apps) app.start().catch(() => {});
-  for (const app of apps)
-    if (!(await within(READY_MS_MAX * slowdown, () => isReady(app), { pollMs: 1_000, signal })))
-      throw new Error(`${app.name} did not get ready: ${await app.logTail()}`);
-
-  if (slowdown > 1) {
+  const untilReady = async (): Promise<void> => {
+    for (const app of apps)
+      if (!(await within(READY_MS_MAX * slowdown, () => isReady(app), { pollMs: 1_000, signal })))
+        throw new Error(`${app.name} did not get ready: ${await app.logTail()}`);
+  };
+  const govern = (): void => {
+    if (slowdown === 1) return;
     const figures = [slowdown, ...apps.map(({ pid }) => pid)].map(String);
     const governor = fork(join(import.meta.dirname, "governor.ts"), figures);
     const ended = once(governor, "exit");
@@ -107,12 +115,14 @@ export async function startDilated(
       governor.kill();
       await ended;
     });
-  }
+  };
   return {
     cluster,
     slowdown,
     nodes,
     apps,
+    untilReady,
+    govern,
     nowMs: () => performance.now() / slowdown,
     wallMs: () => originMs + Math.floor((Date.now() - originMs) / slowdown),
     sleep: (ms) => sleep(Math.max(0, ms) * slowdown, undefined, { signal: context.signal }),
@@ -136,6 +146,7 @@ function environmentOf(name: string, options: DilatedOptions, originMs: number) 
   mkdirSync(profile, { recursive: true });
   const profiler = preloading(join(import.meta.dirname, "../bench/preload-profile.ts"), {
     BENCH_PROFILE_FILE: resolve(profile, `${order}-${name}.cpuprofile`),
+    BENCH_PROFILE_HEAP: options.bySource ? "1" : "",
   });
   return { ...clock, ...profiler, NODE_OPTIONS: `${clock.NODE_OPTIONS} ${profiler.NODE_OPTIONS}` };
 }
