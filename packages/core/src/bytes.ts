@@ -16,6 +16,8 @@ type Hash = (...parts: readonly Uint8Array[]) => Uint8Array;
  * array would move it off the heap, which costs more than hashing it.
  */
 const joined = new Uint8Array(1_024);
+/** V8 keeps a typed array of up to this size on the heap. */
+const ON_HEAP_BYTES_MAX = 64;
 
 function copyAt(at: number, part: Uint8Array): number {
   joined.set(part, at);
@@ -37,8 +39,10 @@ function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint
   return (...parts) => {
     if (wasm === null) return plain(concatBytes(...parts));
     wasm.init();
-    if (parts.reduce((sum, { length }) => sum + length, 0) > joined.length)
-      for (const part of parts) wasm.update(part);
+    let length = 0;
+    for (const part of parts) length += part.length;
+    const needsNoCopy = parts.length === 1 && length > ON_HEAP_BYTES_MAX;
+    if (needsNoCopy || length > joined.length) for (const part of parts) wasm.update(part);
     else wasm.update(joined.subarray(0, parts.reduce(copyAt, 0)));
     return wasm.digest("binary");
   };
@@ -116,8 +120,8 @@ declare const Buffer: {
   from(text: string, as: "base64" | "latin1" | "utf8"): Uint8Array;
 };
 declare function btoa(binary: string): string;
-/** A reused buffer that is large enough for a vote's Merkle leaf or path. */
-const scratch = Buffer.alloc(1_024);
+/** A reused buffer that is large enough for a vote's Merkle leaf, path or branch. */
+const scratch = Buffer.alloc(2_048);
 
 /**
  * Encodes as standard base64 with padding.
@@ -152,7 +156,7 @@ export function fromBase64(text: string): Uint8Array | null {
 }
 
 /**
- * Like `fromBase64` for up to 1,024 bytes, but returns a view of a shared buffer. The next base64
+ * Like `fromBase64` for up to 2,048 bytes, but returns a view of a shared buffer. The next base64
  * call overwrites it.
  */
 export function peekCanonicalBase64(text: string): Uint8Array | null {
@@ -172,16 +176,16 @@ const peekBase64 = (text: string): Uint8Array => scratch.subarray(0, scratch.wri
  */
 export type Binary = string;
 
-/** @param bytes at most 1,024 bytes */
-export function toBinary(bytes: Uint8Array, from = 0): Binary {
+/** @param bytes at most 2,048 bytes */
+export function toBinary(bytes: Uint8Array): Binary {
   scratch.set(bytes);
-  return scratch.toString("latin1", from, bytes.length);
+  return scratch.toString("latin1", 0, bytes.length);
 }
 
 export const fromBinary = (binary: Binary): Uint8Array =>
   new Uint8Array(Buffer.from(binary, "latin1"));
 
-/** Decodes up to 1,024 bytes of base64, canonical or not. */
+/** Decodes up to 2,048 bytes of base64, canonical or not. */
 export const binaryOfBase64 = (text: string): Binary =>
   scratch.toString("latin1", 0, scratch.write(text, "base64"));
 

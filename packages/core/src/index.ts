@@ -327,7 +327,9 @@ export {
   type FramePart,
   framePartsOf,
   isGenuinePart,
+  markVerifiedPart,
   partsOfVerified,
+  recognizePart,
   verifyByFrame,
   verifyPart,
   votesOfPart,
@@ -344,6 +346,7 @@ export {
   signFrame,
   type VoteFrame,
 } from "./vote/frame.ts";
+export { indexOfVote, signatureOfVote } from "./vote/frame-vote.ts";
 export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-json.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";

@@ -50,8 +50,13 @@ const PLANTED: readonly [string, Sabotage, number, string][] = [
     "a vote is counted for another value than was signed",
     withStore((real) => ({
       commit: (commits, version, options) => {
-        for (const { writes } of commits)
-          for (const { vote } of writes.newVotes) Reflect.set(vote, "value", 5n);
+        for (const { writes } of commits) {
+          const altered = writes.newVotes.map((one) => ({
+            ...one,
+            vote: { ...one.vote, value: 5n },
+          }));
+          Reflect.set(writes, "newVotes", altered);
+        }
         return real.commit(commits, version, options);
       },
     })),

@@ -11,12 +11,14 @@ import {
   framePartsOf,
   isGenuinePart,
   partsOfVerified,
+  recognizePart,
   verifyByFrame,
   verifyPart,
   votesOfPart,
 } from "./frame-part.ts";
 import { isSameVote } from "./stored-votes.ts";
 import { openFrame, signFrame } from "./frame.ts";
+import { branchOfVote } from "./frame-vote.ts";
 import { type Verify, verifyVote } from "./verify.ts";
 import { encodeVote, type SignedVote } from "./vote.ts";
 
@@ -140,11 +142,47 @@ test("an opened vote is plain data: it equals each kind of copy", () => {
 
 test("a vote that is kept does not keep the others of its part", async () => {
   const [part] = framePartsOf(frameOf(200), verify);
-  const [kept, other] = votesOfPart(part).map((one, i) => (i === 0 ? one : new WeakRef(one.proof)));
+  const [kept, other] = votesOfPart(part).map((one, i) => (i === 0 ? one : new WeakRef(one)));
   await setImmediate();
   // It collects all garbage first.
   queryObjects(WeakRef);
   expect([kept.vote.txId, other.deref()]).toEqual(["tx-0", undefined]);
+});
+
+test("a vote that is kept keeps only the hashes of its neighbours", () => {
+  const sizes = frameOf(256).map((one) => branchOfVote(one).hashes.length);
+  expect(Math.max(...sizes)).toBe(1_216);
+});
+
+test("a part is recognized only if it is exactly some verified votes of one frame", () => {
+  const verifiedOf = (size) => frameOf(size).map((one) => unwrap(verifyVote(one, set, verify)));
+  const among = (all) => (said) => all.find(({ vote }) => vote.txId === said.txId);
+  const frame = verifiedOf(40);
+  const places = [1, 2, 17, 39];
+  const [part] = partsOfVerified(places.map((at) => frame[at]));
+  const found = recognizePart({ ...part }, among(frame), verify);
+  expect(found.map((one) => frame.indexOf(one))).toEqual(places);
+
+  const withVote = (edit) => ({ votes: part.votes.with(1, { ...part.votes[1], ...edit }) });
+  const edits = [
+    ...[{ value: 8n }, { issuedAtMs: 2 }, { nodeId: "t-2" }, { epoch: 2 }].map(withVote),
+    { indexes: [1, 3, 17, 39] },
+    { indexes: [...places, 40] },
+    { votes: part.votes.toReversed(), indexes: places.toReversed() },
+    { size: 41 },
+    { path: `${part.path}\n` },
+    { signature: new Uint8Array(64) },
+  ];
+  for (const edit of edits)
+    expect(recognizePart({ ...part, ...edit }, among(frame), verify)).toBeNull();
+  const wrong = [among(frameOf(40)), among(verifiedOf(41)), among(frame.slice(2)), () => frame[1]];
+  for (const heard of wrong) expect(recognizePart({ ...part }, heard, verify)).toBeNull();
+  expect(recognizePart({ ...part }, among(frame), () => true)).toBeNull();
+});
+
+test("hashed votes verify together with plain copies of others of their frame", () => {
+  const mixed = frameOf(40).map((one, at) => (at % 7 === 0 ? structuredClone(one) : one));
+  expect(verifyByFrame(mixed, charters, verify).size).toBe(40);
 });
 
 test("a trustee can't sign another's vote inside its own part", () => {

@@ -1,8 +1,8 @@
-import { concatBytes, lengthPrefixed, u16, utf8 } from "../bytes.ts";
+import { concatBytes, fromBinary, lengthPrefixed, u16, utf8 } from "../bytes.ts";
 import { LIMITS } from "../limits.ts";
 import { assert, ok, type Result } from "../result.ts";
-import { leafHash, type LinkedTree, wholeTree } from "./merkle.ts";
-import { TreeProof } from "./tree-proof.ts";
+import { frameVotesOf, type HashedVotes } from "./frame-vote.ts";
+import { branchesOfAll, leafHash } from "./merkle.ts";
 import {
   decodeVote,
   encodeVotes,
@@ -43,8 +43,8 @@ export function signFrame(
 ): VoteFrame {
   assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
   const leaves = encodeVotes(votes);
-  const { root } = wholeTree(leaves.map(leafHash));
-  const signature = sign(rootSigningBytes(leaves.length, root));
+  const [{ root }] = branchesOfAll(leaves.map(leafHash));
+  const signature = sign(rootSigningBytes(leaves.length, fromBinary(root)));
   assert(signature.length === SIGNATURE_BYTES, "an Ed25519 signature is 64 bytes");
   return { signature, leaves };
 }
@@ -72,7 +72,8 @@ export function decodeFrame(bytes: Uint8Array): Result<VoteFrame, VoteError> {
   if (bytes.length > LIMITS.voteFrameBytesMax) return refuse("TOO_LARGE", "frame is too large");
   if (bytes.length < FRAME_OVERHEAD_BYTES) return refuse("MALFORMED", "frame is cut short");
   if (bytes[0] !== FRAME_VERSION) return refuse("MALFORMED", "unknown frame version");
-  const signature = bytes.slice(1, 1 + SIGNATURE_BYTES);
+  // Votes keep the signature, so it must be a copy. `slice` would give a view of a `Buffer`.
+  const signature = new Uint8Array(bytes.subarray(1, 1 + SIGNATURE_BYTES));
   const count = (bytes[65] ?? 0) * 256 + (bytes[66] ?? 0);
   if (count < 1 || count > LIMITS.votesPerFrameMax)
     return refuse("MALFORMED", "frame must hold 1 to 256 votes");
@@ -97,13 +98,9 @@ function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
   return at === bytes.length ? fields : null;
 }
 
-/**
- * A decoded frame: its votes with their proofs, and the signed Merkle root. The signature is not
- * yet verified.
- */
-export interface OpenedFrame {
-  readonly signature: Uint8Array;
-  readonly root: Uint8Array;
+/** A frame that is decoded and hashed. The signature is not yet verified. */
+export interface OpenedFrame extends HashedVotes {
+  /** The votes with their proofs. They are built on each read: `read` is free. */
   readonly votes: readonly SignedVote[];
 }
 
@@ -132,26 +129,14 @@ export function openFrame(
   read: Result<readonly Vote[], VoteError> = readFrame(frame),
 ): Result<OpenedFrame, VoteError> {
   if (!read.ok) return read;
-  const tree = wholeTree(frame.leaves.map(leafHash));
-  return ok(withProofs(read.value, tree, frame.signature));
-}
-
-/**
- * Attaches a Merkle proof to each vote.
- * @param tree the tree whose leaves are the hashes of these votes
- * @param part the votes' indexes and the frame's size, if the votes are only part of a frame
- */
-export function withProofs(
-  read: readonly Vote[],
-  { root, leaves }: LinkedTree,
-  signature: Uint8Array,
-  part?: { readonly indexes: readonly number[]; readonly size: number },
-): OpenedFrame {
-  const frame = { root, size: part?.size ?? leaves.length, signature };
-  const votes = leaves.map((place, i) => {
-    const vote = read[i];
-    assert(vote !== undefined, "each leaf was read");
-    return { vote, proof: new TreeProof(vote, place, part?.indexes[i] ?? i, frame) };
+  const branches = branchesOfAll(frame.leaves.map(leafHash));
+  return ok({
+    read: read.value,
+    indexes: branches.map((_, index) => index),
+    branches,
+    signature: frame.signature,
+    get votes() {
+      return frameVotesOf(this);
+    },
   });
-  return { signature, root, votes };
 }

@@ -12,6 +12,7 @@ import {
 } from "../strict-json.ts";
 import { err, ok } from "../result.ts";
 import type { FramePart } from "./frame-part.ts";
+import { type Vote, voteOf } from "./vote.ts";
 
 // The JSON form of a `FramePart`, as stored in the ledger, the consensus log's blocks, etcd and
 // PostgreSQL.
@@ -39,17 +40,19 @@ const partFields = fieldsOf({
 export const readPart: Reader<{ readonly part: FramePart }> = (input, at) => {
   const read = partFields(input, at);
   if (!read.ok) return read;
-  const { charter, epoch, nodeId, indexes, size, path } = read.value;
-  const [first, ...rest] = indexes.flatMap((_, i) => {
-    const [txId, value] = [read.value.txIds[i], read.value.values[i]];
-    const issuedAtMs = read.value.issuedAtMs[i];
-    const isWhole = txId !== undefined && value !== undefined && issuedAtMs !== undefined;
-    return isWhole ? { charter, epoch, txId, value, nodeId, issuedAtMs } : [];
-  });
+  const { nodeId, txIds, values, issuedAtMs, indexes, size, path } = read.value;
+  const votes: Vote[] = [];
+  for (let i = 0; i < indexes.length; i++) {
+    const txId = txIds[i];
+    const value = values[i];
+    const atMs = issuedAtMs[i];
+    if (txId !== undefined && value !== undefined && atMs !== undefined)
+      votes.push(voteOf(read.value, txId, value, nodeId, atMs));
+  }
   const signature = fromBase64(read.value.signature);
-  if (first === undefined || rest.length + 1 < indexes.length || signature?.length !== 64)
+  if (votes.length === 0 || votes.length < indexes.length || signature?.length !== 64)
     return err(`${at} lacks a vote's field, or the signature`);
-  return ok({ part: { votes: [first, ...rest], indexes, size, path, signature } });
+  return ok({ part: { votes: votes as [Vote, ...Vote[]], indexes, size, path, signature } });
 };
 
 /**

@@ -1,19 +1,19 @@
 import { equalBytes } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
-import { knownRootOf } from "./tree-proof.ts";
+import { frameSizeOfVote, indexOfVote, knownRootOf, signatureOfVote } from "./frame-vote.ts";
 import { type Verify, verifyVote } from "./verify.ts";
 import type { SignedVote } from "./vote.ts";
 
 /** Whether two votes are the same, proof included. */
 export function isSameVote(one: SignedVote, other: SignedVote): boolean {
-  const [a, b] = [one.proof, other.proof];
-  if (one.vote.value !== other.vote.value) return false;
-  if (a === b) return true;
-  if (a.index !== b.index || a.size !== b.size || !equalBytes(a.signature, b.signature))
-    return false;
+  if (one === other) return true;
+  if (one.vote.value !== other.vote.value || indexOfVote(one) !== indexOfVote(other)) return false;
+  if (frameSizeOfVote(one) !== frameSizeOfVote(other)) return false;
+  if (!equalBytes(signatureOfVote(one), signatureOfVote(other))) return false;
   const [root, otherRoot] = [knownRootOf(one), knownRootOf(other)];
   // The indexes are equal, so equal Merkle roots imply the same leaf and path.
-  if (root !== null && otherRoot !== null) return equalBytes(root, otherRoot);
+  if (root !== null && otherRoot !== null) return root === otherRoot;
+  const [a, b] = [one.proof, other.proof];
   return a.leaf === b.leaf && a.path === b.path;
 }
 

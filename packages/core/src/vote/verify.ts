@@ -1,27 +1,24 @@
-import { fromBase64 } from "../bytes.ts";
+import { fromBase64, fromBinary } from "../bytes.ts";
 import type { Charter, Trustee } from "../charter/charter.ts";
 import type { PeerId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { assert, ok, type Result } from "../result.ts";
-import {
-  type OpenedFrame,
-  openFrame,
-  rootSigningBytes,
-  type VoteFrame,
-  withProofs,
-} from "./frame.ts";
-import { leafHash, rootFromPath, wholeTree } from "./merkle.ts";
-import { knownRootOf } from "./tree-proof.ts";
+import { openFrame, rootSigningBytes, type VoteFrame } from "./frame.ts";
+import { frameVotesOf, type HashedVotes, hashedVotesOf, verifierOfVote } from "./frame-vote.ts";
+import { branchesOfAll, branchOfPath, leafHash } from "./merkle.ts";
 import { fitsValueBits, valueBitsOf } from "../value.ts";
 import {
   decodeVote,
   encodeVotes,
   refuse,
   type SignedVote,
+  type Verify,
   type Vote,
   type VoteError,
   type VoteProof,
 } from "./vote.ts";
+
+export type { Verify };
 
 declare const verified: unique symbol;
 
@@ -30,8 +27,6 @@ export interface VerifiedVote extends SignedVote {
   readonly peerId: PeerId;
   readonly [verified]: true;
 }
-
-export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
 
 function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
   if (!fitsValueBits(vote.value, valueBitsOf(set)))
@@ -47,37 +42,11 @@ function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
 }
 
 /**
- * A verified vote that remembers which function verified it, so its fields must never be mutated. A
- * copy loses that mark, and is verified again.
- */
-class Verified implements VerifiedVote {
-  declare readonly [verified]: true;
-  readonly vote: Vote;
-  readonly proof: VoteProof;
-  readonly peerId: PeerId;
-  readonly #verify: Verify;
-
-  constructor({ vote, proof }: SignedVote, peerId: PeerId, verify: Verify) {
-    this.vote = vote;
-    this.proof = proof;
-    this.peerId = peerId;
-    this.#verify = verify;
-  }
-
-  static readonly is = (signed: SignedVote): signed is VerifiedVote => #verify in signed;
-
-  static readonly isBy = (signed: SignedVote, verify: Verify): signed is VerifiedVote =>
-    #verify in signed && signed.#verify === verify;
-}
-
-/**
  * Whether this exact object was verified with this `verify` function, under the charter that the
- * vote names.
+ * vote names. A copy loses that mark, and is verified again.
  */
-export const isVerifiedBy = Verified.isBy;
-
-/** Whether this exact object was verified, with any `verify` function. */
-export const isVerified = Verified.is;
+export const isVerifiedBy = (signed: SignedVote, verify: Verify): signed is VerifiedVote =>
+  verifierOfVote(signed) === verify;
 
 /** Checks one vote with its own proof. The key comes from the charter, never from the message. */
 export function verifyVote(
@@ -89,28 +58,24 @@ export function verifyVote(
     const known = checkMembership(signed.vote, set);
     if (known.ok && known.value.peerId === signed.peerId) return ok(signed);
   }
-  const knownRoot = knownRootOf(signed);
-  if (knownRoot !== null) {
-    const opened = { signature: signed.proof.signature, root: knownRoot, votes: [signed] };
-    const read = verifyUnderRoot(opened, signed.proof.size, set, verify);
-    return read.ok ? ok(read.value[0] as VerifiedVote) : read;
-  }
-  // Decode the fields from the signed bytes again, because `signed.vote` is not authenticated.
-  const [leaf, siblings] = [fromBase64(signed.proof.leaf), fromBase64(signed.proof.path)];
-  if (leaf === null || siblings === null) return refuse("MALFORMED", "the proof is not base64");
+  const known = hashedVotesOf([signed]);
+  const hashed = known === null ? hashProof(signed.proof, set) : ok(known);
+  const read = hashed.ok ? verifyOpenedFrame(hashed.value, set, verify) : hashed;
+  return read.ok ? ok(read.value[0] as VerifiedVote) : read;
+}
+
+/** Decodes the vote from the signed bytes, because a stored vote's fields are not authenticated. */
+function hashProof(proof: VoteProof, set: Charter): Result<HashedVotes, VoteError> {
+  const [leaf, path] = [fromBase64(proof.leaf), fromBase64(proof.path)];
+  if (leaf === null || path === null) return refuse("MALFORMED", "the proof is not base64");
   const vote = decodeVote(leaf);
   if (!vote.ok) return vote;
   const member = checkMembership(vote.value, set);
   if (!member.ok) return member;
-  const { index, size, signature } = signed.proof;
-  const path: Uint8Array[] = [];
-  for (let at = 0; at < siblings.length; at += 32) path.push(siblings.subarray(at, at + 32));
-  const root = rootFromPath(leaf, index, size, path);
-  if (root === null || size > LIMITS.votesPerFrameMax)
-    return refuse("MALFORMED", "inclusion path does not fit");
-  if (!verify(member.value.publicKey, rootSigningBytes(size, root), signature))
-    return refuse("BAD_SIGNATURE", `signature is not by ${vote.value.nodeId}`);
-  return ok(new Verified({ vote: vote.value, proof: signed.proof }, member.value.peerId, verify));
+  const { index, size, signature } = proof;
+  const branch = branchOfPath(leaf, index, size, path);
+  if (branch === null) return refuse("MALFORMED", "inclusion path does not fit");
+  return ok({ read: [vote.value], indexes: [index], branches: [branch], signature });
 }
 
 /** Checks all votes of a frame with one signature check. */
@@ -124,39 +89,26 @@ export function verifyFrame(
 }
 
 /**
- * Like `verifyFrame`, for a frame that is already opened.
- * @param opened the unchanged result of `openFrame`
+ * Like `verifyFrame`, for a frame or a part of it that is already hashed.
+ * @param opened votes of one trustee, such as the unchanged result of `openFrame`
  */
 export function verifyOpenedFrame(
-  opened: OpenedFrame,
+  opened: HashedVotes,
   set: Charter,
   verify: Verify,
 ): Result<readonly VerifiedVote[], VoteError> {
-  return verifyUnderRoot(opened, opened.votes.length, set, verify);
-}
-
-/**
- * Verifies votes against one signed Merkle root.
- * @param opened votes of one trustee, already hashed up to the root of a frame of `size` votes
- */
-export function verifyUnderRoot(
-  opened: OpenedFrame,
-  size: number,
-  set: Charter,
-  verify: Verify,
-): Result<readonly VerifiedVote[], VoteError> {
-  const first = opened.votes[0];
-  assert(first !== undefined, "a frame holds at least one vote");
-  for (const signed of opened.votes) {
-    const member = checkMembership(signed.vote, set);
+  let trustee: Trustee | undefined;
+  for (const vote of opened.read) {
+    const member = checkMembership(vote, set);
     if (!member.ok) return member;
+    trustee ??= member.value;
+    assert(member.value === trustee, "a frame is one trustee's");
   }
-  const trustee = set.byNodeId.get(first.vote.nodeId);
-  assert(trustee !== undefined, "membership was checked");
-  const signedBytes = rootSigningBytes(size, opened.root);
-  if (!verify(trustee.publicKey, signedBytes, opened.signature))
+  assert(trustee !== undefined, "a frame holds at least one vote");
+  const [{ size, root }] = opened.branches;
+  if (!verify(trustee.publicKey, rootSigningBytes(size, fromBinary(root)), opened.signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${trustee.nodeId}`);
-  return ok(opened.votes.map((signed) => new Verified(signed, trustee.peerId, verify)));
+  return ok(frameVotesOf(opened, { peerId: trustee.peerId, verify }) as VerifiedVote[]);
 }
 
 /**
@@ -176,10 +128,9 @@ export function signOwnVotes(
     "a frame is one trustee's",
   );
   const leaves = encodeVotes(votes);
-  const tree = wholeTree(leaves.map(leafHash));
-  const opened = withProofs(votes, tree, sign(rootSigningBytes(leaves.length, tree.root)));
-  const verified = verifyOpenedFrame(opened, set, verify);
-  return verified.ok
-    ? ok({ signature: opened.signature, leaves, votes: verified.value })
-    : verified;
+  const branches = branchesOfAll(leaves.map(leafHash));
+  const signature = sign(rootSigningBytes(leaves.length, fromBinary(branches[0].root)));
+  const indexes = votes.map((_, index) => index);
+  const verified = verifyOpenedFrame({ read: votes, indexes, branches, signature }, set, verify);
+  return verified.ok ? ok({ signature, leaves, votes: verified.value }) : verified;
 }

@@ -38,14 +38,17 @@ export function rowsOf(
     signature: part.signature,
     partJson: formatPart(part),
   });
-  const inParts = new Set(shared.flatMap((part) => part.votes));
+  const inParts = new Set(shared.flatMap((part) => part.votes.map(keyOf)));
   return [...shared.map(partRow), ...changeRows(set, verified, inParts)];
 }
+
+/** A revision has at most one vote with this key. */
+export const keyOf = ({ txId, nodeId }: Vote): string => `${txId}/${nodeId}`;
 
 function changeRows(
   { revision, changes }: ChangeSet,
   verified: ReadonlySet<Change>,
-  inParts: ReadonlySet<Vote>,
+  inParts: ReadonlySet<string>,
 ): AuditRow[] {
   const statuses = new Map<TxId, TxStatus | null>();
   for (const change of changes)
@@ -54,7 +57,7 @@ function changeRows(
     if (change.kind === "vote") {
       const { vote, peerId, txId } = change;
       const { nodeId, epoch, value, issuedAtMs } = vote.vote;
-      const proofJson = inParts.has(vote.vote)
+      const proofJson = inParts.has(keyOf(vote.vote))
         ? `{"value":"${value}","index":${vote.proof.index}}`
         : JSON.stringify(voteToJson(vote, peerId));
       const proof = { signature: vote.proof.signature, proofJson };

@@ -10,6 +10,7 @@ import {
   type Vote,
 } from "@quorate/core";
 import type { Change, ChangeSet } from "@quorate/core/ports";
+import { keyOf } from "./history-rows.ts";
 
 /** A change set in a form that is cheap to copy to another thread. */
 export interface PackedChanges {
@@ -19,7 +20,7 @@ export interface PackedChanges {
   readonly parts: readonly FramePart[];
 }
 
-/** A vote without its proof. `vote` is the same object as in its part, and a copy preserves that. */
+/** A vote without its proof. */
 interface PackedVote {
   readonly kind: "packed vote";
   readonly txId: TxId;
@@ -49,12 +50,12 @@ export function packChanges({ revision, changes }: ChangeSet): PackedChanges {
 
 /** @param verify the function with which history would otherwise verify the votes */
 export function unpackChanges(packed: PackedChanges, verify: Verify): ChangeSet {
-  const signed = new Map<Vote, SignedVote>();
+  const signed = new Map<string, SignedVote>();
   for (const part of packed.parts)
-    for (const one of adoptVerifiedPart(part, verify)) signed.set(one.vote, one);
+    for (const one of adoptVerifiedPart(part, verify)) signed.set(keyOf(one.vote), one);
   const unpack = (change: Change | PackedVote): Change => {
     if (change.kind !== "packed vote") return change;
-    const vote = signed.get(change.vote);
+    const vote = signed.get(keyOf(change.vote));
     assert(vote !== undefined, "each packed vote is in a part");
     return { kind: "vote", txId: change.txId, vote, peerId: change.peerId };
   };
