@@ -15,6 +15,7 @@
 x-quorate: &quorate
   image: ${QUORATE_IMAGE:-quorate:0.7.0-dev}
   user: "${QUORATE_UID:-1000}:${QUORATE_GID:-1000}"
+  # Without it, a SIGTERM is lost until the process has installed its handler.
   init: true
   read_only: true
   tmpfs: [/tmp]
@@ -424,6 +425,7 @@ services:
       retries: 3
       start_period: 60s
   grafana:
+    # From 13.2 on, the Prometheus data source is a plugin: check that it loads without Internet access.
     image: ${GRAFANA_IMAGE:-grafana/grafana:12.4.10}
     restart: unless-stopped
     stop_grace_period: 30s
