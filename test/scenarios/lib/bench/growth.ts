@@ -64,11 +64,15 @@ export const growth: Part = {
 
 /** The k of y = c·x^k that fits the points best, by least squares of their logarithms. NaN of one point. */
 export function exponentOf(points: readonly (readonly [x: number, y: number])[]): number {
-  const logs = points.map(([x, y]) => ({ x: Math.log(x), y: Math.log(y) }));
-  const mean = (of: (point: (typeof logs)[number]) => number): number =>
-    logs.reduce((total, point) => total + of(point), 0) / logs.length;
-  const meanX = mean(({ x }) => x);
-  return mean(({ x, y }) => (x - meanX) * y) / mean(({ x }) => (x - meanX) ** 2);
+  return slopeOf(points.map(([x, y]) => [Math.log(x), Math.log(y)]));
+}
+
+/** The slope of the line that fits the points best, by least squares. NaN of one point. */
+export function slopeOf(points: readonly (readonly [x: number, y: number])[]): number {
+  const mean = (of: (point: (typeof points)[number]) => number): number =>
+    points.reduce((total, point) => total + of(point), 0) / points.length;
+  const meanX = mean(([x]) => x);
+  return mean(([x, y]) => (x - meanX) * y) / mean(([x]) => (x - meanX) ** 2);
 }
 
 async function costWith(size: number, perSecond: number, seconds: number, signal: AbortSignal) {

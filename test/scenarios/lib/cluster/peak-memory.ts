@@ -47,7 +47,8 @@ export function watchPeakMemory(
   };
 }
 
-function peakOf(pid: number | null): number {
+/** In MiB. */
+export function peakOf(pid: number | null): number {
   try {
     const status = readFileSync(`/proc/${pid}/status`, "utf8");
     return Math.round(Number(/^VmHWM:\s*(\d+) kB/m.exec(status)?.[1] ?? 0) / 1_024);

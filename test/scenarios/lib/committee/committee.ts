@@ -1,7 +1,8 @@
-import { availableParallelism } from "node:os";
+import { availableParallelism, freemem } from "node:os";
 import { type BenchOptions, type Part, table } from "../bench/part.ts";
+import type { ScenarioContext } from "../scenario.ts";
 import { faultsOf, missedCriteria, whyInvalid } from "./criteria.ts";
-import { startDilated } from "./dilated-cluster.ts";
+import { type DilatedCluster, startDilated } from "./dilated-cluster.ts";
 import { type CommitteeLoad, chooseSlowdown, DESIGN_LOADS, TEN_NODES } from "./loads.ts";
 import { type LoadResult, runLoad } from "./run-load.ts";
 
@@ -12,6 +13,10 @@ interface Run extends CommitteeLoad, LoadResult {
   readonly invalid: string | null;
 }
 
+/** A run stops when the machine has less memory available than this. */
+const FREE_BYTES_MIN = 1.5 * 2 ** 30;
+const MEMORY_POLL_MS = 250;
+
 export const committee: Part = {
   name: "committee",
   question: "Which of the design's loads would a cluster carry with a machine for each member?",
@@ -19,6 +24,7 @@ export const committee: Part = {
   measure: async (context, options) => {
     const runs: Run[] = [];
     const problems: string[] = [];
+    const verdicts: string[] = [];
     const orders = options.order ? [options.order] : (["etcd", "trustees"] as const);
     for (const load of loadsOf(options))
       for (const order of orders) {
@@ -27,21 +33,41 @@ export const committee: Part = {
         const { profile } = options;
         const running = load.nodes - load.byzantine;
         const dilated = await startDilated(context, { ...load, order, running, slowdown, profile });
-        await dilated.untilReady();
-        dilated.govern();
-        context.say(`ready; the load takes at least ${(load.warm + load.seconds) * slowdown} s`);
-        const result = await runLoad(dilated, load).finally(() => dilated.stop());
+        const result = await withinMemory(play(context, dilated, load)).finally(dilated.stop);
+        if (result === null) {
+          verdicts.push(
+            `${titleOf({ ...load, order })}: stopped at the limit of this machine's memory`,
+          );
+          continue;
+        }
         const judged = { missed: missedCriteria(result), invalid: whyInvalid(result) };
         const run = { ...load, order, slowdown, ...result, ...judged };
         const deaths = dilated.cluster.deaths.map(({ name }) => `${name} died`);
         problems.push(...[...faultsOf(result), ...deaths].map((one) => `${titleOf(run)}: ${one}`));
         context.say(verdictOf(run));
+        verdicts.push(verdictOf(run));
         runs.push(run);
       }
-    const lines = [...table(runs.map(rowOf)), "", ...runs.map(verdictOf)];
+    const lines = [...table(runs.map(rowOf)), "", ...verdicts];
     return { figures: { committee: runs }, lines, problems };
   },
 };
+
+async function play({ say }: ScenarioContext, dilated: DilatedCluster, load: CommitteeLoad) {
+  await dilated.untilReady();
+  dilated.govern();
+  say(`ready; the load takes at least ${(load.warm + load.seconds) * dilated.slowdown} s`);
+  return await runLoad(dilated, load);
+}
+
+/** The run's result, or null as soon as the machine's memory is about to run out. */
+async function withinMemory(run: Promise<LoadResult>): Promise<LoadResult | null> {
+  const full = Promise.withResolvers<null>();
+  using _polling = setInterval(() => {
+    if (freemem() < FREE_BYTES_MIN) full.resolve(null);
+  }, MEMORY_POLL_MS);
+  return await Promise.race([run, full.promise]);
+}
 
 function loadsOf({ nodes, rate, load, warm, seconds }: BenchOptions): readonly CommitteeLoad[] {
   const isOwn = load === undefined && (nodes !== undefined || rate !== undefined);
@@ -67,16 +93,17 @@ const rowOf = (run: Run) => ({
   mode: modeOf(run.order),
   nodes: run.nodes,
   "ids/s offered": run.rate,
-  "on the chain": run.onChainPerSecond,
+  "on the chain": run.rate * run.carried.chain,
+  confirmed: run.rate * run.carried.confirmations,
   "p99 to consensus, ms": run.consensusP99Ms,
   "p99 to a block, ms": run.blockP99Ms,
   unfinished: run.unfinished,
   "slowest abort, ms": Math.max(...run.abortsMs),
-  "history's lag": run.historyLag,
+  "history's share": run.carried.history ?? Number.NaN,
   "node's thread": run.node.mainThread,
   "submitter's thread": run.submitter.mainThread,
   "other thread": Math.max(run.node.otherThread, run.submitter.otherThread),
-  MiB: Math.max(run.node.mib, run.submitter.mib),
+  "peak MiB": Math.max(run.node.mib, run.submitter.mib),
   slowdown: run.slowdown,
   machine: run.machineBusy,
 });

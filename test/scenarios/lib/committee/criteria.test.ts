@@ -7,7 +7,9 @@ import { preloading } from "../cluster/cluster.ts";
 import { missedCriteria, whyInvalid } from "./criteria.ts";
 
 const LOAD = { mainThread: 0.9, otherThread: 0.2, mib: 200 };
+const CARRIED = { chain: 0.96, confirmations: 1.02, history: null };
 const GOOD = {
+  carried: CARRIED,
   node: LOAD,
   submitter: LOAD,
   machineBusy: 0.7,
@@ -29,6 +31,9 @@ test.each([
   [{ wrongValues: 1 }, ["every vote and result arrives"]],
   [{ abortsMs: [5, 100] }, ["aborts within 100 ms"]],
   [{ uptime: Number.NaN }, ["99.99 % uptime"]],
+  [{ carried: { ...CARRIED, chain: 0.9 } }, ["the chain keeps up"]],
+  [{ carried: { ...CARRIED, confirmations: 0.6 } }, ["confirmations keep up"]],
+  [{ carried: { ...CARRIED, history: Number.NaN } }, ["history keeps up"]],
 ])("a run with %o misses %o", (change, missed) => {
   expect(missedCriteria({ ...GOOD, ...change })).toEqual(missed);
 });

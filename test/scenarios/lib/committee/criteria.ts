@@ -1,7 +1,10 @@
 import { MACHINE_BUSY_MAX } from "./loads.ts";
 import type { LoadResult } from "./run-load.ts";
 
-/** The design's six success criteria. */
+/** A stage keeps up if it carries this share of its load. The rest is the error of the measurement. */
+const CARRIED_MIN = 0.95;
+
+/** The design's six success criteria, and three that show a steady state. */
 const CRITERIA: Readonly<Record<string, (result: LoadResult) => boolean>> = {
   "consensus within 2 s": ({ consensusP99Ms }) => consensusP99Ms < 2_000,
   "every Byzantine node detected": ({ undetected }) => undetected === 0,
@@ -9,6 +12,9 @@ const CRITERIA: Readonly<Record<string, (result: LoadResult) => boolean>> = {
   "every vote and result arrives": ({ unfinished, wrongValues }) => unfinished + wrongValues === 0,
   "aborts within 100 ms": ({ abortsMs }) => abortsMs.every((ms) => ms < 100),
   "99.99 % uptime": ({ uptime }) => uptime >= 0.9999,
+  "the chain keeps up": ({ carried }) => carried.chain >= CARRIED_MIN,
+  "confirmations keep up": ({ carried }) => carried.confirmations >= CARRIED_MIN,
+  "history keeps up": ({ carried }) => carried.history === null || carried.history >= CARRIED_MIN,
 };
 
 export const missedCriteria = (result: LoadResult): readonly string[] =>

@@ -13,8 +13,11 @@ export interface CommitteeLoad {
 }
 
 export const TEN_NODES = { nodes: 10, byzantine: 0, rate: 100, warm: 10, seconds: 10, drain: 30 };
-/** A dilated second of these takes a minute or two. */
-const LARGE = { byzantine: 0, warm: 3, seconds: 3, drain: 5 };
+/**
+ * A dilated second of these takes up to a minute or two. The warm-up outlasts an id's way to its
+ * confirmation, so that the measurement begins in a steady state.
+ */
+const LARGE = { byzantine: 0, warm: 7, seconds: 10, drain: 5 };
 
 /** The design's five load tests, which it runs for 10 minutes to 24 hours. */
 export const DESIGN_LOADS: readonly CommitteeLoad[] = [

@@ -1,6 +1,7 @@
 import { cpus } from "node:os";
 import type { LocalApp } from "@quorate/dev/cluster";
-import { residentMiBOf, sum } from "../bench/usage.ts";
+import { sum } from "../bench/usage.ts";
+import { peakOf } from "../cluster/peak-memory.ts";
 import type { DilatedCluster } from "./dilated-cluster.ts";
 import { threadTimesOf } from "./threads.ts";
 
@@ -8,6 +9,7 @@ import { threadTimesOf } from "./threads.ts";
 export interface Load {
   readonly mainThread: number;
   readonly otherThread: number;
+  /** The most resident memory since its start. */
   readonly mib: number;
 }
 
@@ -44,7 +46,7 @@ export function startMeter(dilated: DilatedCluster): () => Usage {
       );
       const busiest = (isMain: boolean): number =>
         Math.max(...threads.filter((one) => one.isMain === isMain).map(({ share }) => share));
-      const mib = Math.max(...apps.map(residentMiBOf));
+      const mib = Math.max(...apps.map(({ pid }) => peakOf(pid)));
       return { mainThread: busiest(true), otherThread: busiest(false), mib };
     };
     return {

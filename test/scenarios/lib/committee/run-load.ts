@@ -1,7 +1,7 @@
 import { recordKey } from "../check/judge.ts";
-import { metricOf } from "../cluster/metrics.ts";
 import { quantile } from "../load/quantile.ts";
 import { Records } from "../whole/records.ts";
+import { Backlogs, type Carried } from "./backlogs.ts";
 import { readBans, voteTwice } from "./byzantine.ts";
 import { Clients, type Offered } from "./clients.ts";
 import { type DilatedCluster, isReady } from "./dilated-cluster.ts";
@@ -10,13 +10,10 @@ import { startMeter, type Usage } from "./meter.ts";
 
 /** What one load has shown, in dilated time. A time is Infinity if the event never came. */
 export interface LoadResult extends Usage {
-  /** In the measured window. */
-  readonly onChainPerSecond: number;
+  readonly carried: Carried;
   readonly consensusP99Ms: number;
   readonly blockP99Ms: number;
   readonly refusals: number;
-  /** The etcd revisions that PostgreSQL lacked when the offers ended. NaN in BFT mode. */
-  readonly historyLag: number;
   /** Ids without a record, or without a recorded vote of each honest trustee, when the run ended. */
   readonly unfinished: number;
   readonly wrongValues: number;
@@ -29,6 +26,7 @@ export interface LoadResult extends Usage {
 }
 
 const CHAIN_POLL_MS = 100;
+const HISTORY_POLL_MS = 500;
 const UPTIME_POLL_MS = 1_000;
 
 /** Warms a cluster up, measures a load, and waits for its last ids. */
@@ -42,23 +40,24 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
     keys.get(id) ?? keys.set(id, recordKey(cluster.clusterId, id.txId)).get(id)!;
   const blockMsOf = (id: Offered): number => (records.seenMs.get(keyOf(id)) ?? Infinity) / slowdown;
   const isOpen = (id: Offered): boolean => id.recorded < nodes.length || blockMsOf(id) === Infinity;
-  const endReading = repeat(dilated, CHAIN_POLL_MS, () => records.refresh());
+  const backlogs = new Backlogs(dilated, clients, records);
+  const endReading = repeat(dilated, CHAIN_POLL_MS, () => backlogs.sampleResults());
+  const endHistory = repeat(dilated, HISTORY_POLL_MS, () => backlogs.sampleHistory());
   try {
     await clients.offer(load.rate, load.warm);
     const checks: boolean[] = [];
     const endChecks = repeat(dilated, UPTIME_POLL_MS, async () => checks.push(await isUp(dilated)));
     const refusalsBefore = clients.refusals;
     dilated.toggleProfiles();
+    backlogs.take();
     const endMeter = startMeter(dilated);
-    const startMs = dilated.nowMs();
     const aborts = Promise.all(evil.map((name) => voteTwice(dilated, clients, name)));
     aborts.catch(() => {});
     const measured = await clients.offer(load.rate, load.seconds);
     const endMs = dilated.nowMs();
     const usage = endMeter();
     const refusals = clients.refusals - refusalsBefore;
-    const [submitter] = cluster.submitters;
-    const historyLag = submitter ? await metricOf(submitter, "projector_lag_revisions") : NaN;
+    const carried = backlogs.take();
     dilated.toggleProfiles();
     await endChecks();
 
@@ -68,7 +67,6 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
     const unfinished = clients.offered.filter(isOpen).length;
     clients.stop();
     const bans = await readBans(dilated);
-    const inWindow = clients.offered.map(blockMsOf).filter((ms) => ms >= startMs && ms < endMs);
     const p99Of = (timeOf: (id: Offered) => number): number =>
       quantile(
         measured.map((id) => timeOf(id) - id.dueMs),
@@ -78,11 +76,10 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
       BigInt(records.values.get(keyOf(id)) ?? id.value) !== BigInt(id.value);
     return {
       ...usage,
-      onChainPerSecond: (1_000 * inWindow.length) / (endMs - startMs),
+      carried,
       consensusP99Ms: p99Of(({ consensusMs }) => consensusMs),
       blockP99Ms: p99Of(blockMsOf),
       refusals,
-      historyLag,
       unfinished,
       wrongValues: clients.offered.filter(isWrong).length,
       duplicates: records.duplicates,
@@ -93,7 +90,7 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
     };
   } finally {
     clients.stop();
-    await endReading();
+    await Promise.all([endReading(), endHistory()]);
   }
 }
 
