@@ -172,7 +172,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "one-proposer-confirms",
       rule: "f + 1 proposers confirm a result",
       module: "bft-mode/src/ordering/replicated/block-execution.ts",
-      text: "seenBy.length < this.#tally.witnesses || ",
+      text: "isPending || ",
       instead: "",
       test: [TALLY, "can't call a result confirmed"],
     },

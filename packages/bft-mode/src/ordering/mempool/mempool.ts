@@ -2,6 +2,7 @@ import {
   conflictOf,
   framePartsOf,
   LIMITS,
+  type NodeId,
   type PeerId,
   type SignedCharter,
   type TxId,
@@ -66,9 +67,14 @@ const BACKLOG_MS = 2 * TIMES.pace;
 
 interface Waiting {
   readonly vote: VerifiedVote;
+  /** A copy of the vote's field, because an id's waiting votes are searched by it. */
+  readonly nodeId: NodeId;
   readonly sinceMs: number;
   readonly waiters: ((outcome: CastOutcome) => void)[];
 }
+
+/** Why a vote waits no longer. */
+type Settled = Exclude<VoteStanding, "NEW" | "EARLY"> | "STOPPED";
 
 /**
  * Everything that this trustee wants in the consensus log, which it proposes when it is the leader.
@@ -155,8 +161,8 @@ export class Mempool implements VoteRecorder {
 
   /** The waiting vote of the same trustee for the same id and value. */
   waitingLike({ txId, nodeId, value }: Vote): VerifiedVote | undefined {
-    const isLike = ({ vote: { vote } }: Waiting): boolean =>
-      vote.nodeId === nodeId && vote.value === value;
+    const isLike = (one: Waiting): boolean =>
+      one.nodeId === nodeId && one.vote.vote.value === value;
     return this.#byId.get(txId)?.find(isLike)?.vote;
   }
 
@@ -167,8 +173,8 @@ export class Mempool implements VoteRecorder {
   offer(vote: VerifiedVote, waiters: Waiting["waiters"] = []): boolean {
     const { tally, clock, onConflict, onWork } = this.#deps;
     const { txId, nodeId, value, charter } = vote.vote;
-    const others = this.#byId.get(txId) ?? [];
-    const own = others.filter((one) => one.vote.peerId === vote.peerId);
+    const onId = this.#byId.get(txId) ?? [];
+    const own = onId.filter((one) => one.vote.peerId === vote.peerId);
     const same = own.find(
       (one) => one.vote.vote.value === value && one.vote.vote.charter === charter,
     );
@@ -186,30 +192,45 @@ export class Mempool implements VoteRecorder {
       own.map((one) => one.vote),
     );
     if (conflict !== null) onConflict(conflict.rival, vote);
-    const waiting = { vote, sinceMs: clock.monotonicMs(), waiters };
-    this.#waiting.add(waiting);
-    if (conflict !== null) this.#doubleVotes.add(waiting);
-    this.#byId.set(txId, [...others, waiting]);
-    if (conflict?.isSurplus) this.#settle(waiting, "EQUIVOCATION");
-    else this.#review(waiting);
+    const waiting = { vote, nodeId, sinceMs: clock.monotonicMs(), waiters };
+    const settled = conflict?.isSurplus ? "EQUIVOCATION" : this.#review(vote);
+    if (settled !== null) this.#settle(waiting, settled);
+    else {
+      this.#waiting.add(waiting);
+      if (conflict !== null) this.#doubleVotes.add(waiting);
+      if (onId.push(waiting) === 1) this.#byId.set(txId, onId);
+    }
     onWork();
     return true;
   }
 
-  #review(waiting: Waiting): void {
-    const standing = this.#deps.tally.standingOf(waiting.vote);
+  /** Null if the vote must go on waiting. */
+  #review(vote: VerifiedVote): Settled | null {
+    const standing = this.#deps.tally.standingOf(vote);
     // Keep this node's own vote: the node signs it again once it has seen the consensus log's
     // charter in the contract.
-    const isOwn = waiting.vote.peerId === this.#deps.self;
-    if (standing === "WRONG_EPOCH" && isOwn && this.#deps.isNodeBehind?.()) return;
-    if (standing !== "NEW" && standing !== "EARLY") this.#settle(waiting, standing);
+    const isOwn = vote.peerId === this.#deps.self;
+    if (standing === "WRONG_EPOCH" && isOwn && this.#deps.isNodeBehind?.()) return null;
+    return standing === "NEW" || standing === "EARLY" ? null : standing;
   }
 
-  #settle(waiting: Waiting, kind: Exclude<VoteStanding, "NEW" | "EARLY"> | "STOPPED"): void {
+  #reviewId(txId: TxId): void {
+    const { metrics, clock } = this.#deps;
+    const rest = this.#byId.get(txId)?.filter((waiting) => {
+      const settled = this.#review(waiting.vote);
+      if (settled === null) return true;
+      this.#settle(waiting, settled);
+      if (waiting.waiters.length > 0)
+        metrics.recordLatency.observe({}, (clock.monotonicMs() - waiting.sinceMs) / 1_000);
+      return false;
+    });
+    if (rest?.length) this.#byId.set(txId, rest);
+    else this.#byId.delete(txId);
+  }
+
+  /** Ends a vote's wait. The caller removes it from `#byId`. */
+  #settle(waiting: Waiting, kind: Settled): void {
     const { vote, waiters } = waiting;
-    const rest = this.#byId.get(vote.vote.txId)?.filter((one) => one !== waiting) ?? [];
-    if (rest.length > 0) this.#byId.set(vote.vote.txId, rest);
-    else this.#byId.delete(vote.vote.txId);
     this.#waiting.delete(waiting);
     this.#doubleVotes.delete(waiting);
     if (kind === "QUOTA") this.#beyondQuota.hold(vote);
@@ -283,11 +304,7 @@ export class Mempool implements VoteRecorder {
     const { metrics, clock } = this.#deps;
     const txIds = this.#toReview === "all" ? [...this.#byId.keys()] : [...this.#toReview];
     this.#toReview = new Set();
-    for (const waiting of txIds.flatMap((txId) => this.#byId.get(txId) ?? [])) {
-      this.#review(waiting);
-      if (waiting.waiters.length > 0 && !this.#waiting.has(waiting))
-        metrics.recordLatency.observe({}, (clock.monotonicMs() - waiting.sinceMs) / 1_000);
-    }
+    for (const txId of txIds) this.#reviewId(txId);
     // No later block needs the timers' state from before the oldest pending vote arrived.
     const oldestMs = Math.min(clock.monotonicMs(), this.#oldestMs());
     for (const timers of [this.timers, this.#cleared]) timers.forgetBefore(oldestMs);
@@ -325,7 +342,8 @@ export class Mempool implements VoteRecorder {
     if (isQuotaFull || changes.some(({ kind }) => kind === "ban" || kind === "config"))
       this.#toReview = "all";
     if (this.#toReview === "all") return;
-    for (const { snapshot } of written) this.#toReview.add(snapshot.txId);
+    for (const { now } of written)
+      if (this.#byId.has(now.snapshot.txId)) this.#toReview.add(now.snapshot.txId);
   }
 
   #dropOrdered(): void {
@@ -483,6 +501,7 @@ export class Mempool implements VoteRecorder {
   stop(): void {
     this.#isStopped = true;
     for (const waiting of this.#waiting) this.#settle(waiting, "STOPPED");
+    this.#byId.clear();
   }
 }
 

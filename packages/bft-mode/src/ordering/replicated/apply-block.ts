@@ -54,7 +54,7 @@ export function applyBlock(
     const chars = block.payload.length + STATEMENT_CHARS * charter.trustees.length;
     head.logChars = (head.logChars ?? 0) + chars;
     head.stateHash = nextStateHash(head, executed, entries);
-    for (const { snapshot } of executed.written) state.snapshots.markChanged(snapshot.txId);
+    for (const { now } of executed.written) state.snapshots.markChanged(now.snapshot.txId);
   }
   return executed;
 }

@@ -29,13 +29,13 @@ import type {
 } from "@quorate/core/ports";
 import { type Block, hashOf } from "../../consensus/messages.ts";
 import type { Opened } from "./block-validity.ts";
-import { changesOf } from "./changes.ts";
+import { addChanges } from "./changes.ts";
 import { attestationsNeeded } from "./charter-change.ts";
 import { attestExpiry } from "./expiry.ts";
 import { CLOCKS, type Clock, type Payload } from "./payload.ts";
 import { commonPlace, isSameAnchor, type Place, placesOf } from "./reports.ts";
 import { type Tx, type Violation, violationIdOf } from "./state.ts";
-import { encodeRow } from "./state-codec.ts";
+import { addPlaces, encodeRow } from "./state-codec.ts";
 import type { StateTables } from "./state-tables.ts";
 import { TALLY_MAX, type TallyState } from "./tally-state.ts";
 
@@ -45,6 +45,15 @@ export type OnVotes = BlockTrace["onVotes"];
 interface Commit {
   readonly writes: TxWrites;
   readonly before: TxSnapshot["status"];
+}
+
+/** An id that the block has changed: its state before the block, in the store, and now. */
+interface Touched {
+  readonly before: Tx;
+  saved: Tx;
+  now: Tx;
+  /** The encoding of `saved`, if rules version 2 was in force before the block. */
+  row: string | null;
 }
 
 /** The effects of executing one block. */
@@ -57,10 +66,8 @@ export interface Executed {
   readonly confirmed: readonly ResultItem[];
   /** Each update that the voting rules made to an id, with the id's status before it. */
   readonly commits: readonly Commit[];
-  /** The ids that the block wrote, in their new state, sorted by id. */
-  readonly written: readonly Tx[];
-  /** The encoded rows of the written ids, if rules version 2 was in force before the block. */
-  readonly rows: ReadonlyMap<TxId, string>;
+  /** The ids that the block wrote, sorted by id. */
+  readonly written: readonly Readonly<Pick<Touched, "now" | "row">>[];
   /** A ledger checkpoint that f + 1 proposers have now seen anchored in the contract. */
   readonly anchored: Anchor | null;
   /** The kinds of timer that the block started, each with its longest duration in ms. */
@@ -72,7 +79,6 @@ const newRun = (timeMs: number) => ({
   changes: [] as Change[],
   confirmed: [] as ResultItem[],
   commits: [] as Commit[],
-  rows: new Map<TxId, string>(),
   anchored: null as Anchor | null,
   started: new Map<Clock, number>(),
 });
@@ -85,10 +91,11 @@ export class BlockExecution {
   readonly #verify: Verify;
   /** The version of the rules that was in force before the block. */
   readonly #version: Rules["version"];
-  /** The state of each id that this block touches, before the block and now. */
-  readonly #touched = new Map<TxId, { readonly before: Tx; now: Tx }>();
-  /** The touched ids that are not saved yet, each with the votes that the store already has. */
-  readonly #unsaved = new Map<TxId, TxSnapshot["votes"]>();
+  readonly #touched = new Map<TxId, Touched>();
+  /** The touched ids that have changed since they were last saved. */
+  #unsaved: Touched[] = [];
+  /** The grade of each ban in `head`, as `decide` takes them. */
+  readonly #grades = new Map<PeerId, EvidenceGrade>();
   /** The block's other effects, collected for the result. */
   readonly #run: ReturnType<typeof newRun>;
 
@@ -99,6 +106,7 @@ export class BlockExecution {
     this.#verify = verify;
     this.#version = tally.charter.rules.version;
     this.#run = newRun(opened.timeMs);
+    for (const [peerId, { grade }] of tally.head.bans) this.#grades.set(peerId, grade);
   }
 
   /**
@@ -124,8 +132,9 @@ export class BlockExecution {
       charter: charter?.charter.fingerprint ?? null,
       ...(anchor && { anchor }),
     });
-    const byId = Map.groupBy(opened.votes, ({ vote }) => vote.txId);
-    for (const [txId, votes] of byId) this.#decide(txId, votes, false, onVotes?.(votes, byId.size));
+    const { byId } = opened;
+    for (const [txId, { votes }] of byId)
+      this.#decide(txId, votes, false, onVotes?.(votes, byId.size));
     for (const offence of opened.offences) this.#convict(offence);
     this.#takeReports(opened, proposer);
     for (const txId of opened.expired ?? []) this.#expireClaim(txId, proposer);
@@ -135,11 +144,11 @@ export class BlockExecution {
     for (const clock of CLOCKS) this.#endClocks(clock);
     if (charter !== null) this.#adopt(charter, opened.via ?? []);
     this.#save();
-    const changes = [...this.#touched.values()].flatMap(changesOf);
-    const written = [...this.#touched.keys()]
-      .sort((a, b) => (a < b ? -1 : 1))
-      .map((txId) => this.#tx(txId));
-    return { height, written, ...this.#run, changes: [...changes, ...this.#run.changes] };
+    const written = [...this.#touched.values()];
+    const changes: Change[] = [];
+    for (const touched of written) addChanges(touched, changes);
+    written.sort((a, b) => (a.now.snapshot.txId < b.now.snapshot.txId ? -1 : 1));
+    return { height, written, ...this.#run, changes: changes.concat(this.#run.changes) };
   }
 
   #tx(txId: TxId): Tx {
@@ -147,28 +156,34 @@ export class BlockExecution {
   }
 
   #save(): void {
-    for (const [txId, stored] of this.#unsaved) {
-      const tx = this.#tx(txId);
-      if (this.#version < 2) this.#store.putTx(tx, stored);
+    for (const touched of this.#unsaved) {
+      const { saved, now } = touched;
+      if (this.#version < 2) this.#store.putTx(now, saved.snapshot.votes);
       else {
-        const row = encodeRow(tx);
-        this.#store.putRow(tx, row);
-        this.#run.rows.set(txId, row);
+        touched.row = encodeRow(now);
+        this.#store.putRow(now, touched.row);
       }
-      this.#tally.remember(tx);
+      touched.saved = now;
+      this.#tally.remember(now);
     }
-    this.#unsaved.clear();
+    this.#unsaved = [];
   }
 
   #put(txId: TxId, fields: Partial<Tx>): void {
     const tx = this.#tx(txId);
-    if (!this.#unsaved.has(txId)) this.#unsaved.set(txId, tx.snapshot.votes);
-    const before = this.#touched.get(txId)?.before ?? tx;
-    this.#touched.set(txId, { before, now: { ...tx, ...fields } });
-    const { opener = tx.opener } = fields;
+    this.#replace(tx, { ...tx, ...fields });
+  }
+
+  /** @param now a new object */
+  #replace(tx: Tx, now: Tx): void {
+    const { txId } = tx.snapshot;
+    const touched = this.#touched.get(txId) ?? { before: tx, saved: tx, now: tx, row: null };
+    this.#touched.set(txId, touched);
+    if (touched.saved === tx) this.#unsaved.push(touched);
+    touched.now = now;
     const { lone } = this.#tally.head;
     if (tx.opener !== null) lone.set(tx.opener, (lone.get(tx.opener) ?? 0) - 1);
-    if (opener !== null) lone.set(opener, (lone.get(opener) ?? 0) + 1);
+    if (now.opener !== null) lone.set(now.opener, (lone.get(now.opener) ?? 0) + 1);
   }
 
   #decide(
@@ -178,11 +193,10 @@ export class BlockExecution {
     listener?: ReturnType<OnVotes>,
   ): void {
     const set = this.#tally.setOf(this.#tx(txId).snapshot);
+    const bans = this.#grades;
     const verify = this.#verify;
     let input = { votes, nowMs: this.#run.timeMs, deadlinePassed };
     for (;;) {
-      const bans = new Map<PeerId, EvidenceGrade>();
-      for (const [peerId, { grade }] of this.#tally.head.bans) bans.set(peerId, grade);
       const { snapshot } = this.#tx(txId);
       // Trace only the first call of `decide`, because the later iterations pass no votes.
       const told = input.votes.length > 0 ? listener : undefined;
@@ -203,7 +217,8 @@ export class BlockExecution {
 
   #apply(writes: TxWrites): void {
     const { txId, status, newVotes } = writes;
-    const { snapshot: before, clocks, opener } = this.#tx(txId);
+    const tx = this.#tx(txId);
+    const { snapshot: before, clocks, opener } = tx;
     const applied = applyWrites(before, writes);
     // Keep the same map if no vote is new, so that the votes are not compared or encoded again.
     const snapshot = newVotes.length > 0 ? applied : { ...applied, votes: before.votes };
@@ -212,14 +227,15 @@ export class BlockExecution {
     for (const ban of writes.bans) this.#ban(ban);
     const { rules, trustees } = this.#tally.setOf(snapshot);
     const isLone = record?.deadlineAtMs === null;
-    const isAwaited = trustees.some(
-      (t) => !votes.has(t.nodeId) && !this.#tally.head.bans.has(t.peerId),
-    );
+    const isAwaited =
+      votes.size < trustees.length &&
+      trustees.some((t) => !votes.has(t.nodeId) && !this.#grades.has(t.peerId));
     const isJudged = status === "ABORTED_BYZANTINE" || record?.absent !== null || !isAwaited;
     const hasDeadline = !isLone && (status === "COLLECTING" || !isJudged);
     const settles = () =>
       before.status === status ? clocks.settle : this.#start("settle", rules.settleMs);
-    this.#put(txId, {
+    this.#replace(tx, {
+      ...tx,
       snapshot,
       clocks: {
         settle: status === "THRESHOLD_REACHED" ? settles() : null,
@@ -230,19 +246,22 @@ export class BlockExecution {
       },
       opener: isLone && status === "COLLECTING" ? (opener ?? newVotes[0]?.peerId ?? null) : null,
     });
-    this.#notePlaces(txId, newVotes);
+    if (this.#version >= 2 && newVotes.length > 0) this.#notePlaces(tx, newVotes);
     for (const violation of writes.violations) this.#accuse(violation);
   }
 
-  #notePlaces(txId: TxId, votes: readonly VerifiedVote[]): void {
-    if (this.#version < 2 || votes.length === 0) return;
-    const places = new Map(this.#tx(txId).places);
-    for (const one of votes) {
-      const place = this.#opened.places.get(one);
+  /** @param before the id before it recorded these votes */
+  #notePlaces(before: Tx, newVotes: readonly VerifiedVote[]): void {
+    const { txId, votes } = before.snapshot;
+    const now = this.#tx(txId);
+    assert(now.snapshot.votes.size === votes.size + newVotes.length, "no vote is replaced");
+    const onId = this.#opened.byId.get(txId);
+    const added = newVotes.map((one) => {
+      const place = onId?.places[onId.votes.indexOf(one)];
       assert(place !== undefined, "a new vote is from this block");
-      places.set(one.vote.nodeId, place);
-    }
-    this.#put(txId, { places });
+      return place;
+    });
+    this.#replace(now, { ...now, places: addPlaces(before, added) });
   }
 
   #start(clock: Clock, ms: number): number {
@@ -265,6 +284,7 @@ export class BlockExecution {
     if (hasEnded(ban, { set: this.#tally.charter })) return;
     if (!outweighs(ban.grade, this.#tally.head.bans.get(ban.peerId)?.grade)) return;
     this.#tally.head.bans.set(ban.peerId, ban);
+    this.#grades.set(ban.peerId, ban.grade);
     this.#run.changes.push({ kind: "ban", peerId: ban.peerId, ban });
   }
 
@@ -307,11 +327,14 @@ export class BlockExecution {
 
   #confirm(txId: TxId, proposer: PeerId, place: Place | undefined): void {
     const { byPeerId } = this.#tally.charter;
-    const seenBy = [...this.#tx(txId).seenBy.filter((peer) => byPeerId.has(peer)), proposer];
-    const seenIn = seenBy.length === 1 ? place : commonPlace(this.#tx(txId).seenIn, place);
-    this.#put(txId, { seenBy, seenIn: seenBy.length < this.#tally.witnesses ? seenIn : undefined });
-    const { claim: value, record } = this.#tx(txId).snapshot;
-    if (seenBy.length < this.#tally.witnesses || value === null) return;
+    const tx = this.#tx(txId);
+    const seenBy = tx.seenBy.filter((peer) => byPeerId.has(peer));
+    seenBy.push(proposer);
+    const seenIn = seenBy.length === 1 ? place : commonPlace(tx.seenIn, place);
+    const isPending = seenBy.length < this.#tally.witnesses;
+    this.#replace(tx, { ...tx, seenBy, seenIn: isPending ? seenIn : undefined });
+    const { claim: value, record } = tx.snapshot;
+    if (isPending || value === null) return;
     const named = record && seenIn ? { ...record, chain: seenIn } : null;
     this.#apply(statusWrites(txId, "CONFIRMED", { record: named, decision: null }));
     this.#run.confirmed.push({ txId, value });

@@ -1,4 +1,4 @@
-import type { Charter, VerifiedVote } from "@quorate/core";
+import type { Charter, TxId, VerifiedVote } from "@quorate/core";
 import type { StandaloneViolation } from "@quorate/core/ports";
 import type { Block } from "../../consensus/messages.ts";
 import { areChartersValid } from "./charter-change.ts";
@@ -8,10 +8,15 @@ import { areReportsValid } from "./reports.ts";
 import type { VotePlace } from "./state.ts";
 import { keyOf, type TallyDependencies, type TallyState } from "./tally-state.ts";
 
+/** A block's votes on one id, in the block's order, and the position of each. */
+export interface IdVotes {
+  readonly votes: VerifiedVote[];
+  readonly places: VotePlace[];
+}
+
 /** A payload whose signatures are verified. */
 export interface Opened extends Payload {
-  readonly votes: readonly VerifiedVote[];
-  readonly places: ReadonlyMap<VerifiedVote, VotePlace>;
+  readonly byId: ReadonlyMap<TxId, IdVotes>;
   readonly offences: readonly StandaloneViolation[];
 }
 
@@ -29,23 +34,28 @@ export function openBlock(
   const { parts, evidence, timeMs } = read.value;
   if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
   if (!areReportsValid(read.value, block.proposer, charters, verify)) return null;
-  const votes: VerifiedVote[] = [];
-  const places = new Map<VerifiedVote, VotePlace>();
+  const byId = new Map<TxId, IdVotes>();
   for (const [at, { part }] of parts.entries()) {
     const set = charters.get(part.votes[0].epoch);
     const genuine = set && verifyBlockPart(part, set, verify, heard);
     if (!genuine) return null;
-    votes.push(...genuine);
-    // A vote that appears twice in a block may be the same cached object. Keep its first position,
-    // because `decide` uses the first.
-    for (const [index, vote] of genuine.entries())
-      if (!places.has(vote)) places.set(vote, [block.height, at, index]);
+    genuine.forEach((vote, index) => {
+      const { txId } = vote.vote;
+      let onId = byId.get(txId);
+      if (onId === undefined) byId.set(txId, (onId = { votes: [], places: [] }));
+      onId.votes.push(vote);
+      onId.places.push([block.height, at, index]);
+    });
   }
   const offences = evidence.flatMap((one) => tally.offenceOf(one, timeMs) ?? []);
   const follows = areChartersValid(tally.charter, read.value, block, dependencies);
-  return follows && offences.length === evidence.length
-    ? { ...read.value, votes, places, offences }
-    : null;
+  return follows && offences.length === evidence.length ? { ...read.value, byId, offences } : null;
+}
+
+/** Whether no trustee has the same value twice among these votes on one id. */
+function areDistinct(votes: readonly VerifiedVote[]): boolean {
+  const voters = new Set(votes.map(({ vote }) => vote.nodeId));
+  return voters.size === votes.length || new Set(votes.map(keyOf)).size === votes.length;
 }
 
 /**
@@ -59,17 +69,16 @@ export function fitsState(
   tally: TallyState,
   opening?: Charter,
 ): boolean {
-  const { votes, confirmed, marks } = opened;
+  const { byId, confirmed, marks } = opened;
   const { expired = [], charter: next } = opened;
   const restarting = next?.charter.restart && next.charter;
   if (restarting?.fingerprint !== opening?.fingerprint) return false;
-  const distinct = new Set(votes.map(keyOf));
+  const isNew = (vote: VerifiedVote): boolean => tally.standingOf(vote) === "NEW";
   return (
     opened.state === tally.head.stateHash &&
     block.rejoins.length <= tally.charter.trustees.length &&
-    distinct.size === votes.length &&
     new Set(confirmed).size === confirmed.length &&
-    votes.every((vote) => tally.standingOf(vote) === "NEW") &&
+    byId.values().every(({ votes }) => areDistinct(votes) && votes.every(isNew)) &&
     confirmed.every((txId) => tally.awaitsWordOf(block.proposer, txId)) &&
     new Set(expired).size === expired.length &&
     expired.every((txId) => tally.awaitsExpiryBy(block.proposer, txId)) &&

@@ -1,8 +1,8 @@
-import { emptySnapshot } from "@quorate/core";
+import { emptySnapshot, Tally } from "@quorate/core";
 import { testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { toCanonical } from "./canonical.ts";
-import { decodeFields, encodeRow } from "./state-codec.ts";
+import { addPlaces, decodeFields, decodeRow, encodeRow } from "./state-codec.ts";
 
 const place = { txHash: "0xab", blockNumber: "9" };
 const record = {
@@ -36,17 +36,31 @@ test.for([
   expect(decodeFields(encodeRow(tx))).toEqual(tx);
 });
 
-test("the same votes are encoded anew once they have lost their places in the log", () => {
-  const signed = vote(testCluster({ trustees: 4, threshold: 3 }), 0, "a", 7);
-  const { nodeId } = signed.vote;
-  const tx = {
-    snapshot: { ...emptySnapshot("a"), votes: new Map([[nodeId, signed]]) },
-    clocks: { settle: null, deadline: null, day: 6 },
-    opener: null,
-    seenBy: [],
-    places: new Map([[nodeId, [6, 0, 0]]]),
-  };
-  const firstFieldOf = (one) => JSON.parse(encodeRow(one))[1][0][0];
-  const versions = [tx, { ...tx, seenBy: ["q"] }, { ...tx, places: undefined }];
-  expect(versions.map(firstFieldOf)).toEqual([6, 6, signed.proof.leaf]);
+const cluster = testCluster({ trustees: 4, threshold: 3 });
+const signed = [0, 1, 2].map((index) => vote(cluster, index, "a", 7));
+const withVotes = (count: number, fields = {}) => ({
+  snapshot: { ...emptySnapshot("a"), votes: Tally.EMPTY.withAll(signed.slice(0, count)) },
+  clocks: { settle: null, deadline: null, day: 6 },
+  opener: null,
+  seenBy: [],
+  ...fields,
+});
+
+test("a row lists new votes by their places, after the votes that have lost theirs", () => {
+  const firstFields = (one) => JSON.parse(encodeRow(one))[1].map(([field]) => field);
+  const two = withVotes(2, { places: addPlaces(withVotes(1), [[6, 0, 0]]) });
+  const read = decodeRow(encodeRow(two), () => signed[1]);
+  const three = withVotes(3, { places: addPlaces(read, [[7, 0, 0]]) });
+  expect(firstFields(three)).toEqual([signed[0].proof.leaf, 6, 7]);
+  expect(firstFields({ ...three, places: undefined })).toEqual(signed.map((one) => one.proof.leaf));
+});
+
+test.for([
+  { clocks: { settle: 5, deadline: null, day: 6 } },
+  { opener: "p" },
+  { seenBy: ["p", "q"], seenIn: place },
+])("a row that was encoded before shows a later change: %o", (change) => {
+  const tx = withVotes(0);
+  encodeRow(tx);
+  expect(decodeFields(encodeRow({ ...tx, ...change }))).toMatchObject(change);
 });

@@ -2,13 +2,13 @@ import {
   charterToJson,
   decodeVote,
   type FinalDecision,
-  type NodeId,
   parseTxId,
   readCharter,
   type SignedVote,
   toBase64,
   type TxId,
   type TxRecord,
+  type TxSnapshot,
   unwrap,
   type Value,
 } from "@quorate/core";
@@ -20,10 +20,16 @@ import { fromCanonical, toCanonical } from "./canonical.ts";
 // or text whose hash a quorum has signed.
 
 /**
- * Encodes an id without its votes and violations. Required fields are positional, and optional ones
- * are named.
+ * An id without its votes and violations. Required fields are positional, and optional ones are
+ * named.
  */
-function txFields({ snapshot, clocks, opener, seenBy, expiredBy, expiredVotes, seenIn }: Tx) {
+type TxFields = readonly [
+  ...ReturnType<typeof leadingFields>,
+  seenBy: Tx["seenBy"],
+  optional: ReturnType<typeof optionalFields>,
+];
+
+function leadingFields({ snapshot, clocks, opener }: Tx) {
   const { txId, status, record, claim, decision } = snapshot;
   return [
     txId,
@@ -33,9 +39,11 @@ function txFields({ snapshot, clocks, opener, seenBy, expiredBy, expiredVotes, s
     decision && decisionJson(decision),
     [clocks.settle, clocks.deadline, clocks.day],
     opener,
-    seenBy,
-    { expiredBy, expiredVotes: toCanonical(expiredVotes), seenIn: placeJson(seenIn) },
   ] as const;
+}
+
+function optionalFields({ expiredBy, expiredVotes, seenIn }: Tx) {
+  return { expiredBy, expiredVotes: toCanonical(expiredVotes), seenIn: placeJson(seenIn) };
 }
 
 // These three functions give the same output as `toCanonical`, without sorting keys for every row
@@ -55,7 +63,7 @@ function placeJson(place: TxRecord["chain"] | undefined) {
   return place && { blockNumber: place.blockNumber, txHash: place.txHash };
 }
 
-function txFrom(fields: ReturnType<typeof txFields>): Tx {
+function txFrom(fields: TxFields): Tx {
   const [txId, status, record, claim, decision, [settle, deadline, day], opener, seenBy, optional] =
     fields;
   return {
@@ -125,7 +133,7 @@ function voteFrom([leaf, index, size, path, base64]: VoteFields): SignedVote {
   return { vote, proof: { leaf, index, size, path, signature } };
 }
 
-type Row = readonly [ReturnType<typeof txFields>, votes: readonly (VotePlace | VoteFields)[]];
+type Row = readonly [TxFields, votes: readonly (VotePlace | VoteFields)[]];
 
 const isPlace = (vote: VotePlace | VoteFields): vote is VotePlace => typeof vote[0] === "number";
 
@@ -133,28 +141,42 @@ const isPlace = (vote: VotePlace | VoteFields): vote is VotePlace => typeof vote
  * Encodes an id as JSON, without its violations. Votes keep the order in which they were recorded.
  */
 export function encodeRow(tx: Tx): string {
-  return `[${JSON.stringify(txFields(tx))},${encodeVotes(tx)}]`;
+  // A peer id has no character that JSON escapes.
+  const seenBy = tx.seenBy.length === 0 ? "" : `"${tx.seenBy.join('","')}"`;
+  const optional = JSON.stringify(optionalFields(tx));
+  return `[[${encodeLeading(tx)},[${seenBy}],${optional}],[${listVotes(tx)}]]`;
 }
 
-/**
- * The JSON of each id's votes. Each of f + 1 confirmations rewrites the id's row, but leaves its N
- * votes unchanged. The state never mutates a map, so equal objects give equal text.
- */
-const encodedVotes = new WeakMap<Tx["snapshot"]["votes"], { places: Tx["places"]; text: string }>();
+/** A list's JSON without its brackets. */
+const itemsOf = (list: readonly unknown[]): string => JSON.stringify(list).slice(1, -1);
 
-function encodeVotes({ snapshot: { votes }, places }: Tx): string {
-  const known = encodedVotes.get(votes);
-  if (known !== undefined && known.places === places) return known.text;
-  const list: (VotePlace | VoteFields)[] = [];
-  votes.forEach((vote, nodeId) => {
-    list.push(places?.get(nodeId) ?? voteFields(vote));
-  });
-  const text = JSON.stringify(list);
-  encodedVotes.set(votes, { places, text });
+/**
+ * The JSON of each id's leading fields. Each of f + 1 confirmations rewrites the id's row, but only
+ * the last changes these. The state mutates no object, so the same objects give the same text.
+ */
+const encodedLeading = new WeakMap<TxSnapshot, Pick<Tx, "clocks" | "opener"> & { text: string }>();
+
+function encodeLeading(tx: Tx): string {
+  const { snapshot, clocks, opener } = tx;
+  const known = encodedLeading.get(snapshot);
+  if (known?.clocks === clocks && known.opener === opener) return known.text;
+  const text = itemsOf(leadingFields(tx));
+  encodedLeading.set(snapshot, { clocks, opener, text });
   return text;
 }
 
-/** Decodes a row without its votes, which are most of the decoding work. */
+function listVotes({ snapshot, places }: Tx): string {
+  return places ?? itemsOf(Array.from(snapshot.votes.values(), voteFields));
+}
+
+/** The id's `places` once it has recorded further votes, which are at these log positions. */
+export function addPlaces(before: Tx, added: readonly VotePlace[]): string {
+  const items = added.map(([height, part, vote]) => `[${height},${part},${vote}]`);
+  if (before.snapshot.votes.size > 0) items.unshift(listVotes(before));
+  return items.join();
+}
+
+/** Decodes a row without its votes. */
 export function decodeFields(row: string): Tx {
   const [fields]: Row = JSON.parse(row);
   return txFrom(fields);
@@ -162,18 +184,13 @@ export function decodeFields(row: string): Tx {
 
 export function decodeRow(row: string, voteAt: (place: VotePlace) => SignedVote): Tx {
   const [fields, stored]: Row = JSON.parse(row);
-  const votes = new Map<NodeId, SignedVote>();
-  const places = new Map<NodeId, VotePlace>();
-  for (const one of stored) {
-    const signed = isPlace(one) ? voteAt(one) : voteFrom(one);
-    votes.set(signed.vote.nodeId, signed);
-    if (isPlace(one)) places.set(signed.vote.nodeId, one);
-  }
+  const all = stored.map((one) => (isPlace(one) ? voteAt(one) : voteFrom(one)));
+  const votes = new Map(all.map((one) => [one.vote.nodeId, one]));
   const tx = txFrom(fields);
   return {
     ...tx,
     snapshot: { ...tx.snapshot, votes },
-    places: places.size > 0 ? places : undefined,
+    places: stored.some(isPlace) ? itemsOf(stored) : undefined,
   };
 }
 

@@ -6,6 +6,9 @@ import { toCanonical } from "./canonical.ts";
 import type { Head } from "./state.ts";
 import { encodeRow } from "./state-codec.ts";
 
+/** A block's rows can exceed a megabyte, and V8 maps new memory for each string of over 128 kB. */
+const ROWS_PER_UPDATE = 16;
+
 /**
  * The SHA-256 of everything that a block wrote. `head` still holds the previous state hash, so the
  * result covers every write since rules version 2 began.
@@ -14,7 +17,7 @@ import { encodeRow } from "./state-codec.ts";
  */
 export function nextStateHash(
   head: Head,
-  { written, rows, changes }: Executed,
+  { written, changes }: Executed,
   entries: readonly Uint8Array[],
 ): string {
   const summary = {
@@ -25,7 +28,11 @@ export function nextStateHash(
   const violations = changes.flatMap((one) => (one.kind === "violation" ? one.violation : []));
   const hash = createHash("sha256");
   hash.update(JSON.stringify(["quorate/state/v1", toCanonical(summary), toCanonical(violations)]));
-  hash.update(written.map((tx) => rows.get(tx.snapshot.txId) ?? encodeRow(tx)).join("\n"));
+  const rows = written.map(({ now, row }) => row ?? encodeRow(now));
+  for (let at = 0; at < rows.length; at += ROWS_PER_UPDATE) {
+    if (at > 0) hash.update("\n");
+    hash.update(rows.slice(at, at + ROWS_PER_UPDATE).join("\n"));
+  }
   for (const entry of entries) hash.update("\n").update(entry);
   return hash.digest("hex");
 }

@@ -1,12 +1,4 @@
-import type {
-  Bytes32,
-  NodeId,
-  PeerId,
-  SignedCharter,
-  TxRecord,
-  TxSnapshot,
-  Value,
-} from "@quorate/core";
+import type { Bytes32, PeerId, SignedCharter, TxRecord, TxSnapshot, Value } from "@quorate/core";
 import type { Anchor, BanEntry, StandaloneViolation } from "@quorate/core/ports";
 import type { Clock, Marks } from "./payload.ts";
 
@@ -42,11 +34,11 @@ export interface Tx {
   /** The proposers that have reported the id's value in the contract. */
   readonly seenBy: readonly PeerId[];
   /**
-   * Since rules version 2: the log positions of the votes that arrived since the id's `day` timer
-   * started. The state keeps those blocks' shared proofs. Any other vote is stored with its own
-   * proof.
+   * Since rules version 2: the votes as the id's row lists them, if it lists any by its position in
+   * the log. It does so for those that arrived since the id's `day` timer started, and the state
+   * keeps those blocks' shared proofs. Any other vote is stored with its own proof.
    */
-  readonly places?: ReadonlyMap<NodeId, VotePlace> | undefined;
+  readonly places?: string | undefined;
   /**
    * The chain transaction that all proposers in `seenBy` have named. It is kept only until the id
    * is confirmed.

@@ -2,7 +2,7 @@ import { emptySnapshot } from "@quorate/core";
 import type { Change } from "@quorate/core/ports";
 import { segmentAfter } from "../handover/segments.ts";
 import { DivergedError } from "../replicated/apply-block.ts";
-import { changesOf } from "../replicated/changes.ts";
+import { addChanges } from "../replicated/changes.ts";
 import type { Head, Tx, Violation } from "../replicated/state.ts";
 import { decodeFields, decodeHead, decodeId, idOfLine } from "../replicated/state-codec.ts";
 import type { StoredState } from "../storage/log-storage.ts";
@@ -122,7 +122,8 @@ function isFinished({ snapshot, clocks }: Tx): boolean {
 function changesCreating(tx: Tx, violations: readonly Violation[], { charters }: Head): Change[] {
   const { txId, status } = tx.snapshot;
   if (status === null) return [{ kind: "status", txId, status, created: false }];
-  const changes = changesOf({ before: { ...tx, snapshot: emptySnapshot(txId) }, now: tx });
+  const changes: Change[] = [];
+  addChanges({ before: { ...tx, snapshot: emptySnapshot(txId) }, now: tx }, changes);
   const withVoters = changes.flatMap((change): Change[] => {
     if (change.kind !== "vote") return [change];
     const { epoch, nodeId } = change.vote.vote;

@@ -57,6 +57,16 @@ test("SQLite gets an id's last row, with the commit", () => {
   expect(guest.db.column("SELECT id FROM changed")).toEqual(["a"]);
 });
 
+test("a snapshot's reads flush no row of a new id", () => {
+  const state = open();
+  put(state, "old", "SUBMITTED");
+  state.db.begin();
+  put(state, "new", "COLLECTING");
+  expect(state.storedIds(state.snapshots.takeChanged(9))).toHaveLength(2);
+  expect(state.oldestDay()).toBe(1);
+  expect(state.db.column("SELECT id FROM tx")).toEqual(["old"]);
+});
+
 test("a rollback forgets the held rows", () => {
   const state = open();
   state.db.begin();

@@ -37,8 +37,8 @@ export class HeldRows implements HeldWrites {
     return this.#rows.has(txId);
   }
 
-  textOf(txId: TxId): string | undefined {
-    return this.#rows.get(txId)?.text;
+  get(txId: TxId): HeldRow | undefined {
+    return this.#rows.get(txId);
   }
 
   put({ snapshot: { txId, status }, clocks }: Tx, text: string): void {

@@ -1,6 +1,7 @@
 import {
   formatPart,
   type FramePart,
+  LIMITS,
   parseJson,
   readPart,
   type SignedVote,
@@ -15,9 +16,10 @@ export const PART_SCHEMA =
 
 /**
  * Capacity of the cache of decoded parts (groups of votes that share one proof), in votes.
- * Neighbouring ids are read together, and share their parts.
+ * Neighbouring ids are read together, and share their parts. So the cache must hold a full frame of
+ * every trustee, or each id would decode and hash them all again.
  */
-const OPENED_VOTES_MAX = 4_000;
+const OPENED_VOTES_MAX = LIMITS.trusteesMax * LIMITS.votesPerFrameMax;
 
 /**
  * Stores the votes of recent blocks as frame parts, with one signature and one multiproof per

@@ -69,11 +69,12 @@ export class SnapshotStore {
    */
   markAllChanged(): void {
     this.forgetChanged();
+    this.#db.writeHeld();
     this.#db.run("INSERT INTO changed (id) SELECT id FROM tx ORDER BY day, id");
   }
 
   forgetChanged(): void {
-    this.#db.writeHeld();
+    this.#marked.clear();
     this.#db.run("DELETE FROM changed");
   }
 
@@ -82,7 +83,7 @@ export class SnapshotStore {
    * changed.
    */
   takeChanged(limit: number): TxId[] {
-    this.#db.writeHeld();
+    this.#marks.write();
     const first = "FROM changed ORDER BY place LIMIT ?";
     const txIds = this.#db.column<TxId>(`SELECT id ${first}`, limit);
     this.#db.run(`DELETE FROM changed WHERE place IN (SELECT place ${first})`, limit);

@@ -132,7 +132,7 @@ export class StateStore implements StateTables {
 
   #row(txId: TxId): Tx | string | undefined {
     const sql = "SELECT value FROM tx WHERE id = ?";
-    return this.#held.textOf(txId) ?? this.db.column<Tx | string>(sql, txId)[0];
+    return this.#held.get(txId)?.text ?? this.db.column<Tx | string>(sql, txId)[0];
   }
 
   /**
@@ -187,14 +187,18 @@ export class StateStore implements StateTables {
         SELECT 1 FROM violation
         WHERE violation.id > wanted.value || '/' AND violation.id < wanted.value || '0')
       FROM json_each(?) AS wanted LEFT JOIN tx ON tx.id = wanted.value ORDER BY wanted.key`;
-    this.#held.write();
     return this.db
       .rows<[TxId, unknown, 0 | 1, 0 | 1]>(sql, JSON.stringify(txIds))
-      .map(([txId, row, isArchived, hasViolations]) => ({
-        row: typeof row === "string" ? row : encodeRow(this.tx(txId)),
-        violations: hasViolations === 1 ? this.violationsOf(txId) : [],
-        isArchived: isArchived === 1,
-      }));
+      .map(([txId, stored, isArchived, hasViolations]) => {
+        // Snapshots are more frequent than commits under load, so they flush no buffered row.
+        const held = this.#held.get(txId);
+        const row = held?.text ?? stored;
+        return {
+          row: typeof row === "string" ? row : encodeRow(this.tx(txId)),
+          violations: hasViolations === 1 ? this.violationsOf(txId) : [],
+          isArchived: held ? held.clocks.day === null : isArchived === 1,
+        };
+      });
   }
 
   /**
@@ -213,9 +217,12 @@ export class StateStore implements StateTables {
 
   /** The height at which the oldest running `day` timer started. */
   oldestDay(): number | null {
-    return (
-      this.#search<number>("SELECT day FROM tx WHERE day NOT NULL ORDER BY day LIMIT 1")[0] ?? null
-    );
+    const sql = "SELECT day, id FROM tx WHERE day NOT NULL ORDER BY day LIMIT 1";
+    const [oldest] = this.db.rows<[number, TxId]>(sql);
+    // Flush only the buffered rows that could change the answer.
+    if (oldest === undefined || this.#held.has(oldest[1])) this.#held.write();
+    else this.#held.writeRunning("day", 0, oldest[0] - 1);
+    return this.db.column<number>(sql)[0] ?? null;
   }
 
   putViolation(violation: Violation): void {
@@ -237,6 +244,7 @@ export class StateStore implements StateTables {
   }
 
   running(clock: Clock, after: number, through: number, limit: number): TxId[] {
+    if (through <= after) return [];
     const sql = `SELECT id FROM tx WHERE ${clock} > ? AND ${clock} <= ? ORDER BY ${clock}, id LIMIT ?`;
     // Every block runs this query, so flush only the matching buffered rows. SQLite's copies of the
     // other buffered rows are outdated, and are filtered out.
