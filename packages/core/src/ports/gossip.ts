@@ -144,7 +144,7 @@ export interface PeerLink {
     onConnect: (peer: PeerId) => void,
   ): void;
   /**
-   * Sends a message of at most 768 KiB.
+   * Sends a message of at most 768 KiB. The caller must not change the data afterwards.
    * @param everywhere whether to send on every connection to the peer, and not only on the newest
    */
   send(peer: PeerId, data: Uint8Array, everywhere?: boolean): void;

@@ -127,10 +127,17 @@ class Lane {
   }
 }
 
+/** A block goes to every trustee, and is copied only once for all of them. */
+const frames = new WeakMap<Uint8Array, Uint8Array>();
+
 /** Prefixes the data with its length as a varint. */
 function frameOf(data: Uint8Array): Uint8Array {
+  const known = frames.get(data);
+  if (known !== undefined) return known;
   const length: number[] = [];
   for (let rest = data.length; rest > 0; rest >>>= 7)
     length.push((rest & 127) | (rest > 127 ? 128 : 0));
-  return Buffer.concat([Uint8Array.from(length), data]);
+  const frame = Buffer.concat([Uint8Array.from(length), data]);
+  frames.set(data, frame);
+  return frame;
 }

@@ -67,8 +67,9 @@ const BACKLOG_MS = 2 * TIMES.pace;
 
 interface Waiting {
   readonly vote: VerifiedVote;
-  /** A copy of the vote's field, because an id's waiting votes are searched by it. */
+  /** Copies of the vote's fields, because each new vote searches its id's waiting votes by them. */
   readonly nodeId: NodeId;
+  readonly peerId: PeerId;
   readonly sinceMs: number;
   readonly waiters: ((outcome: CastOutcome) => void)[];
 }
@@ -173,8 +174,9 @@ export class Mempool implements VoteRecorder {
   offer(vote: VerifiedVote, waiters: Waiting["waiters"] = []): boolean {
     const { tally, clock, onConflict, onWork } = this.#deps;
     const { txId, nodeId, value, charter } = vote.vote;
+    const { peerId } = vote;
     const onId = this.#byId.get(txId) ?? [];
-    const own = onId.filter((one) => one.vote.peerId === vote.peerId);
+    const own = onId.filter((one) => one.peerId === peerId);
     const same = own.find(
       (one) => one.vote.vote.value === value && one.vote.vote.charter === charter,
     );
@@ -185,14 +187,14 @@ export class Mempool implements VoteRecorder {
       return false;
     }
     const earlier =
-      tally.tx(txId).snapshot.votes.get(nodeId) ?? this.#beyondQuota.get(vote.peerId, txId);
+      tally.tx(txId).snapshot.votes.get(nodeId) ?? this.#beyondQuota.get(peerId, txId);
     const conflict = conflictOf(
       vote,
       earlier,
       own.map((one) => one.vote),
     );
     if (conflict !== null) onConflict(conflict.rival, vote);
-    const waiting = { vote, nodeId, sinceMs: clock.monotonicMs(), waiters };
+    const waiting = { vote, nodeId, peerId, sinceMs: clock.monotonicMs(), waiters };
     const settled = conflict?.isSurplus ? "EQUIVOCATION" : this.#review(vote);
     if (settled !== null) this.#settle(waiting, settled);
     else {

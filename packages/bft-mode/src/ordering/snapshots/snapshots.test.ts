@@ -57,7 +57,7 @@ async function transfer(snapshot, from, to, own = null) {
 }
 
 function contentOf({ state, tally }) {
-  const txs = state.db.column("SELECT id FROM tx ORDER BY id").map((txId) => state.tx(txId));
+  const txs = state.idsAfter("", 100_000).map((txId) => state.tx(txId));
   const files = state.db.column("SELECT path FROM file WHERE path LIKE 'ledger/%' ORDER BY path");
   return {
     head: tally.head,
