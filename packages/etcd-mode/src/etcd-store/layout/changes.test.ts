@@ -114,6 +114,16 @@ test("deleted proofs are reported with the votes that still name them", () => {
   expect(reported([removal(proofs), removal(third)])).toEqual([]);
 });
 
+test("the purge of an id's votes is one change", () => {
+  const removals = ["a", "b"].flatMap((txId) =>
+    cluster.nodes.map(({ nodeId }) => ({ key: keys.vote(txId, nodeId), isDelete: true })),
+  );
+  expect(changesOfEvents(keys, removals, {})).toEqual([
+    { kind: "archived", txId: "a" },
+    { kind: "archived", txId: "b" },
+  ]);
+});
+
 test("proofs that are written again are reported", () => {
   const event = { key: keys.proofs("0".repeat(24)), value: Buffer.alloc(0) };
   const kinds = [1, 2].map((version) => changeOfEvent(keys, { ...event, version }, {})?.kind);

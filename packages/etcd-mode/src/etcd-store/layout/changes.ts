@@ -6,7 +6,7 @@ import { textOf } from "../client/ops.ts";
 import type { WatchEvent } from "../client/watch-response.ts";
 import { type Keys, parseKey } from "./keys.ts";
 import type { LostProofs } from "./lost-proofs.ts";
-import { RevisionProofs } from "./revision-proofs.ts";
+import { RevisionVotes } from "./revision-votes.ts";
 import * as values from "./values.ts";
 import { isWritten } from "./vote-value.ts";
 
@@ -44,15 +44,19 @@ export function changesOfEvents(
   lost?: LostProofs,
 ): Change[] {
   const deletedProofs = lost?.follow(events) ?? [];
-  const proofs = new RevisionProofs(keys, events, options, lost);
+  const votes = new RevisionVotes(keys, events, options, lost);
   const changes: Change[] = [];
   for (const event of events) {
-    const change = changeOfEvent(keys, event, options, proofs.isEmpty ? undefined : proofs);
-    // A new charter is written to many keys, but is reported as a single change.
-    const isRepeated = change?.kind === "config" && changes.at(-1)?.kind === "config";
-    if (change !== null && !isRepeated) changes.push(change);
+    const change = votes.read(event) ?? changeOfEvent(keys, event, options, votes.proofsNamed);
+    if (change !== null && !repeats(change, changes.at(-1))) changes.push(change);
   }
-  return changes.concat(deletedProofs);
+  return deletedProofs.length === 0 ? changes : changes.concat(deletedProofs);
+}
+
+/** A new charter and the purge of an id each affect many keys, but are reported as one change. */
+function repeats(change: Change, last: Change | undefined): boolean {
+  if (change.kind === "archived") return last?.kind === "archived" && last.txId === change.txId;
+  return change.kind === "config" && last?.kind === "config";
 }
 
 /** Converts a watch event into a Change. Null if the event is not reported to watchers. */
@@ -60,7 +64,7 @@ export function changeOfEvent(
   keys: Keys,
   { key, value, isDelete, version }: WatchEvent,
   { expected }: WatchOptions,
-  proofs?: RevisionProofs,
+  proofsOf?: values.ProofsOf,
 ): Change | null {
   if (isDelete) return deletionOf(keys, key);
   const named = parseKey(keys, key);
@@ -74,14 +78,11 @@ export function changeOfEvent(
           problem: "the key was overwritten, so its votes are no longer valid",
         };
   if (named.kind === "vote") {
-    // One revision can have both votes that share their proofs and votes with their own.
-    const sharing = proofs?.readVote(named.txId, named.nodeId, value.toString());
-    if (sharing) return sharing;
     const vote = expected?.(named.txId, named.nodeId);
     if (vote !== undefined && isWritten(vote, value))
       return { kind: "vote", txId: named.txId, vote, peerId: vote.peerId };
   }
-  return putOf(named, key, value.toString(), version === 1, proofs?.named);
+  return putOf(named, key, value.toString(), version === 1, proofsOf);
 }
 
 function putOf(

@@ -9,10 +9,17 @@ import { type Keys, parseKey } from "./keys.ts";
  */
 const VOTES_MAX = 20_000;
 
-/** A trustee's vote, and the name of the key `proofs/NAME` that holds its Merkle proof. */
-interface Need {
-  readonly nodeId: NodeId;
+/** A key `proofs/NAME`, and how many tracked votes refer to it. */
+interface Needed {
   readonly name: string;
+  votes: number;
+}
+
+/** The trustees whose votes on one id refer to the same key `proofs/NAME`. */
+interface Need {
+  readonly txId: TxId;
+  readonly proofs: Needed;
+  readonly nodeIds: NodeId[];
 }
 
 /**
@@ -24,8 +31,10 @@ export class LostProofs {
   readonly #keys: Keys;
   /** The tracked votes by id, oldest first. */
   readonly #needs = new Map<TxId, Need[]>();
-  /** How many tracked votes refer to each key `proofs/NAME`, by name. */
-  readonly #counts = new Map<string, number>();
+  /** By name. */
+  readonly #needed = new Map<string, Needed>();
+  /** Where this revision's last vote was noted. An id's votes arrive one after another. */
+  #last: Need | undefined;
   #votes = 0;
 
   constructor(keys: Keys) {
@@ -38,6 +47,7 @@ export class LostProofs {
    */
   follow(events: readonly WatchEvent[]): Change[] {
     const { allVotes, allProofs } = this.#keys;
+    this.#last = undefined;
     // Evict half at a time, because iterating a Map is slow after its first keys were deleted.
     if (this.#votes > VOTES_MAX)
       for (const txId of this.#needs.keys().take(this.#needs.size / 2)) this.#forget(txId);
@@ -49,7 +59,7 @@ export class LostProofs {
 
     return ended.flatMap(({ key, isDelete }): Change[] => {
       const isProofs = isDelete && key.startsWith(allProofs);
-      const votes = isProofs ? this.#counts.get(key.slice(allProofs.length)) : undefined;
+      const votes = isProofs ? this.#needed.get(key.slice(allProofs.length))?.votes : undefined;
       if (votes === undefined) return [];
       const problem = `it was deleted while ${votes} votes need it, so a process that starts later lacks them`;
       return [{ kind: "unreadable", key, problem, lostVotes: votes }];
@@ -57,10 +67,21 @@ export class LostProofs {
   }
 
   noteVote(txId: TxId, nodeId: NodeId, name: string): void {
+    if (this.#last?.txId !== txId || this.#last.proofs.name !== name)
+      this.#last = this.#addNeed(txId, name);
+    this.#last.nodeIds.push(nodeId);
+    this.#last.proofs.votes++;
+    this.#votes++;
+  }
+
+  #addNeed(txId: TxId, name: string): Need {
+    const proofs = this.#needed.get(name) ?? { name, votes: 0 };
+    const need: Need = { txId, proofs, nodeIds: [] };
+    this.#needed.set(name, proofs);
     const needs = this.#needs.get(txId);
-    if (needs === undefined) this.#needs.set(txId, [{ nodeId, name }]);
-    else needs.push({ nodeId, name });
-    this.#count(name, 1);
+    if (needs === undefined) this.#needs.set(txId, [need]);
+    else needs.push(need);
+    return need;
   }
 
   /**
@@ -68,18 +89,18 @@ export class LostProofs {
    * @param nodeId if omitted, all votes on the id are dropped
    */
   #forget(txId: TxId, nodeId?: NodeId): void {
-    const left: Need[] = [];
-    for (const need of this.#needs.get(txId) ?? [])
-      if (nodeId === undefined || need.nodeId === nodeId) this.#count(need.name, -1);
-      else left.push(need);
+    const needs = this.#needs.get(txId);
+    if (needs === undefined) return;
+    for (const { proofs, nodeIds } of needs) {
+      const at = nodeId === undefined ? 0 : nodeIds.indexOf(nodeId);
+      if (at < 0) continue;
+      const { length } = nodeIds.splice(at, nodeId === undefined ? nodeIds.length : 1);
+      proofs.votes -= length;
+      this.#votes -= length;
+      if (proofs.votes === 0) this.#needed.delete(proofs.name);
+    }
+    const left = needs.filter(({ nodeIds }) => nodeIds.length > 0);
     if (left.length > 0) this.#needs.set(txId, left);
     else this.#needs.delete(txId);
-  }
-
-  #count(name: string, more: 1 | -1): void {
-    const votes = (this.#counts.get(name) ?? 0) + more;
-    if (votes > 0) this.#counts.set(name, votes);
-    else this.#counts.delete(name);
-    this.#votes += more;
   }
 }

@@ -50,9 +50,10 @@ export function writeProofs(votes: readonly SignedVote[]): string | null {
 
 interface Line {
   readonly text: string;
+  readonly json: unknown;
   readonly txIds: readonly unknown[];
   /** The line's votes, decoded lazily at the first lookup. */
-  votes?: readonly SignedVote[];
+  votes: readonly SignedVote[] | undefined;
 }
 
 /**
@@ -67,11 +68,13 @@ export class Proofs {
     this.#expected = expected;
     if (value.length > VALUE_MAX.bytes) return;
     for (const text of value.toString().split("\n", VALUE_MAX.lines)) {
-      const json = parseJson(text, "a part", ok);
-      const { nodeId, txIds } = json.ok && isRecord(json.value) ? json.value : {};
+      const parsed = parseJson(text, "a part", ok);
+      const json = parsed.ok && isRecord(parsed.value) ? parsed.value : {};
+      const { nodeId, txIds } = json;
       if (!Array.isArray(txIds) || txIds.length > IDS_PER_PROOFS) return;
       const own = this.#byNode.get(nodeId) ?? [];
-      if (own.length < IDS_PER_PROOFS) this.#byNode.set(nodeId, [...own, { text, txIds }]);
+      if (own.length < IDS_PER_PROOFS)
+        this.#byNode.set(nodeId, [...own, { text, json, txIds, votes: undefined }]);
     }
   }
 
@@ -89,23 +92,31 @@ export class Proofs {
    * `expected`.
    */
   find(txId: TxId, nodeId: NodeId): SignedVote | undefined {
-    const line = this.#byNode.get(nodeId)?.find(({ txIds }) => txIds.includes(txId));
-    if (line === undefined) return undefined;
-    line.votes ??= this.#asExpected(line, nodeId) ?? open(line);
-    return line.votes[line.txIds.indexOf(txId)];
+    for (const line of this.#byNode.get(nodeId) ?? []) {
+      const at = line.txIds.indexOf(txId);
+      if (at < 0) continue;
+      line.votes ??= this.#asExpected(line, nodeId) ?? open(line);
+      return line.votes[at];
+    }
+    return undefined;
   }
 
   /**
    * Fast path: a node has usually verified these votes already, and can reuse them without hashing.
    */
   #asExpected({ text, txIds }: Line, nodeId: NodeId): readonly SignedVote[] | undefined {
-    // The cast is safe, because an invalid id matches no expected vote.
-    const heard = txIds.flatMap((txId) => this.#expected?.(txId as TxId, nodeId) ?? []);
-    return heard.length === txIds.length && linesOf(heard)?.join() === text ? heard : undefined;
+    const heard: SignedVote[] = [];
+    for (const txId of txIds) {
+      // The cast is safe, because an invalid id matches no expected vote.
+      const vote = this.#expected?.(txId as TxId, nodeId);
+      if (vote === undefined) return undefined;
+      heard.push(vote);
+    }
+    return linesOf(heard)?.join() === text ? heard : undefined;
   }
 }
 
-function open({ text }: Line): readonly SignedVote[] {
-  const read = parseJson(text, "a part", readPart);
+function open({ json }: Line): readonly SignedVote[] {
+  const read = readPart(json, "a part");
   return read.ok ? votesOfPart(read.value.part) : [];
 }

@@ -4,6 +4,7 @@ import {
   type PeerId,
   type SignedVote,
   toBase64,
+  type Value,
   type VerifiedVote,
 } from "@quorate/core";
 
@@ -35,29 +36,33 @@ export function writeSharingVote({ vote, proof, peerId }: VerifiedVote, name: st
   return `{"value":"${vote.value}${frame}"proofs":"${name}"}`;
 }
 
-export const VALUE_START = '{"value":"';
+const VALUE_START = '{"value":"';
 const SHARED_END =
   /^","timestamp":"[\w:.-]+","signature":"[\w+/=]+","peer_id":"(\w+)","proofs":"([0-9a-f]{24})"\}$/;
+
+/** The bytes of a stored vote up to its value's last digit. */
+export const valueStartOf = (value: Value): Buffer => Buffer.from(`${VALUE_START}${value}`);
 
 /**
  * The part of a stored vote's JSON that follows the value's digits, as `writeSharingVote` writes
  * it.
  */
 export interface SharedEnd {
-  readonly text: string;
+  readonly end: Buffer;
   readonly peerId: PeerId;
   readonly name: string;
 }
 
 /**
- * Parses the part of a stored vote that follows its value. Null unless the text is exactly in the
+ * Parses the part of a stored vote that follows its value. Null unless that part is exactly in the
  * format of `writeSharingVote`.
  */
-export function readSharedEnd(text: string): SharedEnd | null {
-  const [, peer, name] = SHARED_END.exec(text) ?? [];
+export function readSharedEnd(stored: Buffer): SharedEnd | null {
+  const end = stored.subarray(stored.indexOf('"', VALUE_START.length));
+  const [, peer, name] = SHARED_END.exec(end.toString("latin1")) ?? [];
   if (name === undefined) return null;
   const peerId = parsePeerId(peer);
-  return peerId.ok ? { text, peerId: peerId.value, name } : null;
+  return peerId.ok ? { end, peerId: peerId.value, name } : null;
 }
 
 /** The name of the shared proofs that a stored vote refers to. Null if it has its own proof. */
