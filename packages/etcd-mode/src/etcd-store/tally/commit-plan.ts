@@ -3,6 +3,7 @@ import {
   claimOf,
   guardedPeers,
   indexChangeOf,
+  isUpgraded,
   LIMITS,
   needsNoClaim,
   type PeerId,
@@ -11,14 +12,15 @@ import {
 import type { TxCommit } from "@quorate/core/ports";
 import type { ICompare, ITxnRequest } from "etcd3";
 import * as op from "../client/ops.ts";
+import type { Etcd } from "../layout/changes.ts";
 import type { Keys } from "../layout/keys.ts";
+import { IDS_PER_PROOFS } from "../layout/proofs.ts";
 import { writeBan, writeDecision, writeRecord, writeViolation } from "../layout/values.ts";
 import { writeSharingVote, writeVote } from "../layout/vote-value.ts";
+import { type PlannedProofs, planProofs } from "./shared-proofs.ts";
 
-/** One id's commit as a nested Txn, with the sizes that `splitCommits` needs. */
+/** One id's commit as a nested Txn, with the sizes that `planTxns` needs. */
 export interface PlannedCommit {
-  /** The commit's index in the caller's list. */
-  readonly index: number;
   readonly txId: TxId;
   /** The peers that must not be newly banned for this commit to succeed. */
   readonly unbanned: readonly PeerId[];
@@ -34,11 +36,18 @@ export interface PlannedCommit {
   readonly alone: boolean;
 }
 
+/** Commits, and the shared proofs of their votes, that go into one outer Txn. */
+export interface PlannedTxn {
+  readonly commits: readonly PlannedCommit[];
+  readonly proofs: readonly PlannedProofs[];
+}
+
 // etcd refuses requests above 1.5 MiB. The margin covers framing and field tags, which `sizeBytes`
 // omits.
 const REQUEST_BYTES_MAX = 1024 * 1024;
 const ROW_OVERHEAD_BYTES = 16;
-const SHARED_PROOF_BYTES_MAX = 800;
+// Up to this many new votes each get a condition. More would cost etcd more than reading them all.
+const VOTE_GUARDS_MAX = 16;
 // Above this many writes, a commit groups them in nested Txns. Ten trustees need far fewer, and the
 // limit leaves room for other commits in the outer Txn.
 const UNGROUPED_PUTS_MAX = 64;
@@ -54,13 +63,11 @@ export type BanGuards = "shared" | "own";
 
 /**
  * Builds the nested Txn for one id's commit.
- * @param index the commit's index in the caller's list
  * @param proofsName the name of the key with its votes' shared Merkle proofs, if any
  */
 export function planCommit(
   keys: Keys,
   commit: TxCommit,
-  index: number,
   banGuards: BanGuards = "own",
   proofsName?: string,
 ): PlannedCommit {
@@ -91,9 +98,8 @@ export function planCommit(
   );
   let sizeBytes = compare.length * (keys.root.length + 100);
   for (const { key, value } of puts) sizeBytes += key.length + value.length + ROW_OVERHEAD_BYTES;
-  if (proofsName !== undefined) sizeBytes += SHARED_PROOF_BYTES_MAX * writes.newVotes.length;
   const request = { compare, success: outer };
-  return { index, txId, unbanned, request, ops, sizeBytes, alone: writes.bans.length > 0 };
+  return { txId, unbanned, request, ops, sizeBytes, alone: writes.bans.length > 0 };
 }
 
 /**
@@ -115,10 +121,11 @@ function guards(
   // An id whose result is locked in (claimed) is never aborted, even if its status key was tampered
   // with.
   if (!removes && needsNoClaim(writes)) compare.push(op.absent(keys.claim(txId)));
-  if (compare.length + writes.newVotes.length < LIMITS.etcdTxnOpsMax / 2) {
+  const { length } = writes.newVotes;
+  if (length <= VOTE_GUARDS_MAX && compare.length + length < LIMITS.etcdTxnOpsMax / 2) {
     for (const { vote } of writes.newVotes)
       compare.push(op.notAfter(keys.vote(txId, vote.nodeId), votesSeen));
-  } else if (writes.newVotes.length > 0) {
+  } else if (length > 0) {
     // There are too many votes for one condition each. Use one range condition instead: no vote may
     // be newer than the snapshot on which the decision is based.
     const votes = keys.votesOf(txId);
@@ -150,31 +157,50 @@ function putsOf(keys: Keys, writes: TxCommit["writes"], proofsName: string | und
 }
 
 /**
- * Splits commits into groups that each fit into one outer Txn within etcd's limits. Within a group,
- * commits keep the caller's order.
+ * Plans as few outer Txns as etcd's limits allow, because every process pays for each revision.
+ * Within a Txn, commits keep the caller's order.
  */
-export function splitCommits(
-  planned: readonly PlannedCommit[],
-  opsMax: number = LIMITS.etcdTxnOpsMax,
-): readonly (readonly PlannedCommit[])[] {
-  const batches: PlannedCommit[][] = [];
-  let open: PlannedCommit[] = [];
-  let deepest = 0;
-  let sizeBytes = 0;
-  for (const commit of planned) {
-    if (commit.alone) {
-      batches.push([commit]);
-      continue;
-    }
-    const deeper = Math.max(deepest, commit.ops);
-    const larger = sizeBytes + commit.sizeBytes;
-    const full =
-      open.length > 0 && (open.length + 1 + deeper > opsMax || larger > REQUEST_BYTES_MAX);
-    if (full) open = [];
-    if (open.length === 0) batches.push(open);
-    deepest = full ? commit.ops : deeper;
-    sizeBytes = full ? commit.sizeBytes : larger;
-    open.push(commit);
+export function planTxns(
+  etcd: Pick<Etcd, "keys" | "dataVersion">,
+  commits: readonly TxCommit[],
+  banGuards: BanGuards,
+): PlannedTxn[] {
+  /** Votes must be in the same Txn as their shared proofs, so each result is indivisible. */
+  const planGroups = (some: readonly TxCommit[]): PlannedTxn[] => {
+    const proofs = isUpgraded(etcd) ? planProofs(some) : null;
+    const planned = some.map((one) => planCommit(etcd.keys, one, banGuards, proofs?.name));
+    if (proofs === null) return planned.map((one) => ({ commits: [one], proofs: [] }));
+    const group = { commits: planned, proofs: [proofs] };
+    return fits(group)
+      ? [group]
+      : op.chunksOf(some, Math.ceil(some.length / 2)).flatMap(planGroups);
+  };
+  const txns: PlannedTxn[] = [];
+  const bans: PlannedTxn[] = [];
+  for (const group of op.chunksOf(commits, IDS_PER_PROOFS).flatMap(planGroups)) {
+    const last = txns.at(-1);
+    const both = last && {
+      commits: last.commits.concat(group.commits),
+      proofs: last.proofs.concat(group.proofs),
+    };
+    if (group.commits.some(({ alone }) => alone)) bans.push(group);
+    else if (both && fits(both)) txns[txns.length - 1] = both;
+    else txns.push(group);
   }
-  return batches;
+  // A ban comes first, because it must reach the other nodes quickly.
+  return [...bans, ...txns];
+}
+
+/** Whether etcd accepts this as one Txn. The rules keep a single commit small enough. */
+function fits({ commits, proofs }: PlannedTxn): boolean {
+  if (commits.length === 1) return true;
+  let deepest = 0;
+  let sizeBytes = proofs.reduce((sum, { value }) => sum + value.length, 0);
+  for (const commit of commits) {
+    if (commit.alone) return false;
+    deepest = Math.max(deepest, commit.ops);
+    sizeBytes += commit.sizeBytes;
+  }
+  const ops = OUTER_OPS * commits.length + proofs.length + deepest;
+  return ops <= LIMITS.etcdTxnOpsMax && sizeBytes <= REQUEST_BYTES_MAX;
 }

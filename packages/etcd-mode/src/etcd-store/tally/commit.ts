@@ -1,12 +1,4 @@
-import {
-  assert,
-  type Batch,
-  batchIdOf,
-  guardedPeers,
-  isUpgraded,
-  LIMITS,
-  type TxId,
-} from "@quorate/core";
+import { assert, type Batch, batchIdOf, guardedPeers, LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/core/ports";
 import type { ICompare, IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
@@ -14,8 +6,8 @@ import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts"
 import type { Etcd } from "../layout/changes.ts";
 import { readSnapshots } from "../layout/snapshot.ts";
 import { writeBatch } from "../layout/values.ts";
-import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
-import { type PlannedProofs, planProofs, removeProofs } from "./shared-proofs.ts";
+import { type BanGuards, type PlannedCommit, type PlannedTxn, planTxns } from "./commit-plan.ts";
+import { removeProofs } from "./shared-proofs.ts";
 
 export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
   type Gathered = { readonly txIds: TxId[]; readonly all: ReturnType<typeof readSnapshots> };
@@ -64,26 +56,17 @@ interface Call {
  * once the others have ended. Their writes remain, and a retry finds them.
  */
 async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promise<CommitOutcome[]> {
-  const { commits, banGuards } = call;
-  const proofs = isUpgraded(etcd) ? planProofs(commits) : [];
-  const names = new Map(proofs.flatMap(({ name, txIds }) => txIds.map((txId) => [txId, name])));
-  const planned = commits.map((one, i) =>
-    planCommit(etcd.keys, one, i, banGuards, names.get(one.writes.txId)),
-  );
-  const batches = splitCommits(planned, LIMITS.etcdTxnOpsMax - proofs.length);
-  const outcomes: CommitOutcome[] = [];
-  await mapInFlight(batches, async (batch) => {
-    const ask = batches.length === 1 ? call.ask : undefined;
-    const own = { ...call, ask, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
-    // Votes and their shared proofs must be in the same Txn, so after a split each batch plans its
-    // proofs again.
-    const ends =
-      proofs.length > 0 && batches.length > 1
-        ? await commitAll(etcd, own, options)
-        : await commitBatch(etcd, batch, proofs, own, options);
-    for (const [at, { index }] of batch.entries()) outcomes[index] = ends[at] as CommitOutcome;
+  const txns = planTxns(etcd, call.commits, call.banGuards);
+  const ask = txns.length === 1 ? call.ask : undefined;
+  const outcomes = new Map<TxId, CommitOutcome>();
+  await mapInFlight(txns, async (txn) => {
+    const txIds = new Set(txn.commits.map(({ txId }) => txId));
+    const commits = call.commits.filter(({ writes }) => txIds.has(writes.txId));
+    const ends = await commitTxn(etcd, txn, { ...call, commits, ask }, options);
+    for (const [at, { txId }] of txn.commits.entries())
+      outcomes.set(txId, ends[at] as CommitOutcome);
   });
-  return outcomes;
+  return call.commits.map(({ writes }) => outcomes.get(writes.txId) as CommitOutcome);
 }
 
 /**
@@ -118,10 +101,9 @@ function askWith(
   ];
 }
 
-async function commitBatch(
+async function commitTxn(
   etcd: Etcd,
-  batch: readonly PlannedCommit[],
-  proofs: readonly PlannedProofs[],
+  { commits: batch, proofs }: PlannedTxn,
   call: Call,
   options?: AbortOptions,
 ): Promise<readonly CommitOutcome[]> {

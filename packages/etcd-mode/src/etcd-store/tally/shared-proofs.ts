@@ -25,14 +25,14 @@ const SWEPT_AT_ONCE = 4;
 
 const newName = (): string => randomBytes(12).toString("hex");
 
-/** Plans the shared proof keys for the votes of one Txn. */
-export function planProofs(commits: readonly TxCommit[]): PlannedProofs[] {
+/**
+ * Plans one key for the proofs of these commits' votes. Null if they keep individual proofs.
+ * @param commits at most `IDS_PER_PROOFS`
+ */
+export function planProofs(commits: readonly TxCommit[]): PlannedProofs | null {
   const voting = commits.map(({ writes }) => writes).filter(({ newVotes }) => newVotes.length > 0);
-  return op.chunksOf(voting, IDS_PER_PROOFS).flatMap((some) => {
-    const value = writeProofs(some.flatMap(({ newVotes }) => newVotes));
-    if (value === null) return [];
-    return { name: newName(), value, txIds: some.map(({ txId }) => txId) };
-  });
+  const value = writeProofs(voting.flatMap(({ newVotes }) => newVotes));
+  return value === null ? null : { name: newName(), value, txIds: voting.map(({ txId }) => txId) };
 }
 
 /**
