@@ -1,4 +1,4 @@
-import type { Decision, Epoch, NodeId, TxId, VerifiedVote } from "@quorate/core";
+import type { Decision, Epoch, NodeId, TxId, VerifiedVote, Vote } from "@quorate/core";
 import type { VersionedSnapshot } from "@quorate/core/ports";
 import type { CastOutcome, VoteTurn } from "@quorate/engine";
 
@@ -20,6 +20,7 @@ type State = "WAITING" | "COMMITTING" | "DONE";
 
 /** The inputs that wait for an id's next decision. */
 interface Work {
+  /** In order of arrival. During a commit, votes are only appended. */
   readonly votes: PendingVote[];
   /**
    * When this node saw the deadline start, by the monotonic clock. Null until the deadline has
@@ -52,10 +53,13 @@ export class Voters {
   /** The epoch of all votes so far. Undefined before the first vote, and null once they differ. */
   #epoch: Epoch | null | undefined;
 
-  add(verified: VerifiedVote): void {
-    const { nodeId, epoch } = verified.vote;
+  add(verified: VerifiedVote, { nodeId, epoch }: Vote): void {
     if (!this.#first.has(nodeId)) this.#first.set(nodeId, verified);
     this.#epoch = this.#epoch === undefined || this.#epoch === epoch ? epoch : null;
+  }
+
+  clear(): void {
+    this.#first.clear();
   }
 
   /** The first vote that was queued in this name. It may have been settled since. */
@@ -67,8 +71,8 @@ export class Voters {
    * False if no queued vote has this vote's name or key. Under another epoch, the same key may have
    * another name.
    */
-  mayInclude({ vote }: VerifiedVote): boolean {
-    return this.#epoch !== vote.epoch || this.#first.has(vote.nodeId);
+  mayInclude({ nodeId, epoch }: Vote): boolean {
+    return this.#epoch !== epoch || this.#first.has(nodeId);
   }
 }
 
@@ -77,7 +81,30 @@ export type Waiter = (outcome: CastOutcome) => void;
 export interface PendingVote {
   readonly vote: VerifiedVote;
   readonly sinceMs: number;
-  readonly waiters: Waiter[];
+  /** Null for the votes of other trustees, which no caller awaits. */
+  waiters: Waiter[] | null;
+}
+
+/** The pending votes that concern a new vote on the same id. */
+interface EarlierVotes {
+  /** The vote with the same name and value. */
+  readonly same: PendingVote | undefined;
+  /** Whether any vote has the same name. */
+  readonly hasName: boolean;
+  /** The votes with the same key. */
+  readonly others: readonly VerifiedVote[];
+}
+
+export const NO_VOTES: EarlierVotes = { same: undefined, hasName: false, others: [] };
+
+export function votesBy(verified: VerifiedVote, pending: readonly PendingVote[]): EarlierVotes {
+  const { nodeId, value } = verified.vote;
+  const named = pending.filter(({ vote }) => vote.vote.nodeId === nodeId);
+  return {
+    same: named.find(({ vote }) => vote.vote.value === value),
+    hasName: named.length > 0,
+    others: pending.map(({ vote }) => vote).filter(({ peerId }) => peerId === verified.peerId),
+  };
 }
 
 /** One id's part of a batched commit: its input, and the decision to be written. */

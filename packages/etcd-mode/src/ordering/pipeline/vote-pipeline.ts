@@ -1,4 +1,5 @@
 import {
+  assert,
   backoffMs,
   conflictOf,
   isSameVote,
@@ -8,6 +9,7 @@ import {
   type TxId,
   type TxWrites,
   type VerifiedVote,
+  type Vote,
 } from "@quorate/core";
 import {
   type AbortOptions,
@@ -31,10 +33,12 @@ import { decideTurn } from "./decide-turn.ts";
 import { DueQueue } from "./due-queue.ts";
 import {
   hasWork,
+  NO_VOTES,
   type PendingTx,
   type PendingVote,
   type Turn,
   Voters,
+  votesBy,
   type Waiter,
 } from "./pending.ts";
 import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-options.ts";
@@ -63,6 +67,7 @@ export class VotePipeline implements VoteRecorder {
    */
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
+  #isStopped = false;
   /**
    * Counts the commits in flight. As in Nagle's algorithm, a commit that is not full delays the
    * next commit until etcd answers, or at most until `holdsUntilMs`.
@@ -124,38 +129,29 @@ export class VotePipeline implements VoteRecorder {
     return this.#take(vote, null);
   }
 
-  #take(vote: VerifiedVote, waiter: Waiter | null): boolean {
-    const { txId, nodeId, value } = vote.vote;
+  #take(verified: VerifiedVote, waiter: Waiter | null): boolean {
+    const { vote } = verified;
+    const { txId, nodeId } = vote;
     const recorded = this.#deps.view.votes(txId).get(nodeId);
-    if (recorded !== undefined && this.#isRecorded(vote, waiter !== null)) {
+    if (recorded !== undefined && this.#isRecorded(verified, waiter !== null)) {
       waiter?.({ kind: "RECORDED" });
       return true;
     }
     const known = this.#pending.get(txId);
-    const earlier = known?.voters.mayInclude(vote) ? known.votes : [];
-    const named = earlier.filter((p) => p.vote.vote.nodeId === nodeId);
-    const same = named.find((p) => p.vote.vote.value === value);
-    if (same !== undefined) {
-      if (waiter !== null) same.waiters.push(waiter);
+    const earlier = known?.voters.mayInclude(vote) ? votesBy(verified, known.votes) : NO_VOTES;
+    if (earlier.same !== undefined) {
+      if (waiter !== null) (earlier.same.waiters ??= []).push(waiter);
       return true;
     }
-    if (this.#stopping.signal.aborted || this.#votes >= LIMITS.pendingVotesMax) {
-      waiter?.({ kind: this.#stopping.signal.aborted ? "STOPPED" : "QUEUE_FULL" });
+    if (this.#isStopped || this.#votes >= LIMITS.pendingVotesMax) {
+      waiter?.({ kind: this.#isStopped ? "STOPPED" : "QUEUE_FULL" });
       return false;
     }
-    // The same signer's pending votes for other values.
-    const others = earlier.filter((p) => p.vote.peerId === vote.peerId);
-    const conflict = conflictOf(
-      vote,
-      recorded,
-      others.map((p) => p.vote),
-    );
-    if (conflict !== null) this.#deps.onConflict(conflict.rival, vote);
+    const isFirst = recorded === undefined && earlier.others.length === 0;
+    const conflict = isFirst ? null : conflictOf(verified, recorded, earlier.others);
+    if (conflict !== null) this.#deps.onConflict(conflict.rival, verified);
     if (conflict?.isSurplus) {
-      // Report the refusal asynchronously, so that it comes after the gossip message's validation,
-      // like any other refusal by the rules.
-      queueMicrotask(() => this.#deps.onRefused(vote, "EQUIVOCATION"));
-      waiter?.({ kind: "EQUIVOCATION" });
+      this.#refuseSurplus(verified, waiter);
       return true;
     }
     const tx = known ?? this.#pendingTx(txId);
@@ -163,13 +159,20 @@ export class VotePipeline implements VoteRecorder {
     // A backup writer restarts its wait with each new trustee's vote, since the primary writer may
     // be busy with the earlier votes. A second value from the same trustee does not restart the
     // wait, or a double voter could postpone the write for ever.
-    if (tx.rank > 0 && named.length === 0) tx.dueMs = this.#dueMs(tx.rank, sinceMs, tx.votes[0]);
-    tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
-    tx.voters.add(vote);
+    if (tx.rank > 0 && !earlier.hasName) tx.dueMs = this.#dueMs(tx.rank, sinceMs, tx.votes[0]);
+    tx.votes.push({ vote: verified, sinceMs, waiters: waiter === null ? null : [waiter] });
+    tx.voters.add(verified, vote);
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
     if (isComplete || this.#isDissent(vote)) this.#hurry(tx, isComplete);
     return true;
+  }
+
+  #refuseSurplus(vote: VerifiedVote, waiter: Waiter | null): void {
+    // Report the refusal asynchronously, so that it comes after the gossip message's validation,
+    // like any other refusal by the rules.
+    queueMicrotask(() => this.#deps.onRefused(vote, "EQUIVOCATION"));
+    waiter?.({ kind: "EQUIVOCATION" });
   }
 
   /**
@@ -177,14 +180,14 @@ export class VotePipeline implements VoteRecorder {
    * front of the queue, and does not wait for commits in flight.
    */
   #hurry(tx: PendingTx, isComplete = false): void {
-    const dissents = tx.votes.some(({ vote }) => this.#isDissent(vote));
+    const dissents = tx.votes.some(({ vote }) => this.#isDissent(vote.vote));
     if (tx.state !== "WAITING" || !(dissents || isComplete)) return;
     if (dissents) this.#dissents.add(tx);
     this.#queue.pushUrgent(tx, dissents ? "unshift" : "push");
     this.#arm(this.#deps.clock.monotonicMs());
   }
 
-  #isDissent({ vote }: VerifiedVote): boolean {
+  #isDissent(vote: Vote): boolean {
     return this.#deps.view.isDissent(vote, this.#config.set.threshold);
   }
 
@@ -198,6 +201,7 @@ export class VotePipeline implements VoteRecorder {
     const { txId, nodeId, value, epoch } = vote.vote;
     if (isAwaited && (this.#deps.view.record(txId)?.epoch ?? epoch) !== epoch) return false;
     const stored = this.#deps.view.votes(txId).get(nodeId);
+    if (stored === vote) return true;
     return stored?.vote.value === value && (!isAwaited || isSameVote(stored, vote));
   }
 
@@ -214,7 +218,7 @@ export class VotePipeline implements VoteRecorder {
    * @param sinceMs when this node saw the deadline start, by its monotonic clock
    */
   judgeDeadline(txId: TxId, sinceMs: number): void {
-    if (!this.#stopping.signal.aborted) this.#pendingTx(txId).overdueSinceMs = sinceMs;
+    if (!this.#isStopped) this.#pendingTx(txId).overdueSinceMs = sinceMs;
   }
 
   /**
@@ -242,12 +246,13 @@ export class VotePipeline implements VoteRecorder {
    * votes too.
    */
   stop(): void {
+    this.#isStopped = true;
     this.#stopping.abort(new Error("the vote pipeline is stopping"));
     this.#cancelTimer?.();
     for (const cancel of this.#retries) cancel();
     for (const tx of this.#pending.values()) {
       tx.state = "DONE";
-      for (const p of tx.votes.slice()) this.#settle(tx, p, { kind: "STOPPED" });
+      for (const pending of tx.votes.splice(0)) this.#settle(pending, { kind: "STOPPED" });
     }
     this.#pending.clear();
     this.#idle.tell();
@@ -289,7 +294,7 @@ export class VotePipeline implements VoteRecorder {
   }
 
   #arm(atMs: number): void {
-    if (atMs >= this.#timerAtMs || this.#stopping.signal.aborted) return;
+    if (atMs >= this.#timerAtMs || this.#isStopped) return;
     this.#cancelTimer?.();
     this.#timerAtMs = atMs;
     const { clock } = this.#deps;
@@ -353,7 +358,7 @@ export class VotePipeline implements VoteRecorder {
       this.#failingSinceMs = null;
       for (const tx of open) this.#retryLater(tx, "too many conflicts");
     } catch (error) {
-      if (this.#stopping.signal.aborted) return;
+      if (this.#isStopped) return;
       this.#failingSinceMs ??= this.#deps.clock.monotonicMs();
       this.#troubleAtMs = this.#deps.clock.monotonicMs();
       if (error instanceof StoreError && error.code === "TIMEOUT") this.#pace.timedOut();
@@ -482,17 +487,19 @@ export class VotePipeline implements VoteRecorder {
 
   #finish({ tx, votes, decision, judged }: Turn): void {
     const { clock, metrics } = this.#deps;
-    for (const [i, pending] of votes.entries()) {
+    const nowMs = clock.monotonicMs();
+    // The turn's votes are the first in the list, unless `stop` has emptied it.
+    for (const [i, pending] of tx.votes.splice(0, votes.length).entries()) {
       const outcome = decision.outcomes[i];
-      if (outcome === undefined) continue;
+      assert(outcome !== undefined, "each vote has an outcome");
       if (outcome.kind === "RECORDED")
-        metrics.recordLatency.observe({}, (clock.monotonicMs() - pending.sinceMs) / 1_000);
+        metrics.recordLatency.observe({}, (nowMs - pending.sinceMs) / 1_000);
       // This node wrote too early: another node was already recording the vote.
       else if (outcome.kind === "DUPLICATE" && tx.rank > 0)
-        this.#pace.othersMs.add(clock.monotonicMs() - pending.sinceMs);
+        this.#pace.othersMs.add(nowMs - pending.sinceMs);
       const kind = outcome.kind === "DUPLICATE" ? "RECORDED" : outcome.kind;
       if (kind !== "RECORDED") this.#deps.onRefused(pending.vote, kind);
-      this.#settle(tx, pending, { kind });
+      this.#settle(pending, { kind });
     }
     if (judged && decision.outage && decision.writes !== null) {
       metrics.outages.inc({});
@@ -536,26 +543,25 @@ export class VotePipeline implements VoteRecorder {
 
   #dropRecorded(tx: PendingTx, nowMs: number): void {
     for (const pending of tx.votes.splice(0))
-      if (this.#isRecorded(pending.vote, pending.waiters.length > 0)) {
+      if (this.#isRecorded(pending.vote, pending.waiters !== null)) {
         if (tx.rank > 0) this.#pace.othersMs.add(nowMs - pending.sinceMs);
-        this.#votes--;
-        for (const waiter of pending.waiters) waiter({ kind: "RECORDED" });
+        this.#settle(pending, { kind: "RECORDED" });
       } else tx.votes.push(pending);
     if (!hasWork(tx)) this.#end(tx);
   }
 
-  #settle(tx: PendingTx, pending: PendingVote, outcome: CastOutcome): void {
-    const at = tx.votes.indexOf(pending);
-    if (at < 0) return;
-    tx.votes.splice(at, 1);
+  /** Call with a vote that was removed from its id's list. */
+  #settle({ waiters }: PendingVote, outcome: CastOutcome): void {
     this.#votes--;
-    for (const waiter of pending.waiters) waiter(outcome);
+    if (waiters !== null) for (const waiter of waiters) waiter(outcome);
   }
 
   #end(tx: PendingTx): void {
     if (tx.state === "DONE") return;
     tx.state = "DONE";
     this.#pending.delete(tx.txId);
+    // The queue holds a backup's entry until it is due, which may be seconds from now.
+    tx.voters.clear();
     this.#dissents.delete(tx);
     if (this.#pending.size > 0) return;
     // Nothing is pending, so nothing is failing, even if other nodes did the writing.
