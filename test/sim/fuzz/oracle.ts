@@ -30,7 +30,7 @@ export function add(counts: Counts, name: string, count = 1): void {
   counts[name] = (counts[name] ?? 0) + count;
 }
 
-const VERDICTS: readonly unknown[] = ["ACCEPT", "IGNORE", "REJECT"];
+const VERDICTS: readonly unknown[] = ["ACCEPT", "DUPLICATE", "IGNORE", "REJECT"];
 const SIGNATURES_MAX = 512;
 const signatures = new Map<string, Buffer>();
 
@@ -74,7 +74,7 @@ export class Oracle extends Verifier<Person> {
   }
 
   verdict(verdict: GossipVerdict, { author, data }: GossipMessage): void {
-    must(VERDICTS.includes(verdict), "a verdict is one of three", String(verdict));
+    must(VERDICTS.includes(verdict), "a verdict is one of four", String(verdict));
     if (verdict !== "ACCEPT") return;
     const truth = this.frame(data);
     must(truth.kind === "genuine", "only genuine votes are let in", `the frame is ${truth.kind}`);

@@ -2,11 +2,12 @@ import type { PeerId } from "../ids.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 
 /**
- * ACCEPT: the message is valid, and may be forwarded. IGNORE: it is dropped without a penalty
- * (duplicate, stale, unknown author). REJECT: it is certainly invalid, so it is dropped and the
- * peer that delivered it loses score in the mesh.
+ * ACCEPT: the message is valid, and may be forwarded. DUPLICATE: it is dropped, because the node has
+ * all its votes. IGNORE: it is dropped without a loss of score (stale, over quota, unknown author).
+ * REJECT: it is certainly invalid, so it is dropped and the peer that delivered it loses score in
+ * the mesh.
  */
-export type GossipVerdict = "ACCEPT" | "IGNORE" | "REJECT";
+export type GossipVerdict = "ACCEPT" | "DUPLICATE" | "IGNORE" | "REJECT";
 
 /**
  * A gossip message's signed fields and outer signature, as received. If a vote inside is invalid,

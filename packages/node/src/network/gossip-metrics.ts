@@ -65,7 +65,8 @@ export function createGossipMetrics(
     initial: [{ direction: "in" }, { direction: "out" }],
   });
   return {
-    received: (verdict: GossipVerdict) => messages.inc({ direction: "in", verdict }),
+    received: (verdict: GossipVerdict) =>
+      messages.inc({ direction: "in", verdict: verdict === "DUPLICATE" ? "IGNORE" : verdict }),
     refused: (reason: GossipRefusalReason) => refused.inc({ reason }),
     published: () => messages.inc({ direction: "out", verdict: "ACCEPT" }),
     duplicate: () => duplicates.inc({}),

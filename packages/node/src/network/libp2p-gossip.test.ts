@@ -61,6 +61,23 @@ it("a validator that throws is named in the log", async () => {
   expect(b.lines).toContainEqual(expect.objectContaining({ message: "gossip validator threw" }));
 });
 
+it.for([
+  ["DUPLICATE", false],
+  ["IGNORE", true],
+] as const)("a backlog of full frames judged %s slows its author: %s", async ([verdict, slows]) => {
+  const metrics = memoryMetrics();
+  // With a clock that stands still the budget never refills, so the outcome does not depend on time.
+  const [{ gossip: b }, a] = await pair({ metrics, clock: { ...realClock, monotonicMs: () => 0 } });
+  let judged = 0;
+  b.setValidator(() => (++judged, verdict));
+  const isPaused = () => metrics.value("gossip_paused_seconds_total") !== 0;
+  for (let sent = 1; sent <= 12 && !isPaused(); sent++) {
+    await a.gossip.publish(new Uint8Array(LIMITS.voteFrameBytesMax));
+    await eventually("it is judged, or waits", () => judged === sent || isPaused());
+  }
+  expect(isPaused()).toBe(slows);
+});
+
 it("each refused call has its code", async () => {
   const { gossip } = testNode(1);
   const refused = (call: Promise<unknown>, code: GossipError["code"]) =>

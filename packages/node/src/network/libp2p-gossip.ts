@@ -45,6 +45,7 @@ import { WorkBudget } from "./work-budget.ts";
 /** Maps Quorate's validation verdicts to libp2p's. */
 const RESULTS: Readonly<Record<GossipVerdict, TopicValidatorResult>> = {
   ACCEPT: TopicValidatorResult.Accept,
+  DUPLICATE: TopicValidatorResult.Ignore,
   IGNORE: TopicValidatorResult.Ignore,
   REJECT: TopicValidatorResult.Reject,
 };
@@ -379,7 +380,10 @@ export class Libp2pGossip implements Gossip {
     if (this.#banned.has(author) || !this.#admits(forwarder)) return report("IGNORE");
     const verdict = this.#validate(message);
     if (verdict !== "ACCEPT") {
-      const wasteMs = Math.max(COST_MS.unwanted, data.length * COST_MS.unwantedByte);
+      // A node that lags finds every frame recorded already. If it read these slowly, it would
+      // never catch up. The validator limits their rate.
+      const bytesMs = verdict === "DUPLICATE" ? 0 : data.length * COST_MS.unwantedByte;
+      const wasteMs = Math.max(COST_MS.unwanted, bytesMs);
       if (author === forwarder) this.#reader.budget.charge(author, wasteMs);
       return report(verdict);
     }

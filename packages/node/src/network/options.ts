@@ -161,8 +161,8 @@ export const COST_MS = {
    */
   unwanted: 2.5,
   /**
-   * The cost per byte of a peer's own message that is not accepted, charged instead of `unwanted`
-   * if it is higher. It limits a flood of full frames to 1,000 votes a second.
+   * The cost per byte of a peer's own message that is refused, charged instead of `unwanted` if it
+   * is higher. It limits a flood of full frames to 1,000 votes a second.
    */
   unwantedByte: 0.002,
 } as const;

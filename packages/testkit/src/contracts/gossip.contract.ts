@@ -167,9 +167,9 @@ function laws(makeWorld: () => Promise<GossipWorld>): void {
   });
 
   test("what is ignored, rejected or fails its validator is not forwarded, and what is accepted after it is", async () => {
-    const verdicts = ["IGNORE", "REJECT", "ACCEPT"] as const;
+    const verdicts = ["DUPLICATE", "IGNORE", "REJECT", "ACCEPT"] as const;
     const [a, b, c] = await line((one) => verdicts.find((v) => v === textOf(one)) ?? failing());
-    await tell(a, b, "IGNORE", "REJECT", "poison", "ACCEPT");
+    await tell(a, b, "DUPLICATE", "IGNORE", "REJECT", "poison", "ACCEPT");
     await c.hears("ACCEPT");
     expect(c.texts).toEqual(["ACCEPT"]);
   });

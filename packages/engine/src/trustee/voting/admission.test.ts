@@ -25,7 +25,7 @@ import { nodeMetrics } from "../../shared/monitoring/metrics.ts";
 import { TallyView } from "../../shared/tally/tally-view.ts";
 import { CLUSTER, doubleOffence, misSigned, names, nextOf, tx } from "../../testing/fixtures.ts";
 import type { Refusal } from "../receipts/refusal.ts";
-import { Admission, type AdmissionReason } from "./admission.ts";
+import { Admission } from "./admission.ts";
 import { LoneTransactions } from "./lone-transactions.ts";
 
 // The last two of it are no trustees of the charter, which has the first five of the same keys.
@@ -104,7 +104,7 @@ class Door {
     for (const part of [this.#admission, this.#lone]) part.onView([snapshot.txId]);
   }
 
-  refused(reason: AdmissionReason): number {
+  refused(reason: string): number {
     return this.metrics.value("votes_rejected_total", { reason }) ?? 0;
   }
 
@@ -141,7 +141,7 @@ describe("what is let in", () => {
     expect(door.cast(0, "a")).toBe("ACCEPT");
     door.stored("b", vote(CLUSTER, 0, "b", 7));
     await door.clock.advance(1);
-    for (const id of ["a", "b"]) expect(door.hear(3, door.frame(0, id))).toBe("IGNORE");
+    for (const id of ["a", "b"]) expect(door.hear(3, door.frame(0, id))).toBe("DUPLICATE");
     expect([door.refused("duplicate"), verifications()]).toEqual([2, 1]);
     expect(door.cast(0, "b", 8)).toBe("ACCEPT");
     // A frame that is new in part is let in.
@@ -342,7 +342,7 @@ describe("who is to blame", () => {
     const good = door.frame(0, "a");
     const forged = tamper(good, 5);
     const verdicts = [door.hear(2, forged), door.hear(0, good), door.hear(2, forged)];
-    expect([verdicts, door.blamed.length]).toEqual([["REJECT", "ACCEPT", "IGNORE"], 1]);
+    expect([verdicts, door.blamed.length]).toEqual([["REJECT", "ACCEPT", "DUPLICATE"], 1]);
   });
 });
 

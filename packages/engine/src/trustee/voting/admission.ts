@@ -13,6 +13,7 @@ import {
   publicKeyOf,
   type RefusalReason,
   readFrame,
+  type Trustee,
   type TxId,
   toBase64,
   unwrap,
@@ -36,12 +37,6 @@ import { TokenBucket } from "../../shared/util/token-bucket.ts";
 import type { RefusalSink } from "../receipts/refusal.ts";
 import type { NodeUses } from "../uses.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
-
-/**
- * Why a message was not admitted. A closed set, because it is a metric label. A duplicate is not a
- * refusal, since its vote was already accepted.
- */
-export type AdmissionReason = RefusalReason | "duplicate";
 
 export interface AdmissionDependencies
   extends NodeUses<"clock" | "verify" | "view" | "metrics" | "spans"> {
@@ -68,20 +63,29 @@ export interface AdmissionDependencies
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
 }
 
-type Refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict;
+type Refuse = (verdict: "IGNORE" | "REJECT", reason: RefusalReason) => GossipVerdict;
 
 /** A successfully decoded frame (a gossip message with a batch of votes). */
 interface Heard {
   readonly opened: OpenedFrame;
+  readonly votes: readonly Vote[];
   readonly stale: boolean;
   /** When the gossip message arrived, for tracing. */
   readonly heardAtMs: number;
 }
 
-/** The accepted votes on one id. */
+/** The accepted votes on one id, under one charter. */
 interface Accepted {
-  readonly first: Vote;
-  readonly byVoter: Map<NodeId, Vote>;
+  readonly charter: Charter;
+  /** Each trustee's last value, in the order of the charter's trustees. */
+  readonly values: (Value | undefined)[];
+}
+
+/** The trustee that a frame names, unverified. */
+interface Voter {
+  readonly charter: Charter;
+  /** Its index in the charter's trustees. */
+  readonly seat: number;
 }
 
 /** The rate limits of one author. */
@@ -135,9 +139,10 @@ export class Admission {
       const accepted = this.#seen.get(txId);
       if (accepted === undefined) continue;
       const stored = view.votes(txId);
-      const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote.value === vote.value;
-      if (view.status(txId) === null || accepted.byVoter.values().every(isStored))
-        this.#seen.delete(txId);
+      const { charter, values } = accepted;
+      const isStored = ({ nodeId }: Trustee, seat: number): boolean =>
+        values[seat] === undefined || stored.get(nodeId)?.vote.value === values[seat];
+      if (view.status(txId) === null || charter.trustees.every(isStored)) this.#seen.delete(txId);
     }
   }
 
@@ -167,7 +172,13 @@ export class Admission {
     if (!allFitValueBits(votes, this.#valueBits()))
       return this.#refuse("REJECT", "malformed", message);
     const refuse: Refuse = (verdict, reason) => this.#refuse(verdict, reason, message, votes);
-    if (votes.every((vote) => this.#isRepeated(vote))) return refuse("IGNORE", "duplicate");
+    const voter = this.#voterOf(votes[0]);
+    const isRepeated = (vote: Vote): boolean => voter !== null && this.#isRepeated(vote, voter);
+    if (votes.every(isRepeated)) {
+      // A duplicate gets no receipt, since its votes were accepted.
+      this.#deps.metrics.votesRejected.inc({ reason: "duplicate" });
+      return "DUPLICATE";
+    }
     // No honest node votes on an id from before the migration, so dropping the whole frame loses no
     // honest vote.
     if (votes.some(({ txId }) => this.#deps.isOld?.(txId))) return refuse("IGNORE", "archived");
@@ -175,12 +186,12 @@ export class Admission {
     const timeMs = clock.nowMs();
     const stale = votes.some((v) => Math.abs(timeMs - v.issuedAtMs) > LIMITS.clockSkewRejectedMs);
     if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
-    const isBeyond = !stale && !votes.some((vote) => !this.#isRepeated(vote) && lone.allows(vote));
+    const isBeyond = !stale && !votes.some((vote) => !isRepeated(vote) && lone.allows(vote));
     if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
     // A frame over the author's rate limit is neither verified nor forwarded.
     if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
     const opened = unwrap(openFrame(frame.value, read));
-    const heard = { opened, stale, heardAtMs };
+    const heard = { opened, votes, stale, heardAtMs };
     return this.#checkSignature(message, heard, refuse);
   }
 
@@ -190,21 +201,28 @@ export class Admission {
     return valueBitsOf(charter ?? {});
   }
 
-  #isRepeated(vote: Vote): boolean {
-    const { txId, nodeId, value, epoch, charter } = vote;
-    // A vote under an unknown charter is never a duplicate, so that it is refused with a signed
-    // refusal receipt.
-    if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
+  /**
+   * Null if the vote's charter is unknown. Such a vote is never a duplicate, so that it is refused
+   * with a signed refusal receipt.
+   */
+  #voterOf(named: Vote | undefined): Voter | null {
+    const charter = named && this.#deps.sets().get(named.epoch);
+    if (named === undefined || charter?.fingerprint !== named.charter) return null;
+    return { charter, seat: seatOf(named.nodeId, charter) };
+  }
+
+  #isRepeated({ txId, nodeId, value, epoch }: Vote, { charter, seat }: Voter): boolean {
+    if (epoch !== charter.epoch) return false;
     if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
-    const taken = this.#seen.get(txId)?.byVoter.get(nodeId);
-    return taken?.value === value && taken.epoch === epoch;
+    const accepted = this.#seen.get(txId);
+    return accepted?.charter.fingerprint === charter.fingerprint && accepted.values[seat] === value;
   }
 
   #checkSignature(message: GossipMessage, heard: Heard, refuse: Refuse): GossipVerdict {
     const { verify, view, sets, spans } = this.#deps;
-    const { opened, stale } = heard;
+    const { opened, votes, stale } = heard;
     const checkingAtMs = spans?.now() ?? 0;
-    const named = opened.votes[0]?.vote;
+    const [named] = votes;
     const trustees = named === undefined ? undefined : sets().get(named.epoch);
     if (named === undefined || trustees === undefined) return refuse("IGNORE", "wrong_epoch");
     if (named.charter !== trustees.fingerprint) return refuse("IGNORE", "wrong_cluster");
@@ -222,7 +240,10 @@ export class Admission {
       for (const vote of verified.value) this.#deps.onRefusedVote(vote);
       return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
     }
-    const reason = this.#take(verified.value);
+    const reason = this.#take(verified.value, {
+      charter: trustees,
+      seat: seatOf(named.nodeId, trustees),
+    });
     if (reason !== "quota") this.#deps.onOffered?.(named.nodeId);
     const accepted = reason === null;
     spans?.heard(verified.value, { ...heard, author: message.author, checkingAtMs, accepted });
@@ -233,24 +254,30 @@ export class Admission {
    * Accepts as many of the votes as possible.
    * @returns why the frame is not forwarded, or null if it is
    */
-  #take(votes: readonly VerifiedVote[]): "quota" | "queue_full" | null {
+  #take(votes: readonly VerifiedVote[], voter: Voter): "quota" | "queue_full" | null {
     const { metrics, lone, offer, onRefusedVote } = this.#deps;
     let held = 0;
     let isFull = false;
     metrics.votesReceived.inc({ source: "gossip" }, votes.length);
     for (const verified of votes) {
-      const { vote } = verified;
-      const accepted = this.#seen.get(vote.txId);
-      if (accepted !== undefined) internFields(vote, accepted.first);
       if (!lone.take(verified)) {
         held++;
         onRefusedVote(verified);
       } else if (!offer(verified)) isFull = true;
-      else if (accepted !== undefined) accepted.byVoter.set(vote.nodeId, vote);
-      else this.#seen.set(vote.txId, { first: vote, byVoter: new Map([[vote.nodeId, vote]]) });
+      else this.#remember(verified.vote, voter);
     }
     forgetOldest(this.#seen);
     return isFull ? "queue_full" : held === votes.length ? "quota" : null;
+  }
+
+  /** A vote under another charter than the id's earlier votes replaces them. */
+  #remember({ txId, value }: Vote, { charter, seat }: Voter): void {
+    let accepted = this.#seen.get(txId);
+    if (accepted?.charter.fingerprint !== charter.fingerprint) {
+      accepted = { charter, values: charter.trustees.map(() => undefined) };
+      this.#seen.set(txId, accepted);
+    }
+    accepted.values[seat] = value;
   }
 
   /**
@@ -287,12 +314,11 @@ export class Admission {
 
   #refuse(
     verdict: "IGNORE" | "REJECT",
-    reason: AdmissionReason,
+    reason: RefusalReason,
     { data, author, forwarder }: GossipMessage,
     votes: readonly Vote[] = [],
   ): GossipVerdict {
     this.#deps.metrics.votesRejected.inc({ reason });
-    if (reason === "duplicate") return verdict;
     const [named] = votes;
     const txId = votes.length === 1 ? (named?.txId ?? null) : null;
     const voter = named?.nodeId ?? null;
@@ -301,14 +327,8 @@ export class Admission {
   }
 }
 
-/**
- * Makes a vote reuse the id and value objects of an earlier vote, where they are equal. That
- * reduces garbage, and speeds up map lookups.
- */
-function internFields(vote: { txId: TxId; value: Value }, first: Vote): void {
-  vote.txId = first.txId;
-  if (vote.value === first.value) vote.value = first.value;
-}
+const seatOf = (nodeId: NodeId, { trustees }: Charter): number =>
+  trustees.findIndex((trustee) => trustee.nodeId === nodeId);
 
 function envelopeJson(envelope: GossipEnvelope): EnvelopeJson {
   return {
