@@ -4,6 +4,7 @@ export { FencedError, throwIfFenced } from "./fenced-error.ts";
 export { FundsError } from "./funds-error.ts";
 export {
   eachAlone,
+  eachInBatches,
   Job,
   type JobDependencies,
   type JobPlan,

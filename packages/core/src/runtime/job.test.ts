@@ -2,7 +2,7 @@ import { memoryLogger, SimClock } from "@quorate/testkit";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { ReadableProblems } from "./testing/readable-problems.ts";
 import { FencedError } from "./fenced-error.ts";
-import { eachAlone, Job, paced, runTogether } from "./job.ts";
+import { eachAlone, eachInBatches, Job, paced, runTogether } from "./job.ts";
 
 let clock: SimClock;
 let problems: ReadableProblems;
@@ -102,6 +102,17 @@ test("one item that fails holds up no other, and is told when all had their turn
   });
   await expect(all).rejects.toThrow("item 0");
   expect(done).toHaveLength(16);
+});
+
+test("the calls of a batch begin in one tick, and a failure stops no later batch", async () => {
+  const batches: number[] = [];
+  let begun = 0;
+  const all = eachInBatches([...Array(150).keys()], async (item) => {
+    if (begun++ === 0) queueMicrotask(() => ([batches[batches.length], begun] = [begun, 0]));
+    if (item === 3) throw new Error("item 3");
+  });
+  await expect(all).rejects.toThrow("item 3");
+  expect(batches).toEqual([64, 64, 22]);
 });
 
 test("a step sets the delay until its next run, and the plan the delay after a failure", async () => {

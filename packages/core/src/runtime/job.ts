@@ -179,6 +179,28 @@ export async function eachAlone<T>(
   const failures: unknown[] = [];
   const attempt = (item: T) => work(item).catch((error: unknown) => failures.push(error));
   await pMap(items, attempt, { concurrency: AT_ONCE });
+  throwFirst(failures);
+}
+
+/** Maximum calls that `eachInBatches` starts together. It bounds the size of the answers. */
+const BATCH_MAX = 64;
+
+/**
+ * Like `eachAlone`, for work that begins by reading the tally. It starts a batch of calls in one
+ * tick, because the store combines the reads of one tick into a few requests.
+ */
+export async function eachInBatches<T>(
+  items: readonly T[],
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  const failures: unknown[] = [];
+  const attempt = (item: T) => work(item).catch((error: unknown) => failures.push(error));
+  for (let at = 0; at < items.length; at += BATCH_MAX)
+    await Promise.all(items.slice(at, at + BATCH_MAX).map(attempt));
+  throwFirst(failures);
+}
+
+function throwFirst(failures: readonly unknown[]): void {
   if (failures.length > 0)
     throw failures.find((error) => error instanceof FencedError) ?? failures[0];
 }

@@ -1,5 +1,5 @@
-import { emptySnapshot, LIMITS } from "@quorate/core";
-import { SimClock, vote } from "@quorate/testkit";
+import { emptySnapshot, LIMITS, Tally } from "@quorate/core";
+import { SimClock, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { CLUSTER, names, tx } from "../../testing/fixtures.ts";
 import { SeenVotes } from "./seen-votes.ts";
@@ -7,7 +7,7 @@ import { SeenVotes } from "./seen-votes.ts";
 test("the votes on an id under review outlast the traffic of other ids", () => {
   const one = vote(CLUSTER, 0, "reviewed", 7);
   const seen = new SeenVotes({
-    view: { status: () => "COLLECTING", votes: () => new Map([[one.vote.nodeId, one]]) },
+    view: { status: () => "COLLECTING", votes: () => Tally.EMPTY.with(one) },
     clock: new SimClock(),
     verify: CLUSTER.verify,
     config: () => ({ sets: new Map() }),
@@ -18,4 +18,22 @@ test("the votes on an id under review outlast the traffic of other ids", () => {
   expect(kept("reviewed")).toBe(1);
   seen.onView(others);
   expect([kept("reviewed"), kept("quiet")]).toEqual([1, 0]);
+});
+
+test("the oldest ids are forgotten once all ids together have too many votes", () => {
+  const hundred = testCluster({ trustees: 100, threshold: 67 });
+  const votes = Tally.EMPTY.withAll(hundred.nodes.map((_, node) => vote(hundred, node, "a", 7)));
+  const seen = new SeenVotes({
+    view: { status: () => "COLLECTING", votes: () => votes },
+    clock: new SimClock(),
+    verify: hundred.verify,
+    config: () => ({ sets: new Map() }),
+  });
+  const txIds = names(LIMITS.viewVotesMax / votes.size).map(tx);
+  const kept = () => txIds.filter((txId) => seen.complete(emptySnapshot(txId)).votes.size > 0);
+  seen.onView(txIds);
+  seen.onView(txIds);
+  expect(kept()).toEqual(txIds);
+  seen.onView([tx("one-more")]);
+  expect(kept()).toEqual(txIds.slice(41));
 });

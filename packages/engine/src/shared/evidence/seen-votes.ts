@@ -1,12 +1,12 @@
 import {
   type Charter,
   clockVoters,
-  countVotes,
   hasClock,
   isGenuine,
   isSameVote,
-  type NodeId,
+  LIMITS,
   type SignedVote,
+  Tally,
   type TxId,
   type TxSnapshot,
   votersForClock,
@@ -14,7 +14,6 @@ import {
 import type { ClusterConfig } from "@quorate/core/ports";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { Uses } from "../uses.ts";
-import { forgetOldest } from "../util/lru.ts";
 import type { Muted } from "./muted.ts";
 
 interface Seen {
@@ -22,11 +21,8 @@ interface Seen {
    * The first vote seen from each trustee, in order of arrival. A vote is replaced only as
    * `#isBetter` allows.
    */
-  votes: readonly SignedVote[];
-  /**
-   * When each of `votes` arrived, by the monotonic clock. Two arrays take a third of the memory of
-   * two maps.
-   */
+  votes: Tally;
+  /** When each of `votes` arrived, by the monotonic clock. */
   cameMs: readonly number[];
   /** Entry i is the time at which i + 1 votes first agreed, by the monotonic clock. */
   reachedMs: readonly number[];
@@ -48,6 +44,7 @@ interface SeenVotesDependencies extends Uses<"clock" | "verify"> {
 export class SeenVotes {
   readonly #deps: SeenVotesDependencies;
   readonly #seen = new Map<TxId, Seen>();
+  #votes = 0;
 
   constructor(dependencies: SeenVotesDependencies) {
     this.#deps = dependencies;
@@ -60,13 +57,20 @@ export class SeenVotes {
       const votes = view.votes(txId);
       if (view.status(txId) === null) this.#forgetLone(txId);
       if (votes.size === 0) continue;
-      const known = this.#recall(txId);
-      const seen = known ?? firstSeen([...votes.values()], nowMs);
-      if (known === undefined) this.#seen.set(txId, seen);
-      else this.#addNews(known, votes, nowMs);
+      const seen = this.#recall(txId) ?? this.#add(txId);
+      if (seen.votes !== votes) this.#addNews(seen, votes, nowMs);
       if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
     }
-    forgetOldest(this.#seen);
+    // Forget in bulk, because V8 walks over all deleted keys to find the first one.
+    while (this.#seen.size > LIMITS.viewTransactionsMax || this.#votes > LIMITS.viewVotesMax)
+      for (const txId of this.#seen.keys().take(Math.ceil(this.#seen.size / 100)))
+        this.forget(txId);
+  }
+
+  #add(txId: TxId): Seen {
+    const seen = { votes: Tally.EMPTY, cameMs: [], reachedMs: [], whileOpen: 0 };
+    this.#seen.set(txId, seen);
+    return seen;
   }
 
   /**
@@ -79,24 +83,25 @@ export class SeenVotes {
     return seen;
   }
 
-  #addNews(seen: Seen, votes: TxSnapshot["votes"], nowMs: number): void {
-    // Both lists are usually in the order of arrival, which spares the search.
-    const isSeen = (one: SignedVote, at: number): boolean =>
-      seen.votes[at] === one || seen.votes.includes(one);
-    const others = [...votes.values()].filter((one, at) => !isSeen(one, at));
-    if (others.length === 0) return;
-    const before = byName(seen.votes);
-    const news = others.filter((one) => this.#isBetter(one, before.get(one.vote.nodeId)));
-    const replaced = byName(news);
-    const stays = seen.votes.map(({ vote }) => !replaced.has(vote.nodeId));
-    seen.votes = seen.votes.filter((_, i) => stays[i]).concat(news);
-    seen.cameMs = seen.cameMs.filter((_, i) => stays[i]).concat(news.map(() => nowMs));
-    const more = Math.max(...countVotes(seen.votes).values()) - seen.reachedMs.length;
-    seen.reachedMs = seen.reachedMs.concat(Array(Math.max(0, more)).fill(nowMs));
+  #addNews(seen: Seen, votes: Tally, nowMs: number): void {
+    const before = seen.votes;
+    let { cameMs } = seen;
+    // Unless a writer has tampered with them, the votes only grow, and are shared with the cache.
+    if (votes.extends(before)) seen.votes = votes;
+    else {
+      const news = votes.filter((one, nodeId) => this.#isBetter(one, before.get(nodeId)));
+      const stays = [...before.keys()].map((nodeId) => !news.has(nodeId));
+      cameMs = cameMs.filter((_, i) => stays[i]);
+      seen.votes = before.filter((_, nodeId) => !news.has(nodeId)).withAll(news.since(0));
+    }
+    seen.cameMs = filledUp(cameMs, seen.votes.size, nowMs);
+    seen.reachedMs = filledUp(seen.reachedMs, Math.max(...seen.votes.counts().values()), nowMs);
+    this.#votes += seen.votes.size - before.size;
   }
 
   /** Call only for an id that the contract holds, since no abort is ever signed for such an id. */
   forget(txId: TxId): void {
+    this.#votes -= this.#seen.get(txId)?.votes.size ?? 0;
     this.#seen.delete(txId);
   }
 
@@ -123,16 +128,16 @@ export class SeenVotes {
     const { config, verify } = this.#deps;
     const seen = this.#seen.get(txId);
     if (seen === undefined) return;
-    const votes = byName(seen.votes);
+    const { votes } = seen;
     const charters = [...config().sets.values()];
-    if (!charters.some((one) => hasClock({ txId, votes }, one, verify))) this.#seen.delete(txId);
+    if (!charters.some((one) => hasClock({ txId, votes }, one, verify))) this.forget(txId);
   }
 
   /** Returns the snapshot with all remembered votes added back. */
   complete(snapshot: TxSnapshot): TxSnapshot {
     const seen = this.#recall(snapshot.txId);
     if (seen === undefined) return snapshot;
-    const votes = byName(seen.votes);
+    const votes = new Map(seen.votes);
     for (const [nodeId, vote] of snapshot.votes)
       if (this.#isBetter(vote, votes.get(nodeId))) votes.set(nodeId, vote);
     return { ...snapshot, votes };
@@ -158,22 +163,15 @@ export class SeenVotes {
     const seen = this.#recall(txId);
     if (seen === undefined) return null;
     const muted = this.#deps.muted?.on(txId, charter);
-    const votes = byName(seen.votes.filter(({ vote }) => muted?.has(vote.nodeId) !== true));
+    const votes = seen.votes.filter((_, nodeId) => muted?.has(nodeId) !== true);
     const voters = clockVoters({ txId, votes }, charter, this.#deps.verify);
     const last = voters[votersForClock(charter) - 1];
-    return seen.cameMs[seen.votes.findIndex(({ vote }) => vote.nodeId === last)] ?? null;
+    return seen.cameMs[[...seen.votes.keys()].findIndex((nodeId) => nodeId === last)] ?? null;
   }
 }
 
-function firstSeen(votes: readonly SignedVote[], nowMs: number): Seen {
-  const cameMs = votes.map(() => nowMs);
-  const agree = votes.every(({ vote }) => vote.value === votes[0]?.vote.value);
-  const reachedMs = agree ? cameMs : cameMs.slice(0, Math.max(...countVotes(votes).values()));
-  return { votes, cameMs, reachedMs, whileOpen: 0 };
-}
-
-function byName(votes: readonly SignedVote[]): Map<NodeId, SignedVote> {
-  const named = new Map<NodeId, SignedVote>();
-  for (const one of votes) named.set(one.vote.nodeId, one);
-  return named;
+/** Extends a list of times to at least `length`, with the current time. */
+function filledUp(timesMs: readonly number[], length: number, nowMs: number): readonly number[] {
+  const more = length - timesMs.length;
+  return more > 0 ? timesMs.concat(Array<number>(more).fill(nowMs)) : timesMs;
 }

@@ -274,6 +274,24 @@ describe("single steps", () => {
     expect(view.withStatus("COLLECTING")).toEqual([A, tx("c")]);
   });
 
+  test("the cache is bounded by its votes, however they arrive and leave", async () => {
+    view = new TallyView({ votesMax: 6 });
+    await tally.cast("a", 0, 1, 2);
+    await tally.cast("b", 0, 1, 2);
+    follow();
+    view.adopt(await tally.read("a"));
+    expect(view.recent()).toEqual([A, tx("b")]);
+    await tally.cast("c", 0);
+    follow();
+    expect(view.recent()).toEqual([tx("c"), A]);
+    await tally.do({ kind: "deadline", id: "a" });
+    await tally.do({ kind: "purge", id: "a", level: "votes" });
+    await tally.cast("c", 1, 2, 3);
+    await tally.cast("d", 0, 1);
+    follow();
+    expect(view.recent()).toEqual([tx("d"), tx("c"), A]);
+  });
+
   test("a change stream that goes backwards is a broken invariant", () => {
     view.apply({ revision: 2n, changes: [] });
     expect(() => view.apply({ revision: 2n, changes: [] })).toThrow("revisions come in order");

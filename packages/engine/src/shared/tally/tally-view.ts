@@ -2,7 +2,6 @@ import {
   addViolation,
   applyWrites,
   assert,
-  countVotes,
   type EvidenceGrade,
   emptySnapshot,
   type FinalDecision,
@@ -11,7 +10,7 @@ import {
   LIMITS,
   type NodeId,
   type PeerId,
-  type SignedVote,
+  Tally,
   type TxId,
   type TxRecord,
   type TxSnapshot,
@@ -24,13 +23,13 @@ import {
 } from "@quorate/core";
 import type { BanEntry, Change, ChangeSet, Presence, VersionedSnapshot } from "@quorate/core/ports";
 
-/** An empty map shared by all entries without votes or violations. Never mutated. */
+/** An empty map shared by all entries without violations. Never mutated. */
 const NONE: ReadonlyMap<never, never> = new Map<never, never>();
 
 interface Entry {
   status: TxStatus | null;
   record: TxRecord | null;
-  readonly votes: Map<NodeId, SignedVote>;
+  votes: Tally;
   violations: TxSnapshot["violations"];
   claim: Value | null;
   decision: FinalDecision | null;
@@ -59,6 +58,9 @@ export class TallyView {
   readonly #grades = new Map<PeerId, EvidenceGrade>();
   readonly #presence = new Map<PeerId, Presence>();
   readonly #entriesMax: number;
+  readonly #votesMax: number;
+  /** The number of votes in all entries. */
+  #votes = 0;
   #revision = 0n;
   /** The stream has skipped the revisions up to this one, so it can't complete an older read. */
   #skippedThrough = 0n;
@@ -69,8 +71,9 @@ export class TallyView {
   #lastId = "";
   #last: Entry | undefined;
 
-  constructor(options: { readonly entriesMax?: number } = {}) {
+  constructor(options: { readonly entriesMax?: number; readonly votesMax?: number } = {}) {
     this.#entriesMax = options.entriesMax ?? LIMITS.viewTransactionsMax;
+    this.#votesMax = options.votesMax ?? LIMITS.viewVotesMax;
   }
 
   get revision(): bigint {
@@ -133,6 +136,7 @@ export class TallyView {
     this.#revision = revision;
     this.#skippedThrough = revision;
     this.#lastId = "";
+    this.#votes = 0;
     this.#entries.clear();
     this.#confirmed.clear();
     this.#presence.clear();
@@ -160,15 +164,15 @@ export class TallyView {
     if (entry?.status !== "COLLECTING") return false;
     const own = entry.votes.get(nodeId);
     if (own !== undefined || entry.votes.size < t) return (own?.vote.value ?? value) !== value;
-    return (countVotes(entry.votes.values()).get(value) ?? 0) === t - 1;
+    return entry.votes.countOf(value) === t - 1;
   }
 
   record(txId: TxId): TxRecord | null {
     return this.#get(txId)?.record ?? null;
   }
 
-  votes(txId: TxId): ReadonlyMap<NodeId, SignedVote> {
-    return this.#get(txId)?.votes ?? NONE;
+  votes(txId: TxId): Tally {
+    return this.#get(txId)?.votes ?? Tally.EMPTY;
   }
 
   violations(txId: TxId): ReadonlyMap<NodeId, ReadonlySet<ViolationType>> {
@@ -208,7 +212,7 @@ export class TallyView {
     this.#put(txId, {
       status,
       record,
-      votes: new Map(votes),
+      votes: Tally.of(votes),
       violations: violations.size === 0 ? NONE : copyOf(violations),
       claim,
       decision,
@@ -221,6 +225,7 @@ export class TallyView {
 
   /** Removes an id from this cache, as an eviction does. */
   forget(txId: TxId): void {
+    this.#votes -= this.votes(txId).size;
     this.#lastId = "";
     this.#confirmed.delete(txId);
     this.#entries.delete(txId);
@@ -249,18 +254,22 @@ export class TallyView {
     const [touched, skip] = [new Set<TxId>(), new Set<TxId>()];
     // Apply statuses first, because they determine whether the entry already has this revision's
     // other changes.
-    const statuses = set.changes.filter(({ kind }) => kind === "status");
-    const changes = statuses.concat(set.changes.filter(({ kind }) => kind !== "status"));
-    for (const change of changes) {
+    for (const change of set.changes) {
+      if (change.kind !== "status") continue;
+      touched.add(change.txId);
+      if (!this.#openOrAdvance(change, set.revision)) skip.add(change.txId);
+    }
+    let lastId = "";
+    for (const change of set.changes) {
       if (change.kind === "ban") this.setBan(change.peerId, change.ban);
       else if (change.kind === "presence") {
         if (change.presence === null) this.#presence.delete(change.peerId);
         else this.#presence.set(change.peerId, change.presence);
-      } else if ("txId" in change) {
-        touched.add(change.txId);
-        if (change.kind === "status" && !this.#openOrAdvance(change, set.revision))
-          skip.add(change.txId);
-        if (!skip.has(change.txId)) this.#applyToEntry(change);
+      } else if (change.kind === "vote" || "txId" in change) {
+        const { txId } = change;
+        if (txId !== lastId) touched.add(txId);
+        lastId = txId;
+        if (skip.size === 0 || !skip.has(txId)) this.#applyToEntry(change);
       } else if (change.kind === "violation") {
         const { txId, nodeId, type } = change.violation;
         if (nodeId === null || skip.has(txId)) continue;
@@ -280,6 +289,7 @@ export class TallyView {
         }
       }
     }
+    this.#evict();
     return touched;
   }
 
@@ -308,15 +318,20 @@ export class TallyView {
   #applyToEntry(change: Extract<Change, { txId: TxId }>): void {
     const entry = this.#get(change.txId);
     if (entry === undefined) return;
-    if (change.kind === "record") entry.record = change.record;
-    else if (change.kind === "vote") entry.votes.set(change.vote.vote.nodeId, change.vote);
+    if (change.kind === "vote") this.#setVotes(entry, entry.votes.with(change.vote));
+    else if (change.kind === "record") entry.record = change.record;
     else if (change.kind === "claim") entry.claim = change.value;
     else if (change.kind === "decision") entry.decision = change.decision;
     // Only decided ids are archived. If this cache missed the decision, the entry is incomplete.
     else if (change.kind === "archived") {
-      entry.votes.clear();
+      this.#setVotes(entry, Tally.EMPTY);
       if (entry.decision === null) entry.complete = false;
     }
+  }
+
+  #setVotes(entry: Entry, votes: Tally): void {
+    this.#votes += votes.size - entry.votes.size;
+    entry.votes = votes;
   }
 
   #get(txId: TxId): Entry | undefined {
@@ -330,10 +345,18 @@ export class TallyView {
     entry.since = this.#get(txId)?.since;
     this.forget(txId);
     this.#entries.set(txId, entry);
+    this.#votes += entry.votes.size;
     if (entry.status === "CONFIRMED") this.#confirmed.add(txId);
-    if (this.#entries.size <= this.#entriesMax) return;
+    this.#evict();
+  }
+
+  #evict(): void {
+    while (this.#entries.size > this.#entriesMax || this.#votes > this.#votesMax) this.#evictSome();
+  }
+
+  #evictSome(): void {
     // Evict in bulk, because V8 walks over all deleted entries to find a map's first one.
-    const surplus = Math.ceil(this.#entriesMax / 100);
+    const surplus = Math.ceil(Math.min(this.#entries.size, this.#entriesMax) / 100);
     // Evict the oldest confirmed ids first. Unconfirmed ids in a backlog may be older, but still
     // have to be signed. The newest confirmed ids stay, because they have yet to be verified in the
     // contract.
@@ -369,7 +392,7 @@ function newEntry(): Entry {
   return {
     status: null,
     record: null,
-    votes: new Map(),
+    votes: Tally.EMPTY,
     violations: NONE,
     claim: null,
     decision: null,

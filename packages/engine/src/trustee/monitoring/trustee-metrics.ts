@@ -1,4 +1,11 @@
-import { type Charter, isSettled, LIMITS, type NodeId } from "@quorate/core";
+import {
+  type Charter,
+  isSettled,
+  LIMITS,
+  type NodeId,
+  type TxId,
+  type TxSnapshot,
+} from "@quorate/core";
 import {
   type ChangeSet,
   type GossipStatus,
@@ -108,20 +115,30 @@ export class TrusteeBoard {
    * cache, because the previous status determines whether a vote is late.
    */
   note({ changes }: ChangeSet, view: Pick<TallyView, "status" | "votes">): void {
-    const counts = new Map<NodeId, number>();
+    const counts = new Map<NodeId, { votes: number; late: number }>();
+    let id: { txId: TxId; recorded: TxSnapshot["votes"]; isLate: boolean } | undefined;
     for (const change of changes)
       if (change.kind === "vote") {
+        const { txId } = change;
+        if (id?.txId !== txId)
+          id = { txId, recorded: view.votes(txId), isLate: isSettled(view.status(txId)) };
         const { nodeId } = change.vote.vote;
         // After a reconnection the stream may repeat votes that the tally cache already has.
-        if (view.votes(change.txId).has(nodeId) || !this.#known.has(nodeId)) continue;
-        counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
-        if (isSettled(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
+        if (id.recorded.size > 0 && id.recorded.has(nodeId)) continue;
+        let count = counts.get(nodeId);
+        if (count === undefined) counts.set(nodeId, (count = { votes: 0, late: 0 }));
+        count.votes++;
+        if (id.isLate) count.late++;
       } else if (change.kind === "violation" && change.violation.type === "SILENT_FAILURE") {
         const { nodeId } = change.violation;
         if (nodeId !== null && this.#known.has(nodeId))
           this.#metrics.missedVotes.inc({ node: nodeId });
       }
-    for (const [node, count] of counts) this.#metrics.votes.inc({ node }, count);
+    for (const [node, { votes, late }] of counts) {
+      if (!this.#known.has(node)) continue;
+      this.#metrics.votes.inc({ node }, votes);
+      if (late > 0) this.#metrics.lateVotes.inc({ node }, late);
+    }
   }
 
   noteParked(votes: number): void {

@@ -1,6 +1,6 @@
 import { LIMITS, type TxId, type TxSnapshot } from "@quorate/core";
 import type { OutcomeJournal, TallyFeed } from "@quorate/core/ports";
-import { eachAlone, Job, type Running } from "@quorate/core/runtime";
+import { eachInBatches, Job, type Running } from "@quorate/core/runtime";
 import { storedVotesSay, type VotesSayDependencies } from "../../shared/evidence/votes-say.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
 import type { Options } from "../../shared/uses.ts";
@@ -77,7 +77,7 @@ export class AbortDeadlines implements Running {
   }
 
   async #readVotes(options: Options): Promise<void> {
-    await eachAlone([...this.#unread], async (txId) => {
+    await eachInBatches([...this.#unread], async (txId) => {
       await currentSnapshot(txId, this.#deps, options);
       this.#isProven.delete(txId);
       this.#unread.delete(txId);

@@ -15,7 +15,7 @@ import {
   type TxSnapshot,
 } from "@quorate/core";
 import type { TallyFeed } from "@quorate/core/ports";
-import { eachAlone, Job, type Running, runTogether } from "@quorate/core/runtime";
+import { eachInBatches, Job, type Running, runTogether } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { type FactsDependencies, factsOf } from "./attempt-facts.ts";
 import { type Ballot, type CasterDependencies, QuestionCaster } from "./question-caster.ts";
@@ -230,7 +230,7 @@ export class QuestionVoter implements Running {
       }
       decide(cached);
       const read = new Map<Question, TxSnapshot>();
-      await eachAlone(uncached, async (question) => {
+      await eachInBatches(uncached, async (question) => {
         const txId = attemptId(question.name, question.attempt);
         read.set(question, (await store.read(txId, options)).snapshot);
       }).finally(() => decide(read));

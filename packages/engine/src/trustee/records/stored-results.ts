@@ -1,6 +1,6 @@
 import type { ResultItem, TxId } from "@quorate/core";
 import type { OutcomeJournal, TallyReader, TallyRetirement } from "@quorate/core/ports";
-import { eachAlone } from "@quorate/core/runtime";
+import { eachInBatches } from "@quorate/core/runtime";
 import { PAGE, pagesOf } from "../../shared/tally/open-index.ts";
 import type { Options } from "../../shared/uses.ts";
 
@@ -31,7 +31,7 @@ export async function* storedResults(
   do {
     const { txIds, next } = await listDecided({ after, limit: PAGE }, options);
     const results: ResultItem[] = [];
-    await eachAlone(txIds.filter(isWanted), async (txId) => {
+    await eachInBatches(txIds.filter(isWanted), async (txId) => {
       const { claim, decision } = (await store.read(txId, options)).snapshot;
       const value = decision?.kind === "SUBMIT" ? decision.value : claim;
       if (value !== null) results.push({ txId, value });

@@ -117,6 +117,24 @@ test("a deadline is judged even when the view has dropped the transaction", asyn
   expect([commits(), watched()]).toEqual([4, [0]]);
 });
 
+test.each([
+  ["all have voted", [0, 1, 2, 3, 4], 0],
+  ["a vote is missing", [0, 1, 2, 3], 1],
+])("a result that returns to the view is read only if needed: %s", async (_, voters, reads) => {
+  await open(60_000, { running: 1 });
+  const { node } = world;
+  await world.hear("tx", voters, 100);
+  const monitor = node.monitor();
+  node.view.forget(tx("tx"));
+  await world.claim("tx");
+  await pass(10);
+  node.operations.length = 0;
+  monitor.onView([tx("tx")]);
+  await pass(1_000);
+  expect(node.operations.filter((one) => one === "read")).toHaveLength(reads);
+  expect(monitor.openTransactions).toBe(reads);
+});
+
 test("a tally that can't be written makes nobody silent, and the outage is reported", async () => {
   await open(2_000, ALONE);
   const { node } = world;

@@ -7,7 +7,7 @@ import {
   type TxRecord,
 } from "@quorate/core";
 import type { TallyReader } from "@quorate/core/ports";
-import { eachAlone, News } from "@quorate/core/runtime";
+import { eachInBatches, News } from "@quorate/core/runtime";
 import type { Muted } from "../../shared/evidence/muted.ts";
 import type { NodeUses } from "../uses.ts";
 import { rendezvousRank } from "./rendezvous.ts";
@@ -117,11 +117,16 @@ export class DeadlineMonitor {
     const snapshot = view.snapshot(txId)?.snapshot;
     if (snapshot === undefined) return void this.#unread.add(txId);
     if (snapshot.record === null) return;
-    // The record's epoch may be forged, so also try the epochs that the votes name.
-    const named = Array.from(snapshot.votes.values(), ({ vote }) => vote.epoch);
-    const charter = [...new Set([snapshot.record.epoch, ...named])]
-      .flatMap((epoch) => sets().get(epoch) ?? [])
-      .find((one) => hasClock(muted?.sift(snapshot, one) ?? snapshot, one, verify));
+    const isTimed = (one: Charter | undefined): boolean =>
+      one !== undefined && hasClock(muted?.sift(snapshot, one) ?? snapshot, one, verify);
+    const recorded = sets().get(snapshot.record.epoch);
+    // The record's epoch may be forged, so also try the other charters. Votes count only under the
+    // one that they name.
+    const charter = isTimed(recorded)
+      ? recorded
+      : sets()
+          .values()
+          .find((one) => one !== recorded && isTimed(one));
     if (charter === undefined) return;
     const sinceMs = clock.monotonicMs();
     const dueMs = sinceMs + charter.rules.deadlineMs;
@@ -130,7 +135,7 @@ export class DeadlineMonitor {
 
   async #readUnread(options: { readonly signal: AbortSignal }): Promise<void> {
     const { store, view } = this.#deps;
-    await eachAlone([...this.#unread].slice(0, READS_PER_SWEEP), async (txId) => {
+    await eachInBatches([...this.#unread].slice(0, READS_PER_SWEEP), async (txId) => {
       if ((view.snapshot(txId)?.version ?? 0n) === 0n) view.adopt(await store.read(txId, options));
       this.#unread.delete(txId);
       this.onView([txId]);
@@ -179,7 +184,8 @@ export class DeadlineMonitor {
     // An archived id has no votes left, so every trustee would look silent.
     if (view.isArchived(txId)) return false;
     // An id without votes has nothing to judge.
-    if (view.snapshot(txId)?.snapshot.votes.size === 0) return false;
+    const isComplete = view.snapshot(txId) !== null;
+    if (isComplete && view.votes(txId).size === 0) return false;
     // Judge the id even if missing votes were recorded before, since it may have dropped below the
     // threshold afterwards. Nothing else would end the id.
     if (status === "COLLECTING") return true;
@@ -188,14 +194,14 @@ export class DeadlineMonitor {
     if (set === undefined) return false;
     // An incomplete entry may lack a double vote that was recorded as a standalone violation, so
     // judge it too.
-    if (
-      status === "THRESHOLD_REACHED" &&
-      (view.snapshot(txId) === null || this.#isForbidden(txId, record, set))
-    )
+    if (status === "THRESHOLD_REACHED" && (!isComplete || this.#isForbidden(txId, record, set)))
       return true;
     if (record.absent !== null) return false;
+    // An evicted id returns without its votes when it is confirmed. If its record says that no vote
+    // is missing, it is not read again. A writer who forges that could as well forge `absent`.
+    if (!isComplete && record.unanimous) return false;
     const votes = view.votes(txId);
-    return set.trustees.some(({ nodeId, peerId }) => !view.bans.has(peerId) && !votes.has(nodeId));
+    return set.trustees.some(({ nodeId, peerId }) => !votes.has(nodeId) && !view.bans.has(peerId));
   }
 
   /**
@@ -205,9 +211,10 @@ export class DeadlineMonitor {
    */
   #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold, byNodeId }: Charter): boolean {
     const { view } = this.#deps;
-    let isDisputed = false;
-    for (const [nodeId, { vote }] of view.votes(txId))
-      isDisputed ||= vote.value !== value && byNodeId.has(nodeId);
+    const votes = view.votes(txId);
+    const isDisputed =
+      (value === null || votes.countOf(value) < votes.size) &&
+      votes.entries().some(([nodeId, { vote }]) => vote.value !== value && byNodeId.has(nodeId));
     if (!isDisputed && view.violations(txId).size === 0) return false;
     const guilty = new Set(
       [...view.violations(txId)].flatMap(([node, types]) =>
@@ -216,7 +223,7 @@ export class DeadlineMonitor {
     );
     if (guilty.size === 0 && !isDisputed) return false;
     if (rules.policy === "strict-abort") return true;
-    const backing = [...view.votes(txId).values()].filter(
+    const backing = [...votes.values()].filter(
       ({ vote }) => vote.value === value && !guilty.has(vote.nodeId),
     );
     return backing.length < threshold;

@@ -41,6 +41,7 @@ interface Account {
 const REVIEW_MS = 1_000;
 /** How often deferred votes are queued, in ms. Votes queued together share a commit. */
 const DRAIN_MS = 1_000;
+const NOBODY: readonly NodeId[] = [];
 
 /**
  * Enforces the quota of lone ids, which have too few votes to start a deadline. Each counts against
@@ -86,25 +87,28 @@ export class LoneTransactions {
    * @returns false if the vote exceeds the quota and is held instead
    */
   take(verified: VerifiedVote): boolean {
-    const { txId, nodeId } = verified.vote;
+    const { vote } = verified;
+    const { txId, nodeId } = vote;
     const account = this.#accountOf(nodeId);
     const { unrecorded, held, deferred } = account;
-    if (deferred.get(txId)?.vote.value === verified.vote.value) return true;
-    held.delete(txId);
-    if (!this.allows(verified.vote)) {
-      this.#holding.add(account);
-      const [oldest] = held.set(txId, verified).keys();
-      if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
-      return false;
-    }
+    if (deferred.size > 0 && deferred.get(txId)?.vote.value === vote.value) return true;
+    if (held.size > 0) held.delete(txId);
     if (!this.isOpen(txId)) {
+      if (!this.allows(vote)) return this.#hold(verified, account);
       this.#open(txId, account);
       unrecorded.add(txId);
     }
     const others = this.#offerHeld(txId);
-    if (this.#lone.has(txId))
-      this.#addVoters(txId, [nodeId, ...others], this.#needed(verified.vote));
+    if (this.#lone.has(txId)) this.#addVoters(txId, [nodeId, ...others], this.#needed(vote));
     return true;
+  }
+
+  #hold(verified: VerifiedVote, account: Account): false {
+    const { held } = account;
+    this.#holding.add(account);
+    const [oldest] = held.set(verified.vote.txId, verified).keys();
+    if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
+    return false;
   }
 
   /**
@@ -153,8 +157,7 @@ export class LoneTransactions {
   #countRecorded(txId: TxId): void {
     const { view, sets, verify } = this.#deps;
     const votes = view.votes(txId);
-    const [some] = votes.values();
-    const epoch = view.record(txId)?.epoch ?? some?.vote.epoch;
+    const epoch = view.record(txId)?.epoch ?? votes.at(0)?.vote.epoch;
     const charter = epoch === undefined ? undefined : sets().get(epoch);
     if (charter === undefined) return;
     const voters = clockVoters({ txId, votes }, charter, verify);
@@ -195,6 +198,7 @@ export class LoneTransactions {
    * @returns the trustees whose votes were queued
    */
   #offerHeld(txId: TxId): readonly NodeId[] {
+    if (this.#holding.size === 0) return NOBODY;
     const voters: NodeId[] = [];
     for (const account of this.#holding) {
       const { held, deferred } = account;
@@ -213,8 +217,8 @@ export class LoneTransactions {
     const { clock, pipeline } = this.#deps;
     const account = this.#accounts.get(nodeId);
     if (account === undefined) return limit;
-    const isReviewed = clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS;
-    if (account.opened < limit || isReviewed) return limit - account.opened;
+    if (account.opened < limit || clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS)
+      return limit - account.opened;
     account.reviewedAtMs = clock.monotonicMs();
     // A vote that the rules refused, or that etcd already had, causes no change event, so check
     // those ids here.
