@@ -14,6 +14,7 @@ import type {
   Violation,
 } from "../tally/tally.ts";
 import type { TxStatus } from "../tally/vote-fsm.ts";
+import type { FramePart } from "../vote/frame-part.ts";
 import type { VerifiedVote } from "../vote/verify.ts";
 import type { SignedVote } from "../vote/vote.ts";
 import type { StoreError } from "./errors.ts";
@@ -318,6 +319,11 @@ export interface WatchOptions extends AbortOptions {
    * may also omit "count" changes.
    */
   readonly expected?: ((txId: TxId, nodeId: NodeId) => VerifiedVote | undefined) | undefined;
+  /**
+   * Verifies other votes that were stored with one shared proof, or returns null. The store may
+   * return these votes, so that they are opened once and need no further check.
+   */
+  readonly verifyPart?: ((part: FramePart) => readonly VerifiedVote[] | null) | undefined;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { type FramePart, type VerifiedVote, verifyPart } from "@quorate/core";
 import type {
   AbortOptions,
   Check,
@@ -61,10 +62,17 @@ export class EtcdOrdering implements Ordering, NodeFeed {
     const expected = this.#pipeline?.expected;
     this.#isWatching = true;
     try {
-      await this.#deps.store.watch(after, onChanges, { ...options, expected });
+      await this.#deps.store.watch(after, onChanges, { ...options, expected, verifyPart: this.#verifyPart });
     } finally {
       this.#isWatching = false;
     }
+  };
+
+  /** Verifies votes that etcd shows before gossip has brought them. */
+  readonly #verifyPart = (part: FramePart): readonly VerifiedVote[] | null => {
+    const { config, verify } = this.#deps;
+    const charter = config().sets.get(part.votes[0].epoch);
+    return charter === undefined ? null : verifyPart(part, charter, verify);
   };
 
   async run(options: { readonly signal: AbortSignal }): Promise<void> {

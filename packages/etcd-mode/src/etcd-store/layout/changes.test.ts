@@ -1,3 +1,4 @@
+import { isVerifiedBy, verifyPart } from "@quorate/core";
 import { testCluster, vote, votes } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { changeOf, changeOfEvent, changesOfEvents } from "./changes.ts";
@@ -65,6 +66,15 @@ test("votes that share a proof are the expected ones only when exactly that proo
   for (const other of [...padded, null, "", "[]", "{", text.replace('"size":5', '"size":500')])
     expect(read(other)).toEqual(unreadable);
   expect(read(text, (one) => one.replace('"7"', '"8"'))).toEqual(unreadable);
+});
+
+test("votes that were not expected are verified together, and stay unverified if that fails", () => {
+  const verifiedIn = (set) =>
+    changesOfEvents(keys, sharingPuts("0".repeat(24)), {
+      verifyPart: (part) => verifyPart(part, set, cluster.verify),
+    }).map((change) => isVerifiedBy(change.vote, cluster.verify));
+  expect(verifiedIn(cluster.set)).toEqual([true, true, true]);
+  expect(verifiedIn({ ...cluster.set, byNodeId: new Map() })).toEqual([false, false, false]);
 });
 
 /** One revision in which three votes share proofs. */

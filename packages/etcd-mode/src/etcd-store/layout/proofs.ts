@@ -62,10 +62,10 @@ interface Line {
  */
 export class Proofs {
   readonly #byNode = new Map<unknown, Line[]>();
-  readonly #expected: WatchOptions["expected"];
+  readonly #options: WatchOptions;
 
-  constructor(value: Buffer, expected?: WatchOptions["expected"]) {
-    this.#expected = expected;
+  constructor(value: Buffer, options: WatchOptions = {}) {
+    this.#options = options;
     if (value.length > VALUE_MAX.bytes) return;
     for (const text of value.toString().split("\n", VALUE_MAX.lines)) {
       const parsed = parseJson(text, "a part", ok);
@@ -89,13 +89,13 @@ export class Proofs {
 
   /**
    * Returns a vote with its individual proof. The vote is unverified, unless it came from
-   * `expected`.
+   * `expected` or `verifyPart`.
    */
   find(txId: TxId, nodeId: NodeId): SignedVote | undefined {
     for (const line of this.#byNode.get(nodeId) ?? []) {
       const at = line.txIds.indexOf(txId);
       if (at < 0) continue;
-      line.votes ??= this.#asExpected(line, nodeId) ?? open(line);
+      line.votes ??= this.#asExpected(line, nodeId) ?? this.#open(line);
       return line.votes[at];
     }
     return undefined;
@@ -108,15 +108,16 @@ export class Proofs {
     const heard: SignedVote[] = [];
     for (const txId of txIds) {
       // The cast is safe, because an invalid id matches no expected vote.
-      const vote = this.#expected?.(txId as TxId, nodeId);
+      const vote = this.#options.expected?.(txId as TxId, nodeId);
       if (vote === undefined) return undefined;
       heard.push(vote);
     }
     return linesOf(heard)?.join() === text ? heard : undefined;
   }
-}
 
-function open({ json }: Line): readonly SignedVote[] {
-  const read = readPart(json, "a part");
-  return read.ok ? votesOfPart(read.value.part) : [];
+  #open({ json }: Line): readonly SignedVote[] {
+    const read = readPart(json, "a part");
+    if (!read.ok) return [];
+    return this.#options.verifyPart?.(read.value.part) ?? votesOfPart(read.value.part);
+  }
 }

@@ -21,7 +21,7 @@ interface Voter extends SharedEnd {
  */
 export class RevisionVotes {
   readonly #keys: Keys;
-  readonly #expected: WatchOptions["expected"];
+  readonly #options: WatchOptions;
   readonly #lost: LostProofs | undefined;
   readonly #stored = new Map<string, Buffer>();
   readonly #parsed = new Map<string, Proofs>();
@@ -33,7 +33,7 @@ export class RevisionVotes {
   constructor(
     keys: Keys,
     events: readonly WatchEvent[],
-    { expected }: WatchOptions,
+    options: WatchOptions,
     lost?: LostProofs,
   ) {
     const { allProofs } = keys;
@@ -41,7 +41,7 @@ export class RevisionVotes {
       if (!isDelete && key.startsWith(allProofs))
         this.#stored.set(key.slice(allProofs.length), value);
     this.#keys = keys;
-    this.#expected = expected;
+    this.#options = options;
     this.#lost = lost;
   }
 
@@ -49,7 +49,7 @@ export class RevisionVotes {
     const known = this.#parsed.get(name);
     const value = known === undefined ? this.#stored.get(name) : undefined;
     if (value === undefined) return known;
-    const proofs = new Proofs(value, this.#expected);
+    const proofs = new Proofs(value, this.#options);
     this.#parsed.set(name, proofs);
     return proofs;
   };

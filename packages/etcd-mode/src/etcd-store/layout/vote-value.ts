@@ -3,6 +3,7 @@ import {
   parsePeerId,
   type PeerId,
   type SignedVote,
+  signatureOfVote,
   toBase64,
   type Value,
   type VerifiedVote,
@@ -31,8 +32,9 @@ export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
  * Like `writeVote`, for a vote whose Merkle proof is in a shared key `proofs/NAME`. That name
  * replaces `leaf`, `index`, `size` and `path`.
  */
-export function writeSharingVote({ vote, proof, peerId }: VerifiedVote, name: string): string {
-  const frame = sharedText(vote.issuedAtMs, proof.signature, peerId);
+export function writeSharingVote(verified: VerifiedVote, name: string): string {
+  const { vote, peerId } = verified;
+  const frame = sharedText(vote.issuedAtMs, signatureOfVote(verified), peerId);
   return `{"value":"${vote.value}${frame}"proofs":"${name}"}`;
 }
 
