@@ -62,7 +62,11 @@ export class EtcdOrdering implements Ordering, NodeFeed {
     const expected = this.#pipeline?.expected;
     this.#isWatching = true;
     try {
-      await this.#deps.store.watch(after, onChanges, { ...options, expected, verifyPart: this.#verifyPart });
+      await this.#deps.store.watch(after, onChanges, {
+        ...options,
+        expected,
+        verifyPart: this.#verifyPart,
+      });
     } finally {
       this.#isWatching = false;
     }

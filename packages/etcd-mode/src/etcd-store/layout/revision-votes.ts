@@ -30,12 +30,7 @@ export class RevisionVotes {
   #lastId: { readonly txId: TxId; readonly keyStart: string } | undefined;
   #lastValue: { readonly value: Value; readonly start: Buffer } | undefined;
 
-  constructor(
-    keys: Keys,
-    events: readonly WatchEvent[],
-    options: WatchOptions,
-    lost?: LostProofs,
-  ) {
+  constructor(keys: Keys, events: readonly WatchEvent[], options: WatchOptions, lost?: LostProofs) {
     const { allProofs } = keys;
     for (const { key, value, isDelete } of events)
       if (!isDelete && key.startsWith(allProofs))
