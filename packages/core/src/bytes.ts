@@ -16,6 +16,7 @@ type Hash = (...parts: readonly Uint8Array[]) => Uint8Array;
  * array would move it off the heap, which costs more than hashing it.
  */
 const joined = new Uint8Array(1_024);
+const joinedByLength: Uint8Array[] = [];
 /** V8 keeps a typed array of up to this size on the heap. */
 const ON_HEAP_BYTES_MAX = 64;
 
@@ -43,7 +44,10 @@ function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint
     for (const part of parts) length += part.length;
     const needsNoCopy = parts.length === 1 && length > ON_HEAP_BYTES_MAX;
     if (needsNoCopy || length > joined.length) for (const part of parts) wasm.update(part);
-    else wasm.update(joined.subarray(0, parts.reduce(copyAt, 0)));
+    else {
+      parts.reduce(copyAt, 0);
+      wasm.update((joinedByLength[length] ??= joined.subarray(0, length)));
+    }
     return wasm.digest("binary");
   };
 }

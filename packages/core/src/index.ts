@@ -360,4 +360,4 @@ export {
   verifyVote,
 } from "./vote/verify.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
-export { decodeVote, encodeVote, type SignedVote, type Vote } from "./vote/vote.ts";
+export { decodeVote, encodeVote, type SignedVote, type Vote, valueTextOf } from "./vote/vote.ts";

@@ -2,6 +2,7 @@ import type { Charter } from "../charter/charter.ts";
 import type { Value } from "../ids.ts";
 import { countVotes, statusWrites, type TxSnapshot, type TxWrites, withClaim } from "./tally.ts";
 import { type VerifiedVote, type Verify, verifyVote } from "../vote/verify.ts";
+import type { SignedVote, Vote } from "../vote/vote.ts";
 import { transition } from "./vote-fsm.ts";
 
 /** Whether the stored votes support a value, regardless of the stored status. */
@@ -25,14 +26,26 @@ export function validVotes(
   verify: Verify,
 ): readonly VerifiedVote[] {
   const valid: VerifiedVote[] = [];
-  for (const [nodeId, stored] of votes) {
-    const read = verifyVote(stored, charter, verify);
-    // Use only the fields decoded from the signed bytes. The stored copies of those fields are not
-    // authenticated.
-    if (read.ok && read.value.vote.txId === txId && read.value.vote.nodeId === nodeId)
-      valid.push(read.value);
-  }
+  votes.forEach((stored, nodeId) => {
+    const one = validVote(stored, { txId, nodeId }, charter, verify);
+    if (one !== null) valid.push(one);
+  });
   return valid;
+}
+
+/** Verifies a vote that is stored for this id and node. Null if it is forged or misplaced. */
+export function validVote(
+  stored: SignedVote,
+  place: Pick<Vote, "txId" | "nodeId">,
+  charter: Charter,
+  verify: Verify,
+): VerifiedVote | null {
+  const read = verifyVote(stored, charter, verify);
+  if (!read.ok) return null;
+  // Use only the fields decoded from the signed bytes. The stored copies of those fields are not
+  // authenticated.
+  const { txId, nodeId } = read.value.vote;
+  return txId === place.txId && nodeId === place.nodeId ? read.value : null;
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Charter } from "../charter/charter.ts";
-import { validVotes } from "./claim.ts";
+import { validVote } from "./claim.ts";
 import type { NodeId } from "../ids.ts";
 import type { TxRecord, TxSnapshot } from "./tally.ts";
 import type { Verify } from "../vote/verify.ts";
@@ -24,11 +24,11 @@ export function clockVoters(
   verify: Verify,
 ): readonly NodeId[] {
   const voters: NodeId[] = [];
-  for (const [nodeId, vote] of votes) {
-    if (voters.length === votersForClock(charter)) break;
-    const one = { txId, votes: new Map([[nodeId, vote]]) };
-    if (validVotes(one, charter, verify).length > 0) voters.push(nodeId);
-  }
+  const needed = votersForClock(charter);
+  votes.forEach((vote, nodeId) => {
+    if (voters.length < needed && validVote(vote, { txId, nodeId }, charter, verify) !== null)
+      voters.push(nodeId);
+  });
   return voters;
 }
 

@@ -220,8 +220,18 @@ export function guardedPeers(writes: Pick<TxWrites, "newVotes" | "bans">): reado
 /** Number of distinct recorded votes per value. */
 export function countVotes(votes: Iterable<Pick<SignedVote, "vote">>): Map<Value, number> {
   const counts = new Map<Value, number>();
-  for (const { vote } of votes) counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);
-  return counts;
+  // Count each run of equal values first, because a map is slow with bigint keys.
+  let value: Value | null = null;
+  let run = 0;
+  for (const { vote } of votes) {
+    if (vote.value !== value) {
+      if (value !== null) counts.set(value, run);
+      value = vote.value;
+      run = counts.get(value) ?? 0;
+    }
+    run++;
+  }
+  return value === null ? counts : counts.set(value, run);
 }
 
 /** Whether two records are equal in every field that `decide` can change. */

@@ -2,7 +2,7 @@ import { type Binary, binaryToBase64, toBase64 } from "../bytes.ts";
 import type { PeerId, TxId, Value } from "../ids.ts";
 import { assert } from "../result.ts";
 import { type Branch, pathOf } from "./merkle.ts";
-import { encodeVote, type SignedVote, type Verify, type Vote, type VoteProof } from "./vote.ts";
+import { peekLeaf, type SignedVote, type Verify, type Vote, type VoteProof } from "./vote.ts";
 
 /** Votes of one frame that are hashed up to the same Merkle root. The signature is unchecked. */
 export interface HashedVotes {
@@ -67,7 +67,7 @@ class FrameVote implements SignedVote {
     enumerable: true,
     get(this: FrameVote): VoteProof {
       return {
-        leaf: toBase64(encodeVote(this.vote)),
+        leaf: toBase64(peekLeaf(this.vote)),
         index: this.#index,
         size: this.#branch.size,
         path: binaryToBase64(pathOf(this.#branch, this.#index)),

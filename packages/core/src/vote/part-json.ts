@@ -10,15 +10,26 @@ import {
   timeMs,
   wholeNumber,
 } from "../strict-json.ts";
+import { RecentCache } from "../recent-cache.ts";
 import { err, ok } from "../result.ts";
 import type { FramePart } from "./frame-part.ts";
-import { type Vote, voteOf } from "./vote.ts";
+import { type Vote, valueTextOf, voteOf } from "./vote.ts";
 
 // The JSON form of a `FramePart`, as stored in the ledger, the consensus log's blocks, etcd and
 // PostgreSQL.
 
 const text = textLike(/^/, "text");
 const columnOf = <T>(item: Reader<T>) => listOf(item, LIMITS.votesPerFrameMax);
+
+const anyValue = parsedBy(parseWideValue);
+/** Digits are slow to parse, and each trustee's part has the same ones. */
+const recentValues = new RecentCache<unknown, ReturnType<typeof anyValue>>(1_024);
+const readValue: typeof anyValue = (input, at) => {
+  const known = recentValues.get(input);
+  if (known !== undefined) return known;
+  const read = anyValue(input, at);
+  return read.ok ? recentValues.set(input, read) : read;
+};
 
 /**
  * Fields that differ between votes are stored as parallel arrays, which takes half the bytes of a
@@ -29,7 +40,7 @@ const partFields = fieldsOf({
   epoch: parsedBy(parseEpoch),
   charter: parsedBy(parseBytes32),
   txIds: columnOf(parsedBy(parseTxId)),
-  values: columnOf(parsedBy(parseWideValue)),
+  values: columnOf(readValue),
   issuedAtMs: columnOf(timeMs),
   indexes: columnOf(wholeNumber),
   size: wholeNumber,
@@ -68,7 +79,7 @@ export const fieldsOfPart = ({ votes: all, indexes, size, path, signature }: Fra
   epoch: all[0].epoch,
   charter: all[0].charter,
   txIds: all.map((vote) => vote.txId),
-  values: all.map((vote) => String(vote.value)),
+  values: all.map(valueTextOf),
   issuedAtMs: all.map((vote) => vote.issuedAtMs),
   indexes,
   size,
