@@ -3,7 +3,7 @@ import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
 import { LIMITS } from "@quorate/core";
 import { loopbackServer } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createNodeClient } from "./node-client.ts";
 
 const PEER = `12D3KooW${"a".repeat(44)}`;
@@ -178,6 +178,24 @@ test("a parked vote keeps its retryMs while the line moves, and a refused one do
   const ends = (await Promise.allSettled(voting)).map(({ status }) => status);
   expect(ends).toEqual([...Array(4).fill("fulfilled"), "rejected"]);
 }, 30_000);
+
+test("votes that trickle in share their requests while the node is overloaded", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const sizes: number[] = [];
+  const client = scripted((txIds) => (sizes.push(txIds.length), txIds.map(() => PARKED)));
+  const stop = new AbortController();
+  const voting = [];
+  for (const txId of idsOf(50)) {
+    voting.push(client.vote(txId, "7", { signal: stop.signal }).catch(() => {}));
+    await vi.advanceTimersByTimeAsync(10);
+  }
+  await vi.advanceTimersByTimeAsync(200);
+  stop.abort();
+  await Promise.all(voting);
+  expect(sizes.reduce((sum, size) => sum + size)).toBe(50);
+  expect(sizes.length).toBeLessThan(10);
+});
 
 test("an outage ends all waiting votes, without a request for each batch", async () => {
   let requests = 0;

@@ -56,6 +56,11 @@ const REQUESTS_MAX = 32;
  * possible, because it casts a parked vote as soon as another trustee opens its id.
  */
 const WINDOW = 16_384;
+/**
+ * How long a partial batch waits for more votes after the node has said that it is overloaded, in
+ * ms. Such a node answers at once, so each vote would otherwise cost it a request.
+ */
+const GATHER_MS = 100;
 /** Bytes reserved for the JSON that wraps a batch's votes. */
 const ENVELOPE_BYTES = 16;
 
@@ -78,6 +83,8 @@ export class VoteQueue {
   /** The latest failure of a whole request. Nothing is sent before `untilMs`. */
   #outage: { readonly error: unknown; readonly untilMs: number } = { error: null, untilMs: 0 };
   #lastRecordedMs = 0;
+  /** No partial batch is sent before this time. */
+  #gatherUntilMs = 0;
   #wake: { readonly atMs: number; readonly timer: ReturnType<typeof setTimeout> } | null = null;
 
   constructor(send: SendBatch) {
@@ -107,7 +114,7 @@ export class VoteQueue {
       const { error, untilMs } = this.#outage;
       if (untilMs - vote.sinceMs > PAUSE_MS) this.#retryOrFail(vote, error, untilMs);
       // A later turn of the event loop, so that all votes of this turn are batched together.
-      this.#wakeAt(0);
+      this.#wakeAt(this.#gatherUntilMs);
     });
   }
 
@@ -161,8 +168,13 @@ export class VoteQueue {
       if (dueMs <= nowMs) due.push(vote);
       else nextMs = Math.min(nextMs, dueMs);
     }
-    while (due.length > 0 && this.#roomAtMs() <= nowMs) void this.#request(takeBatch(due));
-    this.#wakeAt(due.length > 0 ? this.#roomAtMs() : nextMs);
+    while (due.length > 0 && this.#sendAtMs(due) <= nowMs) void this.#request(takeBatch(due));
+    this.#wakeAt(due.length > 0 ? this.#sendAtMs(due) : nextMs);
+  }
+
+  #sendAtMs(due: readonly Vote[]): number {
+    const isPartial = due.length < API_LIMITS.votesPerFrameMax;
+    return Math.max(this.#roomAtMs(), isPartial ? this.#gatherUntilMs : 0);
   }
 
   /** When the next request may start, unless another one ends before. */
@@ -207,6 +219,7 @@ export class VoteQueue {
   #enter(vote: Vote, state: State): void {
     vote.sinceMs = this.#retriesSinceMs(vote);
     vote.state = state;
+    if (state === "overloaded") this.#gatherUntilMs = performance.now() + GATHER_MS;
   }
 
   /** When a vote's `retryMs` began. While it waits for its turn, each recorded vote restarts it. */
