@@ -199,6 +199,12 @@ const program = new Command("bench")
   )
   .option("--release <version>", "trickle, idle-bridge: only this release, built from git history")
   .option("--plain", "overload: clients do not ask for parking")
+  .option("--questions", "overload: clients give values for questions in place of votes")
+  .option(
+    "--times <n,n>",
+    "overload: the loads, as multiples of the capacity (default: 0.5,1,2,3,5)",
+    (text) => text.split(",").map((one) => wholeNumberFrom(1)(one)),
+  )
   .option("--no-delay", "whole: without the cluster whose links are delayed")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")

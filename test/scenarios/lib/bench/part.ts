@@ -18,6 +18,8 @@ export interface BenchOptions {
   readonly release?: string;
   readonly delay?: boolean;
   readonly plain?: boolean;
+  readonly questions?: boolean;
+  readonly times?: readonly number[];
   readonly startsOnly?: boolean;
   readonly load?: string;
   readonly slowdown?: number;

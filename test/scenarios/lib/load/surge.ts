@@ -34,9 +34,11 @@ export class Surge {
   readonly faults = new Set<string>();
   /** Answers of PENDING: a vote was taken, and not recorded within ten seconds. It is repeated. */
   pending = 0;
-  /** By transaction, `performance.now()` when it was due. */
+  /** By transaction, `performance.now()` when it was due. A question's is its first attempt. */
   readonly dueMs = new Map<string, number>();
   offered = 0;
+  /** Votes or questions in all requests to all nodes, including repeats. */
+  sent = 0;
   #hasEnded = false;
   readonly #parks: boolean;
   readonly #asks: boolean;
@@ -99,14 +101,14 @@ export class Surge {
     await this.answered();
   }
 
-  /** An open loop of small requests, at any rate. Nothing is withdrawn. */
-  async press(perSecond: number, ms: number): Promise<void> {
+  /** An open loop of small requests, at any rate. Nothing is withdrawn. @param mustWait holds it back */
+  async press(perSecond: number, ms: number, mustWait = () => false): Promise<void> {
     const startedMs = performance.now();
     let unanswered = 0;
     for (let dueMs = 0; dueMs < ms; dueMs += (1_000 * PRESS.batch) / perSecond) {
       const leftMs = startedMs + dueMs - performance.now();
       if (leftMs > 0) await sleep(leftMs, undefined, { signal: this.#signal });
-      if (unanswered >= PRESS.unansweredMax) continue;
+      if (unanswered >= PRESS.unansweredMax || mustWait()) continue;
       unanswered += PRESS.batch;
       const offer = this.#offer(true, PRESS.batch, startedMs + dueMs);
       this.#batches.push(offer.then(() => (unanswered -= PRESS.batch)));
@@ -121,7 +123,7 @@ export class Surge {
   /** @param insists whether nothing is withdrawn */
   async #offer(insists: boolean, size = BATCH, dueMs = performance.now()): Promise<void> {
     const live = new Set(Array.from({ length: size }, () => `${this.#prefix}-${this.offered++}`));
-    for (const txId of live) this.dueMs.set(txId, dueMs);
+    for (const txId of live) this.dueMs.set(this.#asks ? `${txId}:1` : txId, dueMs);
     let asking = 0;
     const unheard = new Set(this.#ballots);
     const client = async (ballot: Ballot): Promise<void> => {
@@ -144,6 +146,7 @@ export class Surge {
 
   async #ask(ballot: Ballot, txIds: readonly string[]) {
     const { name } = ballot;
+    this.sent += txIds.length;
     try {
       const options = {
         ...requestTo(ballot, this.#asks ? "/v1/questions" : "/v1/votes/batch", this.#agent),

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { startLocalServers } from "@quorate/dev/cluster";
 import { CURRENT } from "../../../upgrade/lib/releases.ts";
 import { type BenchOptions, type Part, rounded, table } from "../bench/part.ts";
+import { sum } from "../bench/usage.ts";
 import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import { quantile } from "../load/quantile.ts";
 import { Surge } from "../load/surge.ts";
@@ -12,6 +13,8 @@ import { drain, follow, startCluster, waitsOf } from "./whole-run.ts";
 
 /** The offered loads, as multiples of the capacity. */
 const TIMES = [0.5, 1, 2, 3, 5];
+/** A node stores questions at any rate, so their source holds back while this many lack a result. */
+const QUESTIONS_AHEAD_MAX = 6_000;
 const BAR_CHARS = 40;
 const RESULTS = "results a second";
 
@@ -34,12 +37,18 @@ export const overload: Part = {
           `The largest process took ${rounded(peakMiB)} MiB.`,
           "",
         ]),
-        `Clients ${options.plain ? "are refused" : "ask for parking"}, and obey Retry-After. The deadline is the default.`,
+        `Clients ${clientsOf(options)}. The deadline is the default.`,
+        "CPU is that of the nodes, the submitter and their servers, until a load's last result.",
       ],
       problems: runs.flatMap(({ problems }) => problems),
     };
   },
 };
+
+function clientsOf({ plain, questions }: BenchOptions): string {
+  if (questions) return "give values for questions";
+  return `${plain ? "are refused" : "ask for parking"}, and obey Retry-After`;
+}
 
 function plotOf(rows): string[] {
   const most = Math.max(1, ...rows.map((row) => row[RESULTS]));
@@ -51,22 +60,32 @@ function plotOf(rows): string[] {
 
 /** Measures one cluster's capacity, and then each load. Each starts when the last has ended. */
 async function run(context: ScenarioContext, order: "etcd" | "trustees", options: BenchOptions) {
-  const { nodes = 5, warm = 15, seconds = 30, rate, plain = false, profile } = options;
+  const { nodes = 5, warm = 15, seconds = 30, rate, times = TIMES, profile } = options;
+  const { plain = false, questions = false } = options;
   const { signal } = context;
   const directory = join(context.directory, order);
   const etcdMembers = order === "etcd" ? 1 : 0;
   const servers = await startLocalServers({ directory, etcdMembers, signal });
   context.atEnd(() => servers.stop());
   const plan = { order, release: CURRENT, delayMs: 0, nodes, warm, seconds, profile };
-  const cluster = await startCluster(context, plan, servers, new Meters(directory), order);
+  const meters = new Meters(directory);
+  const cluster = await startCluster(context, plan, servers, meters, order);
   const endWatch = watchPeakMemory(cluster);
   const records = new Records(servers.anvil.rpcUrl, cluster.recorder.address);
-  const surge = new Surge(cluster.nodes, signal, { parks: !plain });
+  const surge = new Surge(cluster.nodes, signal, { parks: !plain, asks: questions });
   const instruments = { cluster, records, signal };
   const loadMs = (warm + seconds) * 1_000;
   const problems: string[] = [];
+  const mustWait = () => questions && surge.offered - records.count >= QUESTIONS_AHEAD_MAX;
+  const totals = () => {
+    const cpuMs = meters.cpuMs(cluster);
+    const cpuSeconds = sum(Object.values({ ...cpuMs.nodes, ...cpuMs.servers })) / 1_000;
+    return { cpuSeconds, results: records.count, votes: surge.offered * nodes, sent: surge.sent };
+  };
 
-  async function measure(load: string, offering: Promise<void>) {
+  async function measure(load: string, offer: () => Promise<void>) {
+    const before = totals();
+    const offering = offer();
     await follow(instruments, warm);
     const from = { atMs: performance.now(), results: records.count, offered: surge.offered };
     await follow(instruments, seconds);
@@ -76,20 +95,30 @@ async function run(context: ScenarioContext, order: "etcd" | "trustees", options
       [RESULTS]: perSecond(records.count - from.results),
     };
     const { timedOut, missing } = await drain(instruments, surge, offering);
+    const after = totals();
+    const grown = (total: keyof typeof before): number => after[total] - before[total];
+    const costs = {
+      "for a second of CPU": grown("results") / grown("cpuSeconds"),
+      "times a vote is sent": grown("sent") / grown("votes"),
+    };
     const waits = waitsOf(instruments, surge, from.atMs);
     surge.dueMs.clear();
     context.say(`${order}, ${load}: ${rounded(rates[RESULTS])} ${RESULTS}`);
     if (timedOut > 0 && !plain) problems.push(`${order}, ${load}: ${timedOut} ids timed out`);
     if (missing > 0) problems.push(`${order}, ${load}: ${missing} ids have not ended`);
-    return { load, ...rates, "timed out": timedOut, "ms to a block: p99": quantile(waits, 0.99) };
+    const ends = { "timed out": timedOut, "ms to a block: p99": quantile(waits, 0.99) };
+    return { load, ...rates, ...costs, ...ends };
   }
 
+  const press = (perSecond: number) => () => surge.press(perSecond, loadMs, mustWait);
   const rows = [];
   if (rate === undefined) {
-    rows.push(await measure("closed loop", surge.saturate(loadMs)));
-    for (const times of TIMES)
-      rows.push(await measure(`${times} times`, surge.press(times * rows[0][RESULTS], loadMs)));
-  } else rows.push(await measure(`${rate} a second`, surge.press(rate, loadMs)));
+    // The first load's CPU would include the compilation of the code.
+    await drain(instruments, surge, surge.saturate(warm * 1_000, mustWait));
+    rows.push(await measure("closed loop", () => surge.saturate(loadMs, mustWait)));
+    for (const one of times)
+      rows.push(await measure(`${one} times`, press(one * rows[0][RESULTS])));
+  } else rows.push(await measure(`${rate} a second`, press(rate)));
   const peakMiB = Math.max(...endWatch().map((app) => app.peakMiB));
   for (const app of cluster.deaths) problems.push(`${app.name} died: ${await app.logTail()}`);
   await cluster.stop();
