@@ -171,7 +171,7 @@ export async function buildProgram(host: Host, argv?: readonly string[]): Promis
     .configureOutput({
       writeOut: (text) => terminal.data(text.trimEnd()),
       writeErr: (text) => terminal.note(text.trimEnd()),
-      outputError: (text, write) => write(withoutValues(text)),
+      outputError: (text, write) => write(withUpgradeAdvice(withoutValues(text))),
     })
     .showSuggestionAfterError()
     .showHelpAfterError("(add --help for the usage)")
@@ -211,6 +211,12 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
   addConfigFlags(program);
   addHeadersFlags(program);
   return program;
+}
+
+/** An unknown flag may be one that an earlier release had. */
+function withUpgradeAdvice(error: string): string {
+  if (!error.startsWith("error: unknown option")) return error;
+  return `${error.trimEnd()}\nIf an earlier release had it, "quorate docs upgrade" says what to do.\n`;
 }
 
 /**

@@ -1,13 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import {
-  attemptId,
+  attemptIds,
   type ClusterId,
   type EvmAddress,
   formatValue,
   formatValueHex,
   hostOf,
-  LIMITS,
   parseClusterId,
   parseEvmAddress,
   parseQuestionName,
@@ -226,10 +225,7 @@ async function readResult(chain: Chain, place: Place, name: TxId): Promise<Candi
 function attemptsOf(text: TxId): Candidate[] {
   const name = parseQuestionName(text);
   if (!name.ok) return [];
-  return Array.from({ length: LIMITS.questionAttemptsMax }, (_, i) => ({
-    txId: attemptId(name.value, i + 1),
-    attempt: i + 1,
-  }));
+  return attemptIds(name.value).map((txId, at) => ({ txId, attempt: at + 1 }));
 }
 
 async function readFinality(

@@ -21,6 +21,7 @@ import {
   findConflicts,
 } from "../voting/conflicts.ts";
 import { firstAnswering } from "../voting/look-up.ts";
+import { confirmNewName } from "../voting/mistaken-names.ts";
 import { listSome, progressOf } from "../voting/progress.ts";
 import {
   checkFlags,
@@ -90,6 +91,8 @@ async function readOne(given: Given, out: Output) {
     throw usageErrors([name, value].flatMap((one) => (one.ok ? [] : [one.error.message])));
   const clients = clientsOf(given);
   await checkWidth(text, given, clients);
+  if (!given.yes && !given.dryRun)
+    for (const client of clients) await confirmNewName(client, name.value, out);
   const rows: Row[] = [{ name: name.value, value: value.value }];
   return { clients, rows };
 }

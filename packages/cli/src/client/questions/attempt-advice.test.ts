@@ -1,6 +1,6 @@
 import { NODE_STATUS } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { quorate, serve } from "../../testing/fixtures.ts";
+import { failure, quorate, serve } from "../../testing/fixtures.ts";
 
 const TIME = new Date(0).toISOString();
 const ABORTED = {
@@ -38,6 +38,7 @@ const ANSWERS = {
   "/v1/status": NODE_STATUS,
   "/v1/transactions/asked:1": { ...ABORTED, txId: "asked:1" },
   "/v1/transactions/other:1": { ...ABORTED, txId: "other:1" },
+  "/v1/transactions/pausing": { ...ABORTED, txId: "pausing" },
   "/v1/questions/asked": QUESTION,
   "/v1/questions/due": { ...QUESTION, retryAt: TIME },
   "/v1/questions/pausing": { ...QUESTION, retryAt: "9999-01-01T00:00:00.000Z" },
@@ -49,7 +50,8 @@ async function run(...words: string[]) {
   const url = await serve((request, response) => {
     const answer = ANSWERS[decodeURIComponent(request.url.split("?")[0])];
     if (answer !== undefined) return response.end(JSON.stringify(answer));
-    response.writeHead(404, { "quorate-answer": "1" }).end('{"error":{"code":"NOT_FOUND"}}');
+    const code = request.url.startsWith("/v1/transactions/") ? "TX_UNKNOWN" : "NOT_FOUND";
+    response.writeHead(404, { "quorate-answer": "1" }).end(JSON.stringify({ error: { code } }));
   });
   return await quorate(...words, "--node", url);
 }
@@ -79,4 +81,27 @@ it("pending says that a question is asked by its name, and not by its attempt's 
 it("status gives the time of a retry only while it is in the future", async () => {
   expect((await run("status", "pausing")).stdout).toContain("votes again at 9999-01-01");
   expect((await run("status", "due")).stdout).toContain("waits for trustee-3\n");
+});
+
+it.each([
+  ["vote asked 7", "no vote was cast: asked is a question, and a plain vote would open"],
+  ["ask asked:2 7", "no value was given: asked:2 is an attempt of the question asked"],
+])("%s is refused, because it would open something else", async (line, said) => {
+  expect(await run(...line.split(" "))).toEqual(failure(1, said));
+});
+
+// This node has no route for votes or values, so a command that sends one fails there.
+it.each([
+  "vote asked 7 --yes",
+  "vote pausing 7",
+  "vote other 7",
+  "ask asked:2 7 --yes",
+  "ask other:2 7",
+])("%s is sent", async (line) => {
+  const { stdout, stderr } = await run(...line.split(" "));
+  expect(stdout + stderr).toContain("(HTTP 404) is not a Quorate node");
+});
+
+it("an unknown flag leads to the upgrade steps", async () => {
+  expect(await run("ask", "asked", "7", "--gone")).toEqual(failure(2, "quorate docs upgrade"));
 });
