@@ -131,7 +131,8 @@ const VOTES = {
   OVERLOADED: {
     status: 503,
     reason: "overloaded",
-    message: "this node is overloaded and has not cast the vote; retry in a second",
+    message:
+      "this node is overloaded and has not cast the vote; repeat it after the time in Retry-After",
   },
   QUOTA: {
     status: 503,
@@ -309,7 +310,7 @@ export const VOTE_REFUSALS = [
 ] as const;
 export const POSTGRES_REFUSALS = namesOf(POSTGRES);
 
-/** The value of the Retry-After header with OVERLOADED and TOO_MANY_CONNECTIONS. */
+/** The value of the Retry-After header with TOO_MANY_CONNECTIONS, and its minimum with OVERLOADED. */
 export const RETRY_AFTER_SECONDS = 1;
 
 export const codeOf = (name: RefusalName): string => REFUSALS[name].code ?? name;

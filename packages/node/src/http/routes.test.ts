@@ -147,7 +147,16 @@ test("a full queue refuses a batch at once, with one receipt", async () => {
   for (let i = 0; i < LIMITS.parkedVotes.max; i++) node.parking.park(`parked-${i}`, 7n, true);
   const send = (...ids) => ask("/v1/votes/batch", batchOf(...ids), { prefer: "respond-async" });
   expect(await send("a", "b")).toMatchObject([503, "1", OVERLOADED]);
-  expect(await send("parked-0")).toMatchObject([200, "10", { results: [{ parked: true }] }]);
+  expect(await send("parked-0")).toMatchObject([200, "1", { results: [{ parked: true }] }]);
+  expect((await send("parked-9999", "parked-0")).slice(0, 2)).toEqual([200, "10"]);
+});
+
+test("a refused batch is told to wait longer if many were refused before it", async () => {
+  const { node, ask } = await fullNode();
+  node.intake.refuses(Array.from({ length: 5_000 }, (_, i) => `refused-${i}`));
+  expect(await ask("/v1/votes/batch", batchOf("a", "b"))).toMatchObject([503, "5", OVERLOADED]);
+  const again = await ask("/v1/votes/batch", batchOf("a", "refused-0"));
+  expect(again).toMatchObject([503, "1", OVERLOADED]);
 });
 
 const refused = (status: number, code: string) => [status, undefined, { error: { code } }];

@@ -22,6 +22,11 @@ const SLOW_VOTE_MS = 8_000;
 /** How long the node counts as slow after such a vote, in ms. */
 const SLOW_FOR_MS = 5_000;
 /**
+ * A calm node excuses as many votes as its minimum for each such interval that they are in transit,
+ * in ms. That is the design's 1,000 ids a second.
+ */
+const CALM_GROWTH_MS = 500;
+/**
  * Once results have waited this long without any signature, the node checks at this interval
  * whether a submitter runs, in ms.
  */
@@ -63,9 +68,10 @@ export class IntakeWindows {
   room(): number {
     const nowMs = this.#deps.clock.monotonicMs();
     const first = this.#firstCapacity(nowMs);
+    const unrecorded = this.#countUnrecorded(nowMs);
     return Math.min(
-      first / 2 - this.#unrecorded.size,
-      first - this.#unrecorded.size - this.#undecided.count(nowMs),
+      first / 2 - unrecorded,
+      first - unrecorded - this.#undecided.count(nowMs),
       this.#secondCapacity(nowMs) - this.#unsigned.count(nowMs),
     );
   }
@@ -79,8 +85,16 @@ export class IntakeWindows {
     return counted / 2 < this.room();
   }
 
-  decisionsPerSecond(): number {
-    return this.#undecided.decisionsPerSecond(this.#deps.clock.monotonicMs());
+  /** Whether a node that opens only the oldest refused ids would run out of work. */
+  isHalfEmpty(): boolean {
+    return this.room() > this.#firstCapacity(this.#deps.clock.monotonicMs()) / 4;
+  }
+
+  /** The expected rate at which the windows make room, in ids a second. */
+  idsPerSecond(): number {
+    const nowMs = this.#deps.clock.monotonicMs();
+    // A burst has no measurements yet. Its clients had better return early than late.
+    return Math.max(this.#unrecordedMin(nowMs), this.#undecided.decisionsPerSecond(nowMs));
   }
 
   /** Describes what fills the windows, for an operator. */
@@ -183,10 +197,28 @@ export class IntakeWindows {
   }
 
   #firstCapacity(nowMs: number): number {
+    return this.#undecided.capacity(2 * this.#unrecordedMin(nowMs), nowMs);
+  }
+
+  /** How many own votes may wait to be recorded, whatever throughput was measured. */
+  #unrecordedMin(nowMs: number): number {
     const { calm, overloaded, slow } = LIMITS.intakeVotesMin;
-    const isSlow = nowMs - this.#lastSlowVoteMs < SLOW_FOR_MS;
-    const leastUnrecorded = isSlow ? slow : this.#isOverloaded() ? overloaded : calm;
-    return this.#undecided.capacity(2 * leastUnrecorded, nowMs);
+    if (nowMs - this.#lastSlowVoteMs < SLOW_FOR_MS) return slow;
+    return this.#isOverloaded() ? overloaded : calm;
+  }
+
+  /**
+   * The unrecorded votes that count against window 1. A steady load's first votes are in transit
+   * before any throughput is measured, so a calm node excuses them while recording is prompt.
+   */
+  #countUnrecorded(nowMs: number): number {
+    const { size } = this.#unrecorded;
+    const { calm } = LIMITS.intakeVotesMin;
+    if (this.#unrecordedMin(nowMs) < calm) return size;
+    const [oldestCastMs = nowMs] = this.#unrecorded.values();
+    const waitedMs = nowMs - oldestCastMs;
+    if (waitedMs > LIMITS.undecidedWindow.holdsMs / 2) return size;
+    return Math.max(0, size - (calm * waitedMs) / CALM_GROWTH_MS);
   }
 
   #secondCapacity(nowMs: number): number {

@@ -24,6 +24,7 @@ function stage({ settleMs = 0, deadlineMs = 30_000, ...more } = {}) {
     journal: { get: () => undefined },
     lone: { isOpen: (txId) => statuses.has(txId) },
     deadlines: { isOpen: (txId) => !txId.startsWith("lone") },
+    rules: () => ({ deadlineMs, settleMs }),
     publisher: { cast: async (txId) => (world.cast.push(txId), { kind: world.outcome }) },
     objectionTo: () => null,
     undeliveredResults: () => world.undelivered,
@@ -103,9 +104,108 @@ describe("ids that lack votes", () => {
 
   test("may be more in a cluster that decides many", () => {
     const { intake, open, decide, hasRoom } = stage({ settleMs: 60_000 });
-    decide(names(3_000, "done"));
+    decide(names(1_200, "done"));
     open(names(2_999));
     expect([hasRoom(), intake.hasRoom(4)]).toEqual([true, false]);
+  });
+
+  test("are fewer after ids that have used much of their deadline", async () => {
+    const { clock, open, decide, hasRoom } = stage({ settleMs: 60_000 });
+    open(names(1_200, "done"));
+    await clock.advance(2_501);
+    decide(names(1_200, "done"));
+    open(names(1_199));
+    expect(hasRoom()).toBe(true);
+    open(["last"]);
+    expect(hasRoom()).toBe(false);
+  });
+});
+
+describe("while recording takes 2 s", () => {
+  /** Each id's deadline starts after 1.5 s. It is decided after 2 s, and signed after 5 s. */
+  function distant() {
+    const cast = async (txId) => {
+      world.cast.push(txId);
+      await world.clock.sleep(1_500);
+      world.open([txId]);
+      await world.clock.sleep(500);
+      world.decide([txId]);
+      world.clock.schedule(3_000, () => world.intake.noteSigned([txId]));
+      return { kind: "RECORDED" };
+    };
+    const world = stage({ publisher: { cast } });
+    return world;
+  }
+
+  test("1,000 ids a second have room from the start", async () => {
+    const { clock, intake } = distant();
+    for (let request = 0; request < 100; request++) {
+      expect(intake.hasRoom(100, true), `request ${request}`).toBe(true);
+      for (const txId of names(100, `of-${request}`)) void intake.cast(txId, 7n, true);
+      await clock.advance(100);
+    }
+  });
+
+  test("the rate of parked votes grows beyond the minimum window's", async () => {
+    const { clock, cast, park } = distant();
+    park(names(LIMITS.parkedVotes.max));
+    await clock.advance(30_000);
+    // The minimum window alone would pass one batch in each 2 s.
+    expect(cast.length).toBeGreaterThan(2 * 15 * LIMITS.intakeVotesMin.overloaded);
+  });
+});
+
+test("a queue that has waited for room gets only an overloaded node's minimum", async () => {
+  const { clock, intake } = stage({ publisher: { cast: () => new Promise(() => {}) } });
+  for (const txId of names(LIMITS.intakeVotesMin.calm)) void intake.cast(txId, 7n, true);
+  expect(intake.roomFor(100)).toBe(0);
+  await clock.advance(1_000);
+  expect([intake.roomFor(100), intake.problem]).toEqual([LIMITS.idsPerSecondMin, null]);
+});
+
+describe("refused votes", () => {
+  const { overloaded } = LIMITS.intakeVotesMin;
+
+  /** Its window is three quarters full, and it has refused ten seconds of work. */
+  function refusing(rules = {}) {
+    const world = stage(rules);
+    world.open(names(1.5 * overloaded, "stuck"));
+    world.intake.refuses(names(10 * overloaded));
+    const idAt = (seconds: number) => `tx-${seconds * overloaded}`;
+    return { ...world, idAt, admits: (txId) => world.intake.hasRoom(10, false, [txId]) };
+  }
+
+  test("are retried when their turn is near, and a repeat keeps its place", async () => {
+    const { intake, idAt } = refusing();
+    intake.refuses([idAt(0)]);
+    const retries = () => [0, 3, 4, 6, 9].map((at) => intake.retrySeconds([idAt(at)]));
+    expect(retries()).toEqual([1, 1, 2, 4, 5]);
+    for (const txId of names(3 * overloaded)) await intake.cast(txId, 7n, true);
+    expect(retries().slice(1)).toEqual([1, 1, 1, 4]);
+  });
+
+  test.each([{ deadlineMs: 6_000 }, { settleMs: 3_000 }])(
+    "are retried each second under %o",
+    (rules) => {
+      const { intake, idAt } = refusing(rules);
+      expect(intake.retrySeconds([idAt(9)])).toBe(1);
+    },
+  );
+
+  test("get the last room oldest first, but leave no window half empty", () => {
+    const { abort, admits, idAt } = refusing();
+    expect([idAt(2), idAt(3), "new"].map(admits)).toEqual([true, false, false]);
+    abort(names(1, "stuck"));
+    expect(admits("new")).toBe(true);
+  });
+
+  test("lose their place if their client does not return", async () => {
+    const { clock, intake, idAt } = refusing();
+    await clock.advance(7_000);
+    intake.refuses([idAt(9)]);
+    expect(intake.retrySeconds([idAt(9)])).toBe(5);
+    await clock.advance(1_000);
+    expect(intake.retrySeconds([idAt(9)])).toBe(1);
   });
 });
 
@@ -214,8 +314,19 @@ describe("parked votes", () => {
     const { intake, park } = full();
     const { max, retrySecondsMax } = LIMITS.parkedVotes;
     park(names(max));
-    expect(park(["surplus", "tx-0"])).toEqual([null, retrySecondsMax]);
+    expect(park(["surplus", `tx-${max - 1}`])).toEqual([null, retrySecondsMax]);
     expect(intake.parkedVotes).toBe(max);
+  });
+
+  test("are retried when it is their turn, however many wait behind them", () => {
+    const { intake, park } = full();
+    const { overloaded } = LIMITS.intakeVotesMin;
+    const txIds = names(9 * overloaded);
+    park(txIds);
+    const some = [txIds[0], txIds[3 * overloaded - 1], txIds.at(-1)];
+    expect(park(some)).toEqual([1, 3, 9]);
+    for (const txId of txIds.slice(1, overloaded + 1)) intake.onOpened(txId);
+    expect(park(some)).toEqual([1, 2, 8]);
   });
 
   test("are cast at once when another trustee opens their id", () => {

@@ -1,13 +1,21 @@
 import { LIMITS, type TxId, type Value } from "@quorate/core";
 import type { Clock } from "@quorate/core/ports";
 
+interface Parked {
+  readonly value: Value;
+  /** How many votes were parked before this one. */
+  readonly ticket: number;
+  readonly expiresAtMs: number;
+}
+
 /**
  * Votes that backpressure has postponed, not yet signed, oldest first. A vote expires unless its
  * client repeats the request.
  */
 export class ParkedVotes {
   readonly #clock: Clock;
-  readonly #votes = new Map<TxId, { readonly value: Value; readonly expiresAtMs: number }>();
+  readonly #votes = new Map<TxId, Parked>();
+  #nextTicket = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,10 +39,16 @@ export class ParkedVotes {
     return vote && vote.expiresAtMs > this.#clock.monotonicMs() ? vote.value : undefined;
   }
 
-  /** Parks a vote or renews its expiry. A renewed vote keeps its place in the queue. */
-  put(txId: TxId, value: Value): void {
+  /**
+   * Parks a vote or renews its expiry. A renewed vote keeps its place in the queue.
+   * @returns that place, from 1. It is too low if later votes have left before it
+   */
+  put(txId: TxId, value: Value): number {
     const expiresAtMs = this.#clock.monotonicMs() + LIMITS.parkedVotes.expiresMs;
-    this.#votes.set(txId, { value, expiresAtMs });
+    const ticket = this.#votes.get(txId)?.ticket ?? this.#nextTicket++;
+    this.#votes.set(txId, { value, ticket, expiresAtMs });
+    const parkedLater = this.#nextTicket - ticket - 1;
+    return Math.max(1, this.#votes.size - parkedLater);
   }
 
   remove(txId: TxId): void {

@@ -1,6 +1,9 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import { RecentCount } from "../../shared/util/recent-count.ts";
 
+/** An id is decided promptly if it has used at most this share of its deadline. */
+const PROMPT_SHARE = 1 / 12;
+
 /**
  * Window 1 of `IntakeWindows`: ids whose deadline runs and that still lack votes.
  *
@@ -27,17 +30,19 @@ export class UndecidedWindow {
   readonly #overtaken: { readonly dueMs: number; readonly beforeMs: number }[] = [];
   readonly #decided = new RecentCount(LIMITS.undecidedWindow.spanMs);
   /**
-   * How many undecided ids do not count against the window. It is computed by `exemptIdsUnder` from
-   * the most recently started deadline.
+   * The room that recent decisions have earned. Only a prompt one earns more than its own place. A
+   * slow trustee's votes arrive in bursts, and each burst would otherwise lead to a larger one.
    */
-  #exempt = 0;
+  readonly #earned = new RecentCount(LIMITS.undecidedWindow.spanMs);
+  /** The length of the most recently started deadline. */
+  #deadlineMs = 0;
 
   /**
    * How many ids the window may hold: as many as were decided in the last few seconds, and at least
    * `least`.
    */
   capacity(least: number, nowMs: number): number {
-    return Math.min(LIMITS.undecidedWindow.max, Math.max(least, this.#decided.at(nowMs)));
+    return Math.min(LIMITS.undecidedWindow.max, Math.max(least, this.#earned.at(nowMs)));
   }
 
   decisionsPerSecond(nowMs: number): number {
@@ -54,7 +59,7 @@ export class UndecidedWindow {
 
   count(nowMs: number): number {
     this.#advance(nowMs);
-    const notExempt = Math.max(0, this.#sinceMs.size - this.#exempt);
+    const notExempt = Math.max(0, this.#sinceMs.size - exemptIdsUnder(this.#deadlineMs));
     return Math.min(this.#inside.size, notExempt);
   }
 
@@ -64,7 +69,7 @@ export class UndecidedWindow {
    */
   noteDeadline(txId: TxId, deadlineMs: number, nowMs: number): void {
     if (this.#sinceMs.has(txId)) return;
-    this.#exempt = exemptIdsUnder(deadlineMs);
+    this.#deadlineMs = deadlineMs;
     this.#sinceMs.set(txId, nowMs);
     this.#inside.set(txId, nowMs);
   }
@@ -75,14 +80,19 @@ export class UndecidedWindow {
    */
   noteDecided(txIds: readonly TxId[], nowMs: number): void {
     if (txIds.length === 0) return;
+    const { spanMs, holdsMs } = LIMITS.undecidedWindow;
     let latestMs = Number.NEGATIVE_INFINITY;
+    let earned = 0;
     for (const txId of txIds) {
-      latestMs = Math.max(latestMs, this.#sinceMs.get(txId) ?? nowMs);
+      const sinceMs = this.#sinceMs.get(txId) ?? nowMs;
+      latestMs = Math.max(latestMs, sinceMs);
+      earned += nowMs - sinceMs <= PROMPT_SHARE * this.#deadlineMs ? holdsMs / spanMs : 1;
       this.forget(txId);
     }
     this.#overtaken.push({ dueMs: nowMs + LIMITS.undecidedWindow.graceMs, beforeMs: latestMs });
     this.#advance(nowMs);
     this.#decided.add(txIds.length, nowMs);
+    this.#earned.add(earned, nowMs);
   }
 
   forget(txId: TxId): void {
