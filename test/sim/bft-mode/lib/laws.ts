@@ -263,7 +263,7 @@ export class Laws {
     const { tally } = seat;
     if (seat.mayHaveDroppedBlocks) return;
     const { height, written } = executed;
-    const txs = new Map(written.map((tx) => [tx.snapshot.txId, textOfTx(tx)]));
+    const txs = new Map(written.map(({ now: tx }) => [tx.snapshot.txId, textOfTx(tx)]));
     if (!this.#states.has(height)) {
       this.#states.set(height, { head: textOfHead(tally.head), txs });
       this.#executedFirst(tally, executed);
