@@ -52,7 +52,7 @@ interface Polling {
 }
 
 /**
- * Backoff between two polls of one peer, in ms. `first` equals the minimum time between two blocks.
+ * Backoff between two polls of one peer, in ms. `first` equals the usual time between two blocks.
  */
 const PAUSE_MS = { first: 100, longest: 5_000 } as const;
 /** Timeout after which a poll counts as lost, in ms. It doubles with each unsuccessful poll. */

@@ -51,6 +51,11 @@ export const TALLY_MAX = {
    * backlog whose votes the node's view also references.
    */
   cached: 10_000,
+  /**
+   * Maximum votes of the cached ids, which take about 70 MB. That is eight seconds of fifty
+   * trustees at 1,000 ids a second.
+   */
+  cachedVotes: 400_000,
 } as const;
 
 /** The tally after the last executed block, with queries on it. */
@@ -59,7 +64,11 @@ export class TallyState {
   readonly #store: StateTables;
   readonly #deps: TallyDependencies;
   /** A cache of ids. An id that was never seen is cached without a status. */
-  readonly #txs = new LRUCache<TxId, Tx>({ max: TALLY_MAX.cached });
+  readonly #txs = new LRUCache<TxId, Tx>({
+    max: TALLY_MAX.cached,
+    maxSize: TALLY_MAX.cachedVotes,
+    sizeCalculation: ({ snapshot }) => Math.max(1, snapshot.votes.size),
+  });
 
   constructor(first: Charter, store: StateTables, dependencies: TallyDependencies) {
     this.#store = store;

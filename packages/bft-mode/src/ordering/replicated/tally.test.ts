@@ -22,8 +22,9 @@ import {
   vote,
   votes,
 } from "@quorate/testkit";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { clusterOf, DOMAIN, openBench } from "../testing/bench.ts";
+import { TALLY_MAX } from "./tally-state.ts";
 
 const cluster = clusterOf({ trustees: 5, threshold: 4 });
 const { settleMs, deadlineMs } = cluster.set.rules;
@@ -292,6 +293,20 @@ test("a result whose votes lie in last year's shard passes the audit", async () 
   await certify();
   const { report } = await audit(at(0).state.ledger, {}, cluster);
   expect(report).toMatchObject({ verdict: "PASS", ids: 2, entries: { shard: 2, ban: 2 } });
+});
+
+test("the cache of ids is bounded by their votes", async () => {
+  const { cachedVotes } = TALLY_MAX;
+  Object.assign(TALLY_MAX, { cachedVotes: 6 });
+  onTestFinished(() => void Object.assign(TALLY_MAX, { cachedVotes }));
+  const { at, hear, run, tx } = await begin();
+  for (const txId of ["old", "new"]) {
+    hear(cast("11111", txId));
+    run();
+  }
+  const read = vi.spyOn(at(0).state, "tx");
+  expect([tx(txIdOf("new")).votes.size, tx(txIdOf("old")).votes.size]).toEqual([5, 5]);
+  expect(read.mock.calls).toEqual([["old"]]);
 });
 
 test("under rules version 1 a field that release 0.1.0 overlooks is overlooked", async () => {
