@@ -72,7 +72,8 @@ test("a running node that falls behind the pruned blocks updates its view, and s
   expect(seats[3].node.view.status(txIdOf("a"))).toBe("COLLECTING");
   order.links.isLost = () => false;
   await until("it installs", () => logged(3, "snapshot is installed").length > 0);
-  expect(seats[3].node.view.snapshot(txIdOf("a")).snapshot).toEqual(await agreed("a"));
+  const { snapshot } = seats[3].node.view.snapshot(txIdOf("a"));
+  expect({ ...snapshot, votes: new Map(snapshot.votes) }).toEqual(await agreed("a"));
   await stop(3);
   crashStorage(order.disks[3]);
   await start(3);
