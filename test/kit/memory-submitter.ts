@@ -1,7 +1,7 @@
 import { LIMITS, signingDigest, type TxId } from "@quorate/core";
 import type { Chain, ChainSigner, Clock, FinalityMode } from "@quorate/core/ports";
 import { TrustedCharters } from "@quorate/engine";
-import { SubmitterService } from "@quorate/etcd-mode/submitter";
+import { submitterInOneThread } from "@quorate/etcd-mode/submitter/testing";
 import { StartUp } from "@quorate/platform/settings";
 import {
   castVotes,
@@ -65,7 +65,7 @@ export class MemorySubmitter {
     const [clock, logger] = [this.#clock, memoryLogger()];
     const store = new MemoryTallyStore(this.#tally, { clock });
     const ports = { store, chain, recover, clock, logger };
-    const service = new SubmitterService(
+    const service = submitterInOneThread(
       { ...SETTINGS, finality, clusterId },
       {
         ...ports,

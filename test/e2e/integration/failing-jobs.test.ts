@@ -14,7 +14,8 @@ const OF_A_NODE = ["signing outcomes", "signing a batch", "judging deadlines", "
 const EXPECTED = {
   etcd: {
     "trustee-1": [...OF_A_NODE, "cosigning the ledger", "following the contract's charter"],
-    submitter: ["confirming in etcd", "collecting garbage", "anchoring the ledger"],
+    submitter: ["confirming in etcd"],
+    "submitter.history": ["collecting garbage", "anchoring the ledger"],
   },
   trustees: { "trustee-1": [...OF_A_NODE, "looking for expired claims", "queueing due results"] },
 };
@@ -75,8 +76,10 @@ for (const order of ["etcd", "trustees"])
     const end = await clients[0].transaction("tx-1", { until: ["CONFIRMED"], timeoutMs: 60_000 });
     expect(end.status).toBe("CONFIRMED");
     const apps = [cluster.nodes[0], ...cluster.submitters];
-    await Promise.all(
-      apps.map((app) => findEach(app, join(directory, app.name), EXPECTED[order][app.name])),
-    );
+    const findAll = async (app) => {
+      for (const [name, jobs] of Object.entries(EXPECTED[order]))
+        if (name.split(".")[0] === app.name) await findEach(app, join(directory, name), jobs);
+    };
+    await Promise.all(apps.map(findAll));
     expect(apps.map(({ running }) => running)).not.toContain(false);
   });

@@ -179,37 +179,6 @@ test("writers that are killed or stopped under load leave one tree without a gap
   expect([count, remarks.filter((text) => text.includes("gap"))]).toEqual([25, []]);
 });
 
-test.each([true, false])(
-  "nodes cosign what they fetch from ledger.port; historyThread %s",
-  async (isThreaded) => {
-    const port = await freePort();
-    const url = `http://127.0.0.1:${port}`;
-    const env = { QUORATE_LEDGER_PORT: String(port), QUORATE_HISTORY_THREAD: String(isThreaded) };
-    await Promise.all([...submitters, ...honest].map((app) => app.stop()));
-    const squatter = createServer().listen(port, "127.0.0.1");
-    await once(squatter, "listening");
-    await submitter.start({ env }).catch(() => {});
-    await submitter.ended();
-    expect(await submitter.logTail()).toContain(`127.0.0.1:${port}: the address is in use`);
-    await once(squatter.close(), "close");
-
-    await submitter.start({ env });
-    await Promise.all(honest.map((node) => node.start({ env: { QUORATE_LEDGER_SOURCES: url } })));
-    await vote(`port-${isThreaded}`);
-    await certified(`port-${isThreaded}`);
-    expect(await quorate(["audit", url, "--policy", policy, ...loginTo(submitter)])).toMatch(
-      /^PASS/,
-    );
-    const doctor = ["doctor", "--config", submitter.configFile, "--set", `ledger.port=${port}`];
-    expect(await quorate(doctor)).toContain(`:${port}: in use by this process`);
-    for (const path of ["metrics", "v1/submissions", "ledger/head.json"])
-      expect((await fetchAt({ url, token: submitter.token }, `/${path}`)).status).toBe(404);
-    expect((await fetch(`${url}/ledger/policy`)).status).toBe(401);
-    await Promise.all([submitter, ...honest].map((app) => app.stop()));
-    await Promise.all([...submitters, ...honest].map((app) => app.start()));
-  },
-);
-
 test("a database restored from yesterday gets the ledger back from the trustees", async () => {
   await Promise.all(submitters.map((app) => app.stop()));
   const to = ["--postgres", servers.postgres.url, "--replace", "--cluster-id", cluster.clusterId];

@@ -2,7 +2,7 @@ import { SILENT } from "@quorate/core/ports";
 import { expect, test } from "vitest";
 import { runObserver } from "../../../packages/bridge/src/observer/run-observer.ts";
 import { runRelay } from "../../../packages/bridge/src/relay/run-relay.ts";
-import { composeThreadedSubmitter } from "../../../packages/etcd-mode/src/submitter-program/compose.ts";
+import { composeSubmitter } from "../../../packages/etcd-mode/src/submitter-program/compose.ts";
 import { composeNode } from "../../../packages/node/src/compose.ts";
 import { loadSettings } from "../../../packages/platform/src/settings/load-settings.ts";
 import { observerSchema } from "../../../packages/platform/src/settings/observer/schema.ts";
@@ -29,7 +29,7 @@ test.each([
     "chain",
     submitterSchema,
     { ...KEYLESS, keyFile: "submitter.key" },
-    (settings) => composeThreadedSubmitter(settings, "0", import.meta.filename),
+    (settings) => composeSubmitter(settings, "0", import.meta.filename),
   ],
   [
     "observer",

@@ -62,13 +62,7 @@ export async function startWorld(
   const servers = await started(startServers(join(directory, "servers"), etcdMembers));
   const clusterId = testClusterId(name);
   const place = { servers, directory: join(directory, "cluster"), clusterId };
-  // The scenarios and `dev up` run history in the main thread, so these tests run it in its own.
-  const placeOf = (app: string) => {
-    const own = parameters.placeOf?.(app) ?? {};
-    const thread = app.startsWith("submitter") ? [{ historyThread: true }] : [];
-    return { ...own, settings: [...thread, ...(own.settings ?? [])] };
-  };
-  const cluster = await started(startCluster({ ...place, ...parameters, placeOf }));
+  const cluster = await started(startCluster({ ...place, ...parameters }));
   const { rpcUrl } = servers.anvil;
   const nodeAt = (index: number) => cluster.nodes[index] ?? expect.fail(`no node ${index}`);
   return {

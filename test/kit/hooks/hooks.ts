@@ -1,3 +1,4 @@
+import { getEnvironmentData, isMainThread, setEnvironmentData } from "node:worker_threads";
 import { failJobsOnRequest } from "./faults/failing-jobs.ts";
 import { type FaultPoint, faultPointFrom } from "./faults/fault-point.ts";
 import { type Recorded, StepFile } from "./steps/step-file.ts";
@@ -14,7 +15,9 @@ export interface Hooks {
 
 /** Takes the tests' own option off the command line, because the product refuses it. */
 export function takeHooks(): Hooks {
-  const [option = ""] = process.argv.splice(2, 1);
+  // A worker thread gets no arguments.
+  if (isMainThread) setEnvironmentData(STEPS_OPTION, process.argv.splice(2, 1).join());
+  const option = String(getEnvironmentData(STEPS_OPTION));
   if (!option.startsWith(STEPS_OPTION)) throw new Error(`${STEPS_OPTION}[DIR] must come first`);
   const directory = option.slice(STEPS_OPTION.length);
   if (process.env.CHAOS_JOBS !== undefined) failJobsOnRequest(process.env.CHAOS_JOBS);

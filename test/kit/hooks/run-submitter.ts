@@ -1,14 +1,18 @@
-import { composeSubmitter, type SubmitterPorts } from "@quorate/etcd-mode/submitter-program";
+import { isMainThread, workerData } from "node:worker_threads";
+import {
+  composeSubmitter,
+  type HistoryPorts,
+  runHistory,
+} from "@quorate/etcd-mode/submitter-program";
 import { runMain, submitterSchema, VERSION } from "@quorate/platform/settings";
-import type { FaultPoint } from "./faults/fault-point.ts";
 import {
   type SendingPorts,
   withFaultPoints,
   withLedgerFaultPoints,
   withProjectorFaultPoints,
 } from "./faults/faulty-ports.ts";
-import { takeHooks } from "./hooks.ts";
-import { withStepLog } from "./steps/recorded-ports.ts";
+import { type Hooks, takeHooks } from "./hooks.ts";
+import { recordedCollector, withStepLog } from "./steps/recorded-ports.ts";
 
 /**
  * Runs the submitter, with its steps recorded and fault points around its ports.
@@ -16,6 +20,7 @@ import { withStepLog } from "./steps/recorded-ports.ts";
  */
 export function runSubmitter(spoil = (ports: SendingPorts): SendingPorts => ports): Promise<never> {
   const hooks = takeHooks();
+  if (!isMainThread) return runHistory(workerData, (bare) => hookedHistory(bare, hooks));
   return runMain(
     {
       name: "quorate submitter",
@@ -25,19 +30,24 @@ export function runSubmitter(spoil = (ports: SendingPorts): SendingPorts => port
     },
     async (settings) => {
       const { clusterId } = settings;
-      return await composeSubmitter(settings, VERSION, (bare) => {
+      return await composeSubmitter(settings, VERSION, process.argv[1], (bare) => {
         const steps = hooks.record({ program: "submitter", name: bare.signer.address, clusterId });
         const real = steps === null ? bare : withStepLog(bare, steps);
-        const ports = hooks.fault === null ? real : faulty(real, hooks.fault);
+        const ports =
+          hooks.fault === null ? real : { ...real, ...withFaultPoints(real, hooks.fault) };
         return { ...ports, ...spoil(ports) };
       });
     },
   );
 }
 
-const faulty = (ports: SubmitterPorts, fault: FaultPoint): SubmitterPorts => ({
-  ...ports,
-  ...withFaultPoints(ports, fault),
-  audit: withProjectorFaultPoints(ports.audit, fault),
-  ledger: withLedgerFaultPoints(ports.ledger, fault),
-});
+function hookedHistory(bare: HistoryPorts, { record, fault }: Hooks): HistoryPorts {
+  const { clusterId } = workerData.settings;
+  const steps = record({ program: "history", name: "collector", clusterId });
+  const { audit, ledger, collectorStore } = bare;
+  return {
+    audit: fault === null ? audit : withProjectorFaultPoints(audit, fault),
+    ledger: fault === null ? ledger : withLedgerFaultPoints(ledger, fault),
+    collectorStore: steps === null ? collectorStore : recordedCollector(collectorStore, steps),
+  };
+}

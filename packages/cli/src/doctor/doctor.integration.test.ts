@@ -238,14 +238,6 @@ it("names a port that another program has", async () => {
   expect((await ofNode()).failed).toEqual(only(/^fail process/));
 });
 
-it("names a ledger.port that another program has, also beside a running submitter", async () => {
-  const port = new URL(servers.anvil.rpcUrl).port;
-  const { failed } = await ofSubmitter(`ledger.port=${port}`, "ledger.keyFile=ledger.key");
-  expect(failed).toContainEqual(
-    expect.stringMatching(/ports: ledger.port \S+ is taken by another/),
-  );
-});
-
 it("needs no running submitter, and names a projector that stands still", async () => {
   await submitter.stop();
   await node(1).start();

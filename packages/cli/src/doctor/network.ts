@@ -81,28 +81,17 @@ const LISTEN_PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 /** Checks that the process's ports are free, or are held by the running process itself. */
-export async function lookAtPorts(
-  api: ApiAddress,
-  listen: readonly string[] = [],
-  ledgerPort?: number,
-) {
+export async function lookAtPorts(api: ApiAddress, listen: readonly string[] = []) {
   const { ok, fail } = verdicts("ports");
   const wanted = [
     { setting: "api.port", host: api.host, port: api.port },
     ...targetsOf(listen).map((target) => ({ setting: "network.listen", ...target })),
-    ...(ledgerPort === undefined
-      ? []
-      : [{ setting: "ledger.port", host: api.host, port: ledgerPort }]),
   ];
   const problems = await Promise.all(wanted.map(({ host, port }) => listenProblem(port, host)));
   const runsHere = problems[0] === "EADDRINUSE" && (await isQuorateAt(api));
-  // The running process may have started before `ledger.port` was set.
-  const servesLedger =
-    runsHere && ledgerPort !== undefined && (await isLedgerAt({ ...api, port: ledgerPort }));
   const bad = wanted.flatMap((entry, i) => {
-    const isOwn = entry.setting === "ledger.port" ? servesLedger : runsHere;
     const problem = problems[i];
-    return problem && !(isOwn && problem === "EADDRINUSE") ? [{ ...entry, problem }] : [];
+    return problem && !(runsHere && problem === "EADDRINUSE") ? [{ ...entry, problem }] : [];
   });
   const names = wanted.map(({ host, port }) => `${host}:${port}`).join(", ");
   const [first] = bad;
@@ -137,14 +126,6 @@ async function askProblems(api: OwnApi): Promise<DoctorCheck[]> {
     const level = severity === "critical" ? "fail" : "warn";
     return check(oneLine(alert), level, oneLine(detail), oneLine(remedy));
   });
-}
-
-/** Whether Quorate serves a ledger on the port. It may have no checkpoint yet. */
-async function isLedgerAt(address: ApiAddress): Promise<boolean> {
-  const answer = await probe(
-    async (signal) => await (await fetchOwn(address, "/ledger/checkpoint", { signal })).text(),
-  );
-  return answer.ok && /^quorate\/|"LEDGER_LACKS"/.test(answer.value);
 }
 
 /**

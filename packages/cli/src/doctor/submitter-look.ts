@@ -91,7 +91,7 @@ export async function lookAtSubmitter(
       endpoints,
       clock,
     });
-    const { ports, runsHere } = await lookAtPorts(api, [], settings.ledger.port);
+    const { ports, runsHere } = await lookAtPorts(api);
     const missing = look.config.ok ? "PostgreSQL is not ready" : "the cluster is not known";
     return [
       ...(await Promise.all(checkSecrets(settings))),

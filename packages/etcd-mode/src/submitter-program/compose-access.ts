@@ -7,8 +7,7 @@ import {
 import { TRUSTEE_TOKEN_PREFIX } from "@quorate/platform/http/api-tokens";
 import { rotatingSecurityOf, type SubmitterSettings } from "@quorate/platform/settings";
 
-/** What `api.port` and `ledger.port` have in common. */
-export type Access = Omit<HttpServerOptions, "port">;
+type Access = Omit<HttpServerOptions, "port">;
 
 /** The trustees whose tokens the charters decide about. */
 export interface TrusteeNames {

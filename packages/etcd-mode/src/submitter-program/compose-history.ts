@@ -1,16 +1,10 @@
-// History's components, which either the main thread or the history thread builds.
+// History's components, built from the settings.
 
 import { randomUUID } from "node:crypto";
 import { DEFAULT_RETENTION } from "@quorate/core";
 import type { Chain, Clock, Logger } from "@quorate/core/ports";
-import {
-  createLedgerFileServer,
-  type LedgerReader,
-  ledgerAt,
-  signAsWriter,
-} from "@quorate/ledger/io";
+import { ledgerAt, signAsWriter } from "@quorate/ledger/io";
 import { createVoteSigner, verifyEd25519 } from "@quorate/platform/crypto";
-import type { HttpServer } from "@quorate/platform/http";
 import type { SubmitterSettings } from "@quorate/platform/settings";
 import { createLedgerDatabase } from "../postgres-store/ledger-store.ts";
 import { createRetentionStore } from "../postgres-store/retention-store.ts";
@@ -19,8 +13,7 @@ import {
   GarbageCollector,
 } from "../submitter/history/garbage-collector.ts";
 import { Retirer } from "../submitter/history/retirer.ts";
-import type { SubmitterDependencies } from "../submitter/submitter-service.ts";
-import type { Access } from "./compose-access.ts";
+import type { LedgerSetup } from "../submitter/history-service.ts";
 import type { Stores } from "./compose-stores.ts";
 import type { AnchorPorts } from "./thread/main-methods.ts";
 
@@ -79,7 +72,7 @@ export function composeLedger(
   seed: Uint8Array,
   anchoring: AnchorPorts,
   { store, pool, clock }: OwnStores & { readonly clock: Clock },
-): NonNullable<SubmitterDependencies["ledger"]> {
+): LedgerSetup {
   const logSigner = createVoteSigner(seed);
   const sign = signAsWriter(logSigner, clock);
   return {
@@ -92,13 +85,4 @@ export function composeLedger(
     logSigner,
     ...anchoring,
   };
-}
-
-/** The server of `ledger.port`, or null if that is not set. */
-export function composeLedgerServer(
-  { api, ledger: { port } }: SubmitterSettings,
-  reader: LedgerReader,
-  access: Access,
-): HttpServer | null {
-  return port === undefined ? null : createLedgerFileServer({ ...access, port }, reader, api);
 }

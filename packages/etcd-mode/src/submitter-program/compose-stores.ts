@@ -11,11 +11,10 @@ import { SCHEMA_VERSION } from "../postgres-store/migrations.ts";
 import { createPool } from "../postgres-store/pool.ts";
 import { schemaOf } from "../postgres-store/schema-name.ts";
 
-/** One thread's share of the process's connections to PostgreSQL. */
-export interface PoolShare {
-  readonly thread: "main" | "history";
-  readonly connections: number;
-}
+type Thread = "main" | "history";
+
+/** The history thread's share of the connections to PostgreSQL. */
+const HISTORY_SHARE = 0.4;
 
 export interface StoreDependencies {
   readonly clock: Clock;
@@ -31,14 +30,17 @@ export interface Stores {
   readonly schema: string;
 }
 
-/** The size of the process's pool, or the sum of its threads' pools. */
-export const connectionsOf = ({ postgres }: SubmitterSettings): number =>
-  postgres.connectionsMax ?? 10;
+/** The sizes of the threads' pools. Each thread needs at least one connection. */
+function connectionsOf({ postgres }: SubmitterSettings): Record<Thread, number> {
+  const all = postgres.connectionsMax ?? 10;
+  const history = Math.max(1, Math.floor(HISTORY_SHARE * all));
+  return { main: Math.max(1, all - history), history };
+}
 
 /** Builds one thread's clients of etcd and PostgreSQL. They connect lazily. */
 export function composeStores(
   settings: SubmitterSettings,
-  share: PoolShare,
+  thread: Thread,
   shared: StoreDependencies,
 ): Stores {
   const { clusterId } = settings;
@@ -51,7 +53,7 @@ export function composeStores(
       clusterId,
       storedSize,
       // The file of etcd's size has one writer.
-      storeSize: share.thread === "main" ? storeSize : undefined,
+      storeSize: thread === "main" ? storeSize : undefined,
       formats: { data: DATA_VERSIONS.newest, rules: RULES_VERSION, schema: SCHEMA_VERSION },
     },
     shared,
@@ -62,13 +64,14 @@ export function composeStores(
     security: rotatingSecurityOf(settings.postgres, logger),
     overrideReadOnly: settings.postgres.overrideReadOnly,
   };
+  const connections = connectionsOf(settings);
   const pool = createPool({
     ...postgres,
     schema,
     applicationName: "quorate-submitter",
-    connectionsMax: share.connections,
+    connectionsMax: connections[thread],
     // Under a connection limit, also leave room for the other thread, whose pool may grow at any time.
-    connectionsSpared: CONNECTIONS_SPARED + connectionsOf(settings) - share.connections,
+    connectionsSpared: CONNECTIONS_SPARED + connections[thread === "main" ? "history" : "main"],
     logger,
   });
   return { store, pool, postgres, schema };

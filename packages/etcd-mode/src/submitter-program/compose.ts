@@ -3,7 +3,6 @@ import { hostname } from "node:os";
 import { problemsOfChecks, SUBMITTER_API } from "@quorate/api";
 import type {
   AbortOptions,
-  AuditLog,
   Chain,
   ChainSigner,
   CharterProposals,
@@ -13,7 +12,7 @@ import type {
 } from "@quorate/core/ports";
 import { Problems, Tasks } from "@quorate/core/runtime";
 import { dashboardAssets } from "@quorate/dashboard";
-import { historyStallGauge, TrustedCharters } from "@quorate/engine";
+import { TrustedCharters } from "@quorate/engine";
 import {
   countRpcCalls,
   createAnchorReader,
@@ -29,7 +28,7 @@ import {
   stallGauges,
   StallMonitor,
 } from "@quorate/evm";
-import { ledgerReader, serveLedger, serveNoLedger } from "@quorate/ledger/io";
+import { serveLedger, serveNoLedger } from "@quorate/ledger/io";
 import { verifyEd25519 } from "@quorate/platform/crypto";
 import { addStaticPage, createOpsServer } from "@quorate/platform/http";
 import {
@@ -57,20 +56,13 @@ import { migrate } from "../postgres-store/migrate.ts";
 import { postgresMetrics } from "../postgres-store/postgres-metrics.ts";
 import { createHistoryPruning } from "../postgres-store/pruning.ts";
 import { createSubmissionStore } from "../postgres-store/submission-store.ts";
-import type { CollectorDependencies } from "../submitter/history/garbage-collector.ts";
 import { SubmitterGauges } from "../submitter/submitter-gauges.ts";
-import { type SubmitterDependencies, SubmitterService } from "../submitter/submitter-service.ts";
+import { SubmitterService } from "../submitter/submitter-service.ts";
 import { addSubmitterRoutes } from "./api.ts";
 import { certificateChecks } from "./certificate-checks.ts";
 import { composeAccess } from "./compose-access.ts";
-import {
-  composeCollector,
-  composeLedger,
-  composeLedgerServer,
-  composeRetirer,
-  retentionOf,
-} from "./compose-history.ts";
-import { composeStores, connectionsOf } from "./compose-stores.ts";
+import { composeRetirer, retentionOf } from "./compose-history.ts";
+import { composeStores } from "./compose-stores.ts";
 import { formerTrusteesJob } from "./former-trustees.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
 import { pruningJobs } from "./prune-history.ts";
@@ -79,19 +71,12 @@ import { mainMethods } from "./thread/main-methods.ts";
 import type { PoolCounts } from "./thread/protocol.ts";
 import { SharedMetrics } from "./thread/shared-metrics.ts";
 
-/** The ports through which a submitter has side effects. */
+/** The ports through which a submitter's main thread has side effects. */
 export interface SubmitterPorts {
   readonly store: TallyStore & SignatureExchange & CharterProposals;
   readonly submissions: SubmissionStore;
-  readonly audit: AuditLog;
   readonly chain: Chain;
   readonly signer: ChainSigner;
-  readonly ledger?: SubmitterDependencies["ledger"];
-  /**
-   * The etcd store for the garbage collector. It is a separate port so that it can be decorated
-   * separately from `store`.
-   */
-  readonly collectorStore: CollectorDependencies["store"];
   /**
    * The submission store for the HTTP API. It is a separate port so that it can be decorated
    * separately from `submissions`.
@@ -105,45 +90,17 @@ export interface SubmitterPorts {
  */
 const CLAIMS = { windowMs: 10, batchMax: 400 };
 
-/** The history thread's share of the connections to PostgreSQL. */
-const HISTORY_SHARE = 0.4;
-/** With fewer connections the threads can't each have enough, so history stays in the main thread. */
-const THREADED_CONNECTIONS_MIN = 5;
-
 /**
- * Builds a submitter from its settings. It runs in the calling thread, and nothing is opened before
- * `start`.
+ * Builds a submitter from its settings. Nothing is opened before `start`.
+ * @param program the file that the history thread runs. It must pass `workerData` to `runHistory`
  * @param wrap decorates the ports
  * @throws KeyError, SettingFileError
  */
-export function composeSubmitter(
-  settings: SubmitterSettings,
-  version: string,
-  wrap = (ports: SubmitterPorts): SubmitterPorts => ports,
-): Promise<App> {
-  return compose(settings, version, wrap, null);
-}
-
-/**
- * Builds a submitter whose history runs in a worker thread, if `historyThread` is set.
- * @param program the file that the thread runs
- */
-export function composeThreadedSubmitter(
+export async function composeSubmitter(
   settings: SubmitterSettings,
   version: string,
   program: string,
-): Promise<App> {
-  const hasRoom = connectionsOf(settings) >= THREADED_CONNECTIONS_MIN;
-  const isThreaded = settings.historyThread === true && hasRoom;
-  return compose(settings, version, (ports) => ports, isThreaded ? program : null);
-}
-
-/** @param program the file that the history thread runs, or null for no such thread */
-async function compose(
-  settings: SubmitterSettings,
-  version: string,
-  wrap: (ports: SubmitterPorts) => SubmitterPorts,
-  program: string | null,
+  wrap = (ports: SubmitterPorts): SubmitterPorts => ports,
 ): Promise<App> {
   const { clusterId, api, leaseTtlSeconds } = settings;
   const clock = systemClock();
@@ -165,10 +122,7 @@ async function compose(
     instanceId: candidate,
   });
   const { signer, check: checkSigner } = await openSigner(settings.signer, shared);
-  const connections = connectionsOf(settings);
-  const ofThread = program === null ? 0 : Math.floor(HISTORY_SHARE * connections);
-  const poolShare = { thread: "main", connections: connections - ofThread } as const;
-  const { store, pool, postgres, schema } = composeStores(settings, poolShare, shared);
+  const { store, pool, postgres, schema } = composeStores(settings, "main", shared);
   const submissions = createSubmissionStore(pool);
   const { finality, factoryAddress, leastTipGwei = 0, pollMs: headPollIntervalMs } = settings.chain;
   const feePolicy = { minPriorityFeeWei: weiOfGwei(leastTipGwei) };
@@ -178,7 +132,6 @@ async function compose(
   );
   const { feeCapGwei, batchMax, batchWindowMs, ...sender } = settings.sender;
   const feeCapWei = weiOfGwei(feeCapGwei);
-  const audit = createAuditLog(pool);
   const { keyFile, anchorKeyFile } = settings.ledger;
   const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
   const ledger =
@@ -193,16 +146,8 @@ async function compose(
               : null,
           },
         };
-  const writing =
-    ledger && program === null
-      ? composeLedger(settings, ledger.seed, ledger.anchoring, { store, pool, clock })
-      : undefined;
-  const bare = { store, submissions, audit, chain, signer, ledger: writing };
-  const { collectorStore, apiSubmissions, ...ports } = wrap({
-    ...bare,
-    collectorStore: store,
-    apiSubmissions: submissions,
-  });
+  const bare = { store, submissions, chain, signer };
+  const { apiSubmissions, ...ports } = wrap({ ...bare, apiSubmissions: submissions });
   const fatal = Promise.withResolvers<unknown>();
   const charters = new TrustedCharters(
     { clusterId, first: settings.charter, finality },
@@ -215,36 +160,21 @@ async function compose(
       recover: recoverSigner,
     },
   );
-  const elected = { ...shared, charters, election: store };
-  const retirer = composeRetirer(settings, { store, pool, charters, chain, logger });
-  const collecting = { ...elected, store: collectorStore, pool, retirer, audit };
-  const collector =
-    program === null
-      ? composeCollector(settings, candidate, { ...collecting, ledger: writing?.files })
-      : undefined;
   const running = { ...shared, onFatal: fatal.resolve };
-  const thread =
-    program === null
-      ? undefined
-      : new HistoryThread(
-          {
-            program,
-            setup: {
-              settings,
-              candidate,
-              domain: chain.domain,
-              poolShare: { thread: "history", connections: ofThread },
-              ledger: ledger ? { seed: ledger.seed, canAnchor: Boolean(privateKey) } : null,
-            },
-          },
-          {
-            ...running,
-            methods: mainMethods({ ...running, charters, chain, anchoring: ledger?.anchoring }),
-            bookmark: () => store.bookmark(),
-          },
-        );
-  // The dashboards ask every submitter for this gauge.
-  if (thread === undefined) historyStallGauge(metrics).set({}, 0);
+  const setup = {
+    settings,
+    candidate,
+    domain: chain.domain,
+    ledger: ledger ? { seed: ledger.seed, canAnchor: Boolean(privateKey) } : null,
+  };
+  const thread = new HistoryThread(
+    { program, setup },
+    {
+      ...running,
+      methods: mainMethods({ ...running, charters, chain, anchoring: ledger?.anchoring }),
+      bookmark: () => store.bookmark(),
+    },
+  );
   postgresMetrics(metrics, sumOfPools(pool, thread));
   const service = new SubmitterService(
     {
@@ -258,16 +188,16 @@ async function compose(
       finality,
     },
     {
-      ...elected,
+      ...running,
       ...ports,
+      charters,
+      election: store,
       recover: recoverSigner,
-      ...(collector !== undefined && { collector }),
       history: thread,
-      retirer,
+      retirer: composeRetirer(settings, { store, pool, charters, chain, logger }),
       abortRequests: store,
       verify: verifyEd25519,
       tracer: tracing.tracer,
-      onFatal: fatal.resolve,
     },
   );
   // The gauges use the undecorated ports, so that a decorator can't distort or delay the
@@ -297,19 +227,10 @@ async function compose(
   });
   const tasks = new Tasks({ logger, onFatal: fatal.resolve });
   const startUp = new StartUp(shared);
-  const reader =
-    writing &&
-    ledgerReader({
-      ...writing,
-      store,
-      recent: (path) => service.ledger?.recentTile(path) ?? null,
-      onDamage: (error) => service.ledger?.noteDamage(error),
-    });
   const access = composeAccess(settings, shared, () =>
     startUp.problem === null ? charters.trusteeNames() : null,
   );
   tokenMetrics(metrics, access.tokens);
-  const ledgerServer = reader && composeLedgerServer(settings, reader, access);
   const server = createOpsServer({
     ...access,
     port: api.port,
@@ -317,7 +238,7 @@ async function compose(
       contentType: registry.contentType,
       vitals: () => registry.vitals(),
       text: async () => {
-        await thread?.refresh();
+        await thread.refresh();
         return await registry.text();
       },
     },
@@ -335,7 +256,7 @@ async function compose(
   server.addRoutes((app) => {
     const sources = {
       submissions: apiSubmissions,
-      history: audit,
+      history: createAuditLog(pool),
       violations,
       chain,
       service,
@@ -344,8 +265,7 @@ async function compose(
     };
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
-    const served = ledger && (reader ?? thread?.ledger);
-    if (served) serveLedger(app, served, api);
+    if (ledger) serveLedger(app, thread.ledger, api);
     else serveNoLedger(app);
     addStaticPage(app, dashboardAssets());
   });
@@ -353,7 +273,7 @@ async function compose(
     logger,
     fatal: fatal.promise,
     start: async (options = {}) => {
-      thread?.spawn();
+      thread.spawn();
       await tracing.start();
       // Start the HTTP server first, so that it can report what start-up is waiting for.
       await server.start(options);
@@ -366,12 +286,10 @@ async function compose(
       const onWait = (cause: Error): void => startUp.noteWait(cause);
       const migration = { ...postgres, schema, logger, beforeMigrating, onWait, ...options };
       await startUp.reach(() => migrate(migration), options);
-      await ledgerServer?.start(options);
-      await thread?.listen(options);
       await startUp.reach(() => service.start(options), options);
       // Poll once now, so that an unfunded account is reported before the first vote.
       await gauges.look(options);
-      await thread?.loaded(options);
+      await thread.loaded(options);
       startUp.done();
       watchStorageGrowth(sizes, { ...shared, ...tasks.untilStopped });
       tasks.start("gauges", (until) => gauges.run(until));
@@ -386,16 +304,16 @@ async function compose(
         tasks.stop(new Error("the submitter is stopping")),
         service.stop(options),
       ]);
-      await Promise.all([server.stop(options), ledgerServer?.stop(options)]);
-      await Promise.all([pool.end(), thread?.close()]);
+      await server.stop(options);
+      await Promise.all([pool.end(), thread.close()]);
       await tracing.shutdown();
     },
   };
 }
 
 /** The connections of both threads, as they are when read. */
-function sumOfPools(own: PoolCounts, thread: HistoryThread | undefined): PoolCounts {
-  const sum = (count: keyof PoolCounts): number => own[count] + (thread?.pool[count] ?? 0);
+function sumOfPools(own: PoolCounts, thread: HistoryThread): PoolCounts {
+  const sum = (count: keyof PoolCounts): number => own[count] + thread.pool[count];
   return {
     get totalCount() {
       return sum("totalCount");

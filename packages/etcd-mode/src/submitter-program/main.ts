@@ -1,6 +1,6 @@
 import { isMainThread, workerData } from "node:worker_threads";
 import { adviseOnState, runMain, submitterSchema, VERSION } from "@quorate/platform/settings";
-import { composeThreadedSubmitter } from "./compose.ts";
+import { composeSubmitter } from "./compose.ts";
 import { runHistory } from "./thread/run-history.ts";
 
 // The history thread runs this same file, so that the submitter remains one bundle.
@@ -15,6 +15,6 @@ if (isMainThread)
       usualFile: "submitter.json",
       advise: adviseOnState,
     },
-    (settings) => composeThreadedSubmitter(settings, VERSION, import.meta.filename),
+    (settings) => composeSubmitter(settings, VERSION, import.meta.filename),
   );
 else void runHistory(workerData);

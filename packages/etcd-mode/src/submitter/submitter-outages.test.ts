@@ -20,7 +20,7 @@ import {
 import { ETHER, GWEI } from "../../../engine/src/testing/sender-world.ts";
 import { Tally } from "../../../engine/src/testing/tally.ts";
 import { TestTrustees } from "../../../engine/src/testing/test-trustees.ts";
-import { SubmitterService } from "./submitter-service.ts";
+import { submitterInOneThread } from "./testing/one-thread.ts";
 
 const OUTAGE_MS = 10 * MINUTE_MS;
 const BLOCK_MS = 4_000;
@@ -76,7 +76,7 @@ async function start(tally = new Tally(), wrap = (port) => port, audit = createM
   const store = wrap(tally.client());
   const fatal: unknown[] = [];
   const submissions = createMemorySubmissionStore({ nowMs: () => clock.nowMs() });
-  const service = new SubmitterService(OPTIONS, {
+  const service = submitterInOneThread(OPTIONS, {
     store,
     election: store,
     submissions,

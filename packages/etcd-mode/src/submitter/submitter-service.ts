@@ -7,7 +7,7 @@ import type {
   TallyStore,
   Tracer,
 } from "@quorate/core/ports";
-import { Problems, Tasks } from "@quorate/core/runtime";
+import { type Problems, Tasks } from "@quorate/core/runtime";
 import {
   recoverOnce,
   type SubmitterUses,
@@ -16,11 +16,9 @@ import {
   type TrustedCharters,
   verifyOnce,
 } from "@quorate/engine";
-import type { LedgerError } from "@quorate/ledger";
 import type { AbortReplayDependencies } from "./abort-replay.ts";
 import type { History } from "./history/history.ts";
 import type { Retirer } from "./history/retirer.ts";
-import { type Collector, HistoryService, type LedgerSetup } from "./history-service.ts";
 import { type DeliveryOptions, SubmitterDelivery } from "./submitter-delivery.ts";
 import { SubmitterHealth } from "./submitter-health.ts";
 
@@ -28,7 +26,7 @@ export type SubmitterOptions = DeliveryOptions;
 
 export interface SubmitterDependencies
   extends SubmitterUses<
-    "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions" | "audit"
+    "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions"
   > {
   readonly store: TallyStore & SignatureExchange;
   readonly charters: TrustedCharters;
@@ -39,12 +37,8 @@ export interface SubmitterDependencies
    * that a clean one starts.
    */
   readonly onFatal: (error: unknown) => void;
-  /** Where the whole process's jobs report failures. By default this service has its own list. */
-  readonly problems?: Problems | undefined;
-  /**
-   * The garbage collector. It runs in every process, but normally only the elected one collects.
-   */
-  readonly collector?: Collector;
+  /** Where the whole process's jobs report failures. */
+  readonly problems: Problems;
   /** Tells which results were removed from etcd. Omitted if no result is ever removed. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
   /**
@@ -52,21 +46,9 @@ export interface SubmitterDependencies
    * not answered.
    */
   readonly abortRequests?: AbortReplayDependencies["exchange"] | undefined;
-  /** If omitted, no ledger is written. */
-  readonly ledger?: LedgerSetup | undefined;
-  /**
-   * History that runs elsewhere, such as in a worker thread. It replaces `collector` and `ledger`.
-   * By default history runs in this thread.
-   */
-  readonly history?: History | undefined;
+  readonly history: History;
   /** If omitted, nothing is traced. */
   readonly tracer?: Tracer | undefined;
-}
-
-/** What the ledger's HTTP routes need of its writer. */
-interface ServedLedger {
-  recentTile(path: string): Uint8Array | null;
-  noteDamage(error: LedgerError): void;
 }
 
 /**
@@ -87,20 +69,17 @@ export class SubmitterService {
   constructor(options: SubmitterOptions, dependencies: SubmitterDependencies) {
     this.#deps = dependencies;
     this.#tasks = new Tasks(dependencies);
-    this.problems = dependencies.problems ?? new Problems(dependencies);
+    this.problems = dependencies.problems;
     const shared = {
       ...dependencies,
-      problems: this.problems,
       verify: verifyOnce(dependencies.verify),
       recover: recoverOnce(dependencies.recover),
     };
     const metrics = submitterMetrics(dependencies.metrics);
-    const history =
-      dependencies.history ?? new HistoryService(options, { ...shared, submitterMetrics: metrics });
-    const delivery = new SubmitterDelivery(options, { ...shared, metrics, history });
-    this.#history = history;
+    const delivery = new SubmitterDelivery(options, { ...shared, metrics });
+    this.#history = dependencies.history;
     this.#delivery = delivery;
-    this.#health = new SubmitterHealth({ ...shared, delivery, history });
+    this.#health = new SubmitterHealth({ ...shared, delivery });
     this.view = delivery.view;
   }
 
@@ -110,16 +89,6 @@ export class SubmitterService {
 
   get projectedRevision(): bigint | null {
     return this.#history.status().position;
-  }
-
-  /** Undefined if this thread writes no ledger. */
-  get ledger(): ServedLedger | undefined {
-    const history = this.#history;
-    if (this.#deps.ledger === undefined || !(history instanceof HistoryService)) return undefined;
-    return {
-      recentTile: (path) => history.recentTile(path),
-      noteDamage: (error) => history.noteDamage(error.message),
-    };
   }
 
   async start(options: AbortOptions = {}): Promise<void> {

@@ -1,12 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type {} from "@fastify/websocket";
 import { LEDGER_API, Refusal, refuse } from "@quorate/api";
-import {
-  createHttpServer,
-  type HttpServer,
-  type HttpServerOptions,
-  serve,
-} from "@quorate/platform/http";
+import { serve } from "@quorate/platform/http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { LRUCache } from "lru-cache";
 import { MANIFEST } from "../documents.ts";
@@ -76,23 +71,6 @@ export function serveLedger(
   serve(app, routes.discardReceipts, (request) => reader.discardReceipts(request));
   serve(app, routes.verifyChain, (request) => reader.verifyChain(request));
   serve(app, routes.proof, (request) => reader.proof(request));
-}
-
-/** A server that has only the ledger's files. */
-export function createLedgerFileServer(
-  options: HttpServerOptions,
-  reader: LedgerReader,
-  policy: LedgerPolicy,
-): HttpServer {
-  const server = createHttpServer({ ...options, name: "ledger" });
-  server.addRoutes((app) => {
-    addFiles(app, reader, policy);
-    // Without this route, a request for any other path would be asked for a token.
-    app.all("/*", { config: OPEN }, () => {
-      throw refuse("NOT_FOUND");
-    });
-  });
-  return server;
 }
 
 type FileRequest = FastifyRequest<{ Params: { "*": string } }>;

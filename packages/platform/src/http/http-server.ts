@@ -18,8 +18,6 @@ import { refuseOddShapes } from "./request-shape.ts";
 import { sendRefusal } from "./serve-route.ts";
 
 export interface HttpServerOptions {
-  /** What the log calls the server. Default: api. */
-  readonly name?: string;
   /** Address to listen on. */
   readonly host: string;
   /** The port to listen on. With 0 the system chooses one, which `address()` returns. */
@@ -149,11 +147,11 @@ function noSchemas(): never {
 
 async function listen(
   app: FastifyInstance,
-  { name = "api", host, port, logger }: HttpServerOptions,
+  { host, port, logger }: HttpServerOptions,
 ): ReturnType<typeof listenWidely> {
   try {
     const closeListeners = await listenWidely(app, { host, port });
-    logger.info(`${name} listening`, { ...addressOf(app) });
+    logger.info("api listening", { ...addressOf(app) });
     return closeListeners;
   } catch (cause) {
     const failed = `cannot listen on ${host.includes(":") ? `[${host}]` : host}:${port}`;

@@ -19,9 +19,10 @@ function start(file, argv = [], env = {}) {
 test.each(Object.keys(RETIRED_KEYS))("a file with %s opens, with a warning", (path) => {
   const [group, key] = path.split(".");
   for (const file of group === "network" ? [NODE] : [NODE, SUBMITTER]) {
-    const { line, printed } = start({ ...file, [group]: { ...file[group], [key]: 0 } });
+    const retired = key === undefined ? false : { ...file[group], [key]: 0 };
+    const { line, printed } = start({ ...file, [group]: retired });
     expect(line.kind, printed).toBe("run");
-    expect(line.settings[group]?.[key]).toBeUndefined();
+    expect(line.settings).not.toHaveProperty(path);
     expect(printed).toContain(`warning: ${path} is ignored`);
   }
 });

@@ -19,6 +19,9 @@ export const RETIRED_KEYS: Readonly<Record<string, string>> = {
   "steps.directory": "processes no longer record traces",
   "chain.deployedAtBlock": "the submitter no longer imports the contract's events",
   "sender.resendHeads": "transactions are now resent after a set time: see sender.resendMs",
+  historyThread: "history always runs in a second thread",
+  "ledger.port":
+    "only api.port serves the ledger: each node needs the URL of the API in its ledger.sources",
 };
 
 /**
@@ -44,8 +47,8 @@ export function dropRetiredKeys(tree: Record<string, unknown>, fileName: string)
 }
 
 function takeOut(tree: Record<string, unknown>, path: string): unknown {
-  const [name = "", key = ""] = path.split(".");
-  const group = tree[name];
+  const [key = "", name] = path.split(".").reverse();
+  const group = name === undefined ? tree : tree[name];
   if (!isRecord(group)) return undefined;
   const value = group[key];
   delete group[key];

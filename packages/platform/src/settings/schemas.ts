@@ -188,7 +188,7 @@ const api = z.strictObject({
 const submitterApi = api
   .extend({
     certFile: path.optional().meta({
-      help: "certificate (PEM) with which the API and ledger.port serve HTTPS; without it they serve plain HTTP",
+      help: "certificate (PEM) with which the API serves HTTPS; without it the API serves plain HTTP",
     }),
     keyFile: access.keyFile,
   })
@@ -412,7 +412,7 @@ const node = z.strictObject({
   ledger: z
     .strictObject({
       sources: z.array(urlWithoutPassword).default([]).meta({
-        help: "HTTP APIs of all submitters, or their ledger.port, where the ledger is fetched; without one this trustee cosigns nothing",
+        help: "HTTP APIs of all submitters, where the ledger is fetched; without one this trustee cosigns nothing",
       }),
       directory: path.default("ledger").meta({ help: "this trustee's copy of the ledger" }),
       anchorKeyFile: path.optional().meta({
@@ -536,7 +536,7 @@ const postgres = z
       help: "the disk space that the database may use, which PostgreSQL does not report; used only to estimate the days until it is full",
     }),
     connectionsMax: whole(1, 1_000).optional().meta({
-      help: "the maximum size of the submitter's connection pool; if unset, 10. Under a role's or database's connection limit, the pool shrinks to leave 3 connections for doctor and backup",
+      help: "the submitter's maximum connections; if unset, 10. Each of its two threads needs one. Under a role's or database's connection limit, it uses fewer, to leave 3 connections for doctor and backup",
     }),
     overrideReadOnly: z.boolean().optional().meta({
       help: "write even where default_transaction_read_only is on; that setting then can't fence the server for a switchover",
@@ -578,9 +578,6 @@ export const submitterSchema = z
         sources: z.array(urlWithoutPassword).default([]).meta({
           help: "HTTP APIs of nodes, from which a restored database fetches the ledger entries that it lacks",
         }),
-        port: whole(1, 65_535).optional().meta({
-          help: "a second port at api.host, which serves only the ledger's files; with historyThread, that thread serves it",
-        }),
         anchorKeyFile: path.optional().meta({
           help: "file with the private key of another account, which pays for anchors; without it there are none",
         }),
@@ -588,17 +585,10 @@ export const submitterSchema = z
           .default(3_600_000)
           .meta({ help: "the time between two anchors" }),
       })
-      .refine(({ port, keyFile }) => port === undefined || keyFile !== undefined, {
-        path: ["port"],
-        message: "needs ledger.keyFile, because without it there is no ledger to serve",
-      })
       .prefault({}),
     leaseTtlSeconds: whole(2, 3_600)
       .default(10)
       .meta({ help: "time to live of the leader's lease" }),
-    historyThread: z.boolean().optional().meta({
-      help: "write history and the ledger in a second thread, so that the submitter carries more votes; it needs a second core, and postgres.connectionsMax of at least 5",
-    }),
     ...SUBMITTER_TUNING,
   })
   .refine(({ signer, keyFile }) => signer.kind !== "keyFile" || keyFile !== undefined, {
@@ -610,10 +600,6 @@ export const submitterSchema = z
     path: ["keyFile"],
     message: "is used with signer.kind keyFile only: leave it out",
     when: whenSignerIsKnown,
-  })
-  .refine(({ api, ledger }) => api.port !== ledger.port, {
-    path: ["ledger", "port"],
-    message: "must differ from api.port",
   })
   .transform(({ keyFile = "", signer, ...settings }) => ({
     ...settings,

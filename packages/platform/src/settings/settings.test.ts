@@ -269,13 +269,3 @@ test("a program reads its usual file, unless another file or its cluster is name
   expect(run(["--set", "clusterId=prod"])).toEqual(incomplete);
   expect(run([], { QUORATE_CLUSTER_ID: "prod" })).toEqual(incomplete);
 });
-
-test("ledger.port needs the ledger, and a port of its own", () => {
-  const told = (ledger: object) =>
-    submitter({ ...KEYLESS, keyFile: "k", api: { port: 7_600 }, ledger });
-  expect(told({ port: 7_601 }).problems).toEqual(like(/^ledger\.port .* needs ledger\.keyFile/));
-  expect(told({ port: 7_600, keyFile: "l" }).problems).toEqual(
-    like(/^ledger\.port .* must differ/),
-  );
-  expect(told({ port: 7_601, keyFile: "l" }).settings?.ledger.port).toBe(7_601);
-});

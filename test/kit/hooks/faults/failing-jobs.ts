@@ -1,18 +1,23 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { isMainThread } from "node:worker_threads";
 import { Problems } from "@quorate/core/runtime";
+import { MainProblems } from "../../../../packages/etcd-mode/src/submitter-program/thread/main-ports.ts";
 
 const POLL_MS = 100;
 
 /**
  * Lets a test fail any job of this process, in the list of problems that the job really reports to.
- * `PREFIX.seen` gets the name of each job that has run. Those in `PREFIX.failing` fail.
+ * `PREFIX.seen` gets the name of each job that has run. Those in `PREFIX.failing` fail. The files
+ * of a submitter's history thread are `PREFIX.history.*`.
  */
-export function failJobsOnRequest(prefix: string): void {
+export function failJobsOnRequest(ofProcess: string): void {
+  const prefix = isMainThread ? ofProcess : `${ofProcess}.history`;
+  const { prototype } = isMainThread ? Problems : MainProblems;
   const reports = new Map<string, () => void>();
   let failing: readonly string[] = [];
   for (const method of ["noteTask", "advise"] as const) {
-    const real = Problems.prototype[method];
-    Problems.prototype[method] = function (task, error, ...need) {
+    const real = prototype[method];
+    prototype[method] = function (task, error, ...need) {
       const report = (): void =>
         failing.includes(task)
           ? real.call(this, task, new Error(`planted in <${task}>`))

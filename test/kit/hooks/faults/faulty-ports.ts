@@ -9,7 +9,7 @@ import {
   type TxCommit,
 } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import type { SubmitterPorts } from "@quorate/etcd-mode/submitter-program";
+import type { HistoryPorts, SubmitterPorts } from "@quorate/etcd-mode/submitter-program";
 import type { NodePorts } from "@quorate/node";
 import { wrapping } from "../wrapping.ts";
 import { FaultLoss, type FaultPoint } from "./fault-point.ts";
@@ -147,9 +147,9 @@ export const LEDGER_POINTS = LEDGER_OPERATIONS.flatMap((name) => [
 ]);
 
 export function withLedgerFaultPoints(
-  ledger: SubmitterPorts["ledger"],
+  ledger: HistoryPorts["ledger"],
   fault: FaultPoint,
-): SubmitterPorts["ledger"] {
+): HistoryPorts["ledger"] {
   if (ledger === undefined) return undefined;
   const { files, exchange, sendAnchor } = ledger;
   return {

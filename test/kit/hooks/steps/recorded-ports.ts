@@ -11,12 +11,14 @@ export function withStepLog(ports: SubmitterPorts, log: StepFile): SubmitterPort
   return {
     ...ports,
     store: recordedTally(ports.store, log),
-    collectorStore: recorded(ports.collectorStore, TALLY, log),
     submissions,
     apiSubmissions: submissions,
     chain: recorded(ports.chain, CHAIN, log),
   };
 }
+
+export const recordedCollector = <Store extends object>(store: Store, log: StepFile): Store =>
+  recorded(store, TALLY, log);
 
 /** Also records the bans and batches that the watch brings. */
 export function recordedTally<Store extends TallyStore>(store: Store, log: StepFile): Store {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 const SIZE_BYTES_MAX = 1_073_741_824;
 
 export interface Recorded {
-  readonly program: "node" | "submitter" | "trustees";
+  readonly program: "node" | "submitter" | "history" | "trustees";
   /** A node id, or the submitter's address. */
   readonly name: string;
   readonly clusterId: string;

@@ -1,7 +1,8 @@
 import { DEFAULT_RETENTION } from "@quorate/core";
 import type { AuditLog } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import { GarbageCollector, Retirer, SubmitterService } from "@quorate/etcd-mode/submitter";
+import { GarbageCollector, Retirer, type SubmitterService } from "@quorate/etcd-mode/submitter";
+import { submitterInOneThread } from "@quorate/etcd-mode/submitter/testing";
 import {
   memoryChainSigner,
   type SimProcess,
@@ -69,7 +70,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
         random: world.stream("collector"),
       },
     );
-    return new SubmitterService(
+    return submitterInOneThread(
       {
         clusterId: world.first.clusterId,
         candidate: process.name,

@@ -1,7 +1,8 @@
 import { DEFAULT_RETENTION, type TxId, type Value } from "@quorate/core";
 import type { Change, CharterProposals } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
-import { GarbageCollector, Retirer, SubmitterService } from "@quorate/etcd-mode/submitter";
+import { GarbageCollector, Retirer, type SubmitterService } from "@quorate/etcd-mode/submitter";
+import { submitterInOneThread } from "@quorate/etcd-mode/submitter/testing";
 import {
   addressOf,
   createMemoryAuditLog,
@@ -180,7 +181,7 @@ class Submitter extends Machine<SubmitterService> {
       { ...common, retirer, random: world.jitter },
     );
     const takeAbortRequests = async () => this.#servers.takeAbortRequests();
-    return new SubmitterService(
+    return submitterInOneThread(
       {
         ...election,
         clusterId: world.first.clusterId,

@@ -115,22 +115,6 @@ describe("in etcd mode", () => {
     expect(await sentByPayer()).toBe(0);
   });
 
-  it.each([
-    ["6", undefined],
-    ["7", true],
-  ])("for %s trustees it sets historyThread to %s, and keeps a choice", async (size, isSet) => {
-    const [name, file] = [`size-${size}`, at(`size-${size}/submitter/submitter.json`)];
-    const etcd = `http://127.0.0.1:${await freePort()}`;
-    const postgres = `postgres://127.0.0.1:${await freePort()}/quorate`;
-    const flags = ["--trustees", size, "-t", "5", "--etcd", etcd, "--postgres", postgres];
-    await create(name, ...flags);
-    await quorate("cluster", "deploy", at(name), "--no-ledger");
-    expect((await readJson(file)).historyThread).toBe(isSet);
-    await updateConfig(file, "api", {}, { historyThread: false });
-    await quorate("cluster", "deploy", at(name));
-    expect((await readJson(file)).historyThread).toBe(false);
-  });
-
   it("--no-ledger holds for later runs, until --ledger", async () => {
     expect((await deploy("--no-ledger")).stdout).toMatch(/^ledger +skipped/m);
     expect((await deploy()).stdout).toMatch(/^ledger +skipped/m);
@@ -178,7 +162,7 @@ describe("in etcd mode", () => {
     expect(submitterConfig().etcd.quotaBytes).toBe(3_000_000);
   });
 
-  it("--ledger-url moves only the ledger's downloads, for as long as ledger.port is set", async () => {
+  it("the nodes fetch the ledger from the submitters' APIs, and no standby is dropped silently", async () => {
     const published = async (...flags: string[]) => {
       const { code, stderr } = await deploy(...flags);
       expect(code, stderr).toBe(0);
@@ -187,26 +171,14 @@ describe("in etcd mode", () => {
       ).servers;
       return [submitterUrl, ...ledgerSources];
     };
-    const [api, files] = ["https://one.example:7600", "https://one.example:7601"];
-    expect(await deploy("--ledger-url", files)).toEqual(
-      failure(2, "needs the setting ledger.port"),
-    );
-    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
-    // Without URLs of its own, the ledger follows the API.
-    const [standby, standbyFiles] = ["https://two.example:7600", "https://two.example:7601"];
-    expect(await published("--submitter-url", standby)).toEqual([standby, standby]);
+    const [api, standby] = ["https://one.example:7600", "https://two.example:7600"];
     expect(await published("--submitter-url", `${api},${standby}`)).toEqual([api, api, standby]);
-    expect(await published("--ledger-url", files)).toEqual([api, files]);
-    expect(await published()).toEqual([api, files]);
-    expect(await published("--submitter-url", api)).toEqual([api, files]);
+    expect(await published()).toEqual([api, api, standby]);
     expect(await publishClusterFile(at("prod"))).toMatchObject({ isChanged: false });
-    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: undefined });
-    expect(await published()).toEqual([api, api]);
 
-    // The standby's API can't be derived from its ledger URL, and must not be dropped silently.
-    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
-    await published("--ledger-url", `${files},${standbyFiles}`);
-    await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: undefined });
+    // Release 0.6.0 could send the nodes to a second port, from which no API's URL can be derived.
+    const sources = ["https://one.example:7601", "https://two.example:7601"];
+    await updateConfig(at("prod/trustee-1/node.json"), "ledger", { sources });
     expect(await deploy()).toEqual(failure(2, "give --submitter-url with the API of each"));
     expect(await published("--submitter-url", api)).toEqual([api, api]);
   });

@@ -32,7 +32,6 @@ import {
   checkChoices,
   checkPostgres,
   ensureLedger,
-  ledgerSourcesOf,
   listenAddressFrom,
   placeSubmitter,
   publicUrlsFrom,
@@ -61,11 +60,6 @@ const INPUTS = {
     "--submitter-listen <host:port>",
     "etcd mode: where the submitter listens (default: as configured, on 127.0.0.1). Beyond loopback it serves HTTPS",
     listenAddressFrom,
-  ),
-  ledgerUrls: flag(
-    "--ledger-url <urls>",
-    "etcd mode, for dozens of nodes: where they reach each submitter's ledger.port, separated by commas",
-    publicUrlsFrom,
   ),
   nodeUrls: flag(
     "--node-urls <urls>",
@@ -125,7 +119,7 @@ async function run(inputs: Inputs, out: Output): Promise<number> {
   const cluster = hasSubmitter ? await openEtcdDeployment(directory) : null;
   const published = await publishClusterFile(directory, {
     submitterUrl: cluster ? submitterUrlsOf(cluster, inputs)[0] : undefined,
-    ledgerSources: cluster ? ledgerSourcesOf(cluster, inputs) : undefined,
+    ledgerSources: cluster ? submitterUrlsOf(cluster, inputs) : undefined,
   });
   const { path, fingerprint, isChanged } = published;
   const lastStep = outcomesOf("cluster file").done(isChanged ? path : `${path} is unchanged`);
@@ -188,8 +182,8 @@ async function checkEtcdMode(inputs: Inputs, out: Output): Promise<void> {
 }
 
 function refuseEtcdFlags(inputs: Inputs): void {
-  const { submitterUrls, listen, ledgerUrls, nodeUrls, etcdHosts, quotaBytes, ledger } = inputs;
-  const flags = [submitterUrls, listen, ledgerUrls, nodeUrls, etcdHosts, quotaBytes];
+  const { submitterUrls, listen, nodeUrls, etcdHosts, quotaBytes, ledger } = inputs;
+  const flags = [submitterUrls, listen, nodeUrls, etcdHosts, quotaBytes];
   if (flags.some((value) => value !== undefined) || ledger === false)
     throw usageError(
       "this cluster is in BFT mode, which has no etcd or submitter, and always keeps a ledger: give no flag but --pay-with and --rpc",

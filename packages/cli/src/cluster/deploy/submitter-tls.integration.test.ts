@@ -207,12 +207,10 @@ it("only a new certificate needs the CA, and an offline CA is never replaced", a
   await fingerprintAfter();
   expect(filesOfProd()).toEqual(before);
 
-  await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: 7601 });
-  const urls = ["--submitter-url", `https://127.0.0.1:${port},https://standby.example:${port}`];
-  const flags = [...urls, "--ledger-url", "https://ledger.example:7601"];
+  const flags = ["--submitter-url", `https://127.0.0.1:${port},https://third.example:${port}`];
   const { code, stderr } = await deploy(...flags);
   expect([code, stderr]).toEqual([1, expect.stringContaining("submitter-authority back")]);
-  expect(textOf("prod/cluster.json")).not.toContain("ledger.example");
+  expect(textOf("prod/cluster.json")).not.toContain("third.example");
 
   fs.renameSync(at("offline"), at("prod/submitter-authority"));
   await fingerprintAfter(...flags);
@@ -223,9 +221,8 @@ it("only a new certificate needs the CA, and an offline CA is never replaced", a
     days: 1,
   });
   await fingerprintAfter();
-  for (const host of ["standby.example", "ledger.example"])
+  for (const host of ["standby.example", "third.example"])
     expect(certificate().checkHost(host)).toBe(host);
-  await updateConfig(at("prod/submitter/submitter.json"), "ledger", { port: undefined });
   await fingerprintAfter("--submitter-url", `https://127.0.0.1:${port}`);
 });
 

@@ -35,7 +35,7 @@ import {
   type ListenAddress,
   listenAddressOf,
   type SubmitterChoices,
-  servedUrlsOf,
+  submitterUrlsOf,
 } from "./submitter.ts";
 
 /** Monitoring on the submitter's machine reaches it under these names. */
@@ -54,7 +54,7 @@ export function checkTransport(
   choices: SubmitterChoices,
   out: Output,
 ): void {
-  const urls = servedUrlsOf(cluster, choices);
+  const urls = submitterUrlsOf(cluster, choices);
   for (const url of urls) refusePlainUrl(url);
   for (const url of choices.nodeUrls ?? cluster.settings.ledger.sources) {
     const refusal = plainTextRefusal("the submitter's signed requests", url, process.env);
@@ -69,7 +69,7 @@ export function checkTransport(
   if (!servesHttps) return checkProxy(url, listen, out);
   if (plainUrl !== undefined)
     throw usageError(
-      `the submitter serves HTTPS on all its ports, so it would not answer at ${plainUrl}: give only https:// URLs with --submitter-url and --ledger-url`,
+      `the submitter serves only HTTPS, so it would not answer at ${plainUrl}: give only https:// URLs with --submitter-url`,
     );
   if (!isOwn) refuseReplacement(cluster.directory);
 }
@@ -112,7 +112,7 @@ export async function ensureHttps(
     await dropCaOfNodes(cluster);
     return skipped("api.certFile names your own certificate");
   }
-  const urls = servedUrlsOf(cluster, choices);
+  const urls = submitterUrlsOf(cluster, choices);
   const listen = listenAddressOf(cluster, choices);
   const [url] = urls;
   if (url === undefined) return skipped("the nodes have no URL of the submitter");
@@ -141,7 +141,7 @@ export async function ensureHttps(
         `the submitter needs a new certificate for ${publicHosts.join(", ")}`,
         `Put ${authorityFolder} back. If it is lost, delete ${caFile} to get a new CA. Every trustee must then join again.`,
       );
-    // With --ledger-url, only the old certificate still knows the standby's host.
+    // Without a ledger, only the old certificate still knows the standby's host.
     const former = readHosts(directory).filter((host) => !hosts.includes(host));
     await authority.issue(resolve(path), { hosts: [...hosts, ...former] });
   }

@@ -24,14 +24,11 @@ export interface ListenAddress {
 export interface SubmitterChoices {
   readonly submitterUrls: readonly string[] | undefined;
   readonly listen: ListenAddress | undefined;
-  readonly ledgerUrls: readonly string[] | undefined;
   readonly nodeUrls: readonly string[] | undefined;
   readonly ledger: boolean | undefined;
 }
 
 const LEDGER_KEY_FILE = "ledger.key";
-/** A smaller cluster seldom fills the submitter's main thread, and would only pay for a second one. */
-const HISTORY_THREAD_TRUSTEES_MIN = 7;
 
 /** A flag parser for `HOST:PORT`. */
 export function listenAddressFrom(text: string): ListenAddress {
@@ -60,27 +57,23 @@ export function checkChoices(cluster: EtcdDeployment, choices: SubmitterChoices)
   const isOn = cluster.settings.ledger.keyFile !== undefined;
   if (choices.ledger === false && isOn && cluster.mayBeInUse)
     throw usageError("the ledger is on, and nodes may depend on it: leave --no-ledger out");
-  if (choices.ledgerUrls !== undefined && cluster.settings.ledger.port === undefined)
-    throw usageError(
-      `--ledger-url needs the setting ledger.port: ${isOn ? "" : "deploy without that flag first, and then "}add it to ${cluster.submitterFile}`,
-    );
   if (!wantsLedger(cluster, choices)) return;
   if (submitterUrlsOf(cluster, choices).length === 0)
     throw usageError(
       "give --submitter-url, at which the trustees' nodes reach the submitter. Without it they can't cosign the ledger, so `export` and `audit` would not work",
     );
   const { sources } = urlsInFirstNode(cluster);
-  const isChosen = (choices.submitterUrls ?? choices.ledgerUrls) !== undefined;
-  if (!isChosen && ledgerSourcesOf(cluster, choices).length < sources.length)
+  // A standby's URL must not be dropped silently.
+  if (
+    choices.submitterUrls === undefined &&
+    submitterUrlsOf(cluster, choices).length < sources.length
+  )
     throw usageError(
-      `the nodes fetch the ledger from ${sources.join(", ")}, but ledger.port is not set: give --submitter-url with the API of each submitter`,
+      `the nodes fetch the ledger from ${sources.join(", ")}, but only the submitters' APIs serve it: give --submitter-url with the API of each submitter`,
     );
 }
 
-/**
- * Tells the nodes where the submitter and the ledger are, and the submitter where to listen and how
- * many threads to run.
- */
+/** Tells the nodes where the submitter and the ledger are, and the submitter where to listen. */
 export async function placeSubmitter(
   cluster: EtcdDeployment,
   choices: SubmitterChoices,
@@ -90,14 +83,10 @@ export async function placeSubmitter(
   const { host, port } = listenAddressOf(cluster, choices);
   const urls = submitterUrlsOf(cluster, choices);
   const [url] = urls;
-  // The sources move first, because those that differ from the API's URL count as chosen.
-  const sources = wantsLedger(cluster, choices) ? ledgerSourcesOf(cluster, choices) : [];
+  const sources = wantsLedger(cluster, choices) ? urls : [];
   for (const file of cluster.nodeFiles) await updateConfig(file, "ledger", { sources });
   if (choices.listen !== undefined)
     await updateConfig(cluster.submitterFile, "api", { host, port });
-  const isLarge = cluster.nodeFiles.length >= HISTORY_THREAD_TRUSTEES_MIN;
-  if (isLarge && readConfig(cluster.submitterFile)["historyThread"] === undefined)
-    await updateConfig(cluster.submitterFile, "api", {}, { historyThread: true });
   const listens = `listens on ${host.includes(":") ? `[${host}]` : host}:${port}`;
   if (url === undefined) {
     out.warn(
@@ -119,15 +108,6 @@ export function listenAddressOf(cluster: EtcdDeployment, choices: SubmitterChoic
     ...Object(readConfig(cluster.submitterFile)["api"]),
   };
   return choices.listen ?? { host: String(host), port: Number(port) };
-}
-
-/** Every URL at which the nodes reach a submitter. The first is that of the first submitter's API. */
-export function servedUrlsOf(
-  cluster: EtcdDeployment,
-  choices: SubmitterChoices,
-): readonly string[] {
-  const sources = wantsLedger(cluster, choices) ? ledgerSourcesOf(cluster, choices) : [];
-  return [...new Set([...submitterUrlsOf(cluster, choices), ...sources])];
 }
 
 /** Turns the ledger on, or notes in the submitter's configuration that it is to stay off. */
@@ -181,18 +161,6 @@ export function submitterUrlsOf(
   // A standby's URL stands only among the sources.
   const areSourcesApis = sources.length > 0 && (apis.length === 0 || sources[0] === apis[0]);
   return areSourcesApis ? sources : apis;
-}
-
-/** Where the nodes fetch the ledger: from the submitters' APIs, unless `ledger.port` has its URLs. */
-export function ledgerSourcesOf(
-  cluster: EtcdDeployment,
-  choices: SubmitterChoices,
-): readonly string[] {
-  if (choices.ledgerUrls !== undefined) return choices.ledgerUrls;
-  const { apis, sources } = urlsInFirstNode(cluster);
-  const hasPort = cluster.settings.ledger.port !== undefined;
-  const hasOwnUrls = hasPort && sources.length > 0 && sources[0] !== apis[0];
-  return hasOwnUrls ? sources : submitterUrlsOf(cluster, choices);
 }
 
 function urlsInFirstNode(cluster: EtcdDeployment): Record<"apis" | "sources", readonly string[]> {

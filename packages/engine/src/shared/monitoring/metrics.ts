@@ -231,7 +231,7 @@ export function submitterMetrics(factory: MetricsFactory) {
   };
 }
 
-/** A submitter's gauge. It stays 0 unless history runs in another thread. */
+/** A submitter's gauge. */
 export const historyStallGauge = (factory: MetricsFactory): Gauge<never> =>
   factory.gauge({
     name: "history_thread_stalled_seconds",

@@ -55,7 +55,7 @@ const NO_CONNECTIONS: PoolCounts = { totalCount: 0, idleCount: 0, waitingCount: 
  * except `stop` waits for the thread: changes go through a bounded outbox, and the status is that of
  * the last poll. If the thread ends, or stalls for two minutes, the process exits.
  *
- * Call `spawn`, `listen`, `start`, `stop` and `close`, in that order.
+ * Call `spawn`, `start`, `stop` and `close`, in that order.
  */
 export class HistoryThread implements History {
   readonly #options: ThreadOptions;
@@ -124,11 +124,6 @@ export class HistoryThread implements History {
     this.#worker = worker;
     this.#link.listen(this.#deps.methods);
     this.#supervising.start("history thread", (until) => this.#supervise(worker, until));
-  }
-
-  /** Has the thread open `ledger.port`, if that is set. Rejects if the port is taken. */
-  listen(options: AbortOptions): Promise<void> {
-    return this.#link.call("listen", null, options);
   }
 
   /** Resolves once the thread has reported its checks and metrics. Rejects if it has ended. */

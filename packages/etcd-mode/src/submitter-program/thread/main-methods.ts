@@ -36,7 +36,6 @@ export function mainMethods(ports: MainPorts): MainMethods {
       const epochs = [...config.sets.keys()];
       return { config, closedAt: new Map(epochs.map((one) => [one, charters.closedAt(one)])) };
     },
-    trusteeNames: () => charters.trusteeNames(),
     finalizedHead: ({ mode, agreed }, { signal }) => chain.finalizedHead(mode, { agreed, signal }),
     blockAt: ({ number, agreed }, { signal }) => chain.blockAt(number, { agreed, signal }),
     recordsOf: ({ txIds, at, agreed }, { signal }) =>

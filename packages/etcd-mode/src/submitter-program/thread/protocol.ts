@@ -14,8 +14,6 @@ import type { LedgerReader } from "@quorate/ledger/io";
 import type { SubmitterSettings } from "@quorate/platform/settings";
 import type { HistoryStatus } from "../../submitter/history/history.ts";
 import type { PackedChanges } from "../../submitter/history/packed-changes.ts";
-import type { TrusteeNames } from "../compose-access.ts";
-import type { PoolShare } from "../compose-stores.ts";
 import type { MetricsUpdate } from "./shared-metrics.ts";
 import type { Thrown } from "./thrown.ts";
 
@@ -33,7 +31,6 @@ export interface ThreadSetup {
   readonly settings: SubmitterSettings;
   readonly candidate: string;
   readonly domain: Chain["domain"];
-  readonly poolShare: PoolShare;
   /** Null if no ledger is written. */
   readonly ledger: { readonly seed: Uint8Array; readonly canAnchor: boolean } | null;
 }
@@ -60,15 +57,13 @@ export interface ThreadReport {
 
 /** What the main thread asks of the history thread. */
 export interface HistoryMethods extends LedgerReader {
-  /** Opens `ledger.port`, if it is set. */
-  listen(none: null, options: Options): Promise<void>;
   start(at: { readonly revision: bigint; readonly config: ClusterConfig }, o: Options): unknown;
   /** @param batch.bookmark describes the revisions of the main thread's watch, to detect a rollback */
   take(batch: { readonly events: readonly HistoryEvent[]; readonly bookmark: string | null }): void;
   report(none: null): ThreadReport;
   /** Ends history's tasks, and releases its leases. The ledger can still be read. */
   stop(none: null): Promise<void>;
-  /** Closes `ledger.port`, and the connections to PostgreSQL. */
+  /** Closes the connections to PostgreSQL. */
   close(none: null): Promise<void>;
 }
 
@@ -104,7 +99,6 @@ export interface MainMethods {
   noteTask(outcome: TaskOutcome): void;
   fatal(thrown: Thrown): void;
   charters(read: "readConfig" | "follow", options: Options): Promise<ChartersRead>;
-  trusteeNames(none: null): TrusteeNames;
   finalizedHead(
     read: ChainRead<{ readonly mode: FinalityMode }>,
     options: Options,

@@ -29,12 +29,11 @@ function start() {
     port: port2,
     settings: submitterSchema.parse({ ...SETTINGS, chartersFile: scratchFile("charters.json") }),
     candidate: "a",
-    poolShare: { thread: "history", connections: 4 },
     ledger: null,
   };
   const clock = new SimClock();
   const onEnd = vi.fn();
-  runHistory(setup, clock).catch(onEnd);
+  runHistory(setup, undefined, clock).catch(onEnd);
   return { main, clock, onEnd };
 }
 

@@ -1,5 +1,5 @@
 import { assertNever, hashesCompiled } from "@quorate/core";
-import type { Clock } from "@quorate/core/ports";
+import type { AuditLog, Clock } from "@quorate/core/ports";
 import { recoverOnce, submitterMetrics, verifyOnce } from "@quorate/engine";
 import { recoverSigner } from "@quorate/evm";
 import { ledgerReader } from "@quorate/ledger/io";
@@ -10,14 +10,9 @@ import { systemClock } from "@quorate/platform/telemetry";
 import { createAuditLog } from "../../postgres-store/audit-log.ts";
 import { createLedgerDatabase } from "../../postgres-store/ledger-store.ts";
 import { unpackChanges } from "../../submitter/history/packed-changes.ts";
-import { HistoryService } from "../../submitter/history-service.ts";
-import { composeAccess, type TrusteeNames } from "../compose-access.ts";
-import {
-  composeCollector,
-  composeLedger,
-  composeLedgerServer,
-  composeRetirer,
-} from "../compose-history.ts";
+import type { CollectorDependencies } from "../../submitter/history/garbage-collector.ts";
+import { HistoryService, type LedgerSetup } from "../../submitter/history-service.ts";
+import { composeCollector, composeLedger, composeRetirer } from "../compose-history.ts";
 import { composeStores } from "../compose-stores.ts";
 import { Link } from "./link.ts";
 import type { AnchorPorts } from "./main-methods.ts";
@@ -26,17 +21,31 @@ import { type HistoryEvent, POLL_MS, POLLS_MISSED, type ThreadSetup } from "./pr
 import { MetricsBuffer } from "./shared-metrics.ts";
 import { packThrown } from "./thrown.ts";
 
+/** The ports through which history has side effects. */
+export interface HistoryPorts {
+  readonly audit: AuditLog;
+  readonly ledger: LedgerSetup | undefined;
+  readonly collectorStore: CollectorDependencies["store"];
+}
+
+type Wrap = (ports: HistoryPorts) => HistoryPorts;
+
 /**
  * The program of the history thread. It has its own connections to etcd and PostgreSQL, and opens
  * nothing until the main thread calls.
+ * @param wrap decorates the ports
  * @throws once the main thread has stalled, which must end this thread. It would otherwise renew its
  * leases while it gets no changes, and no standby could take over
  */
-export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock()): Promise<never> {
+export async function runHistory(
+  setup: ThreadSetup,
+  wrap: Wrap = (ports) => ports,
+  clock: Clock = systemClock(),
+): Promise<never> {
   configureNode();
   await hashesCompiled();
   const link: MainLink = new Link(setup.port);
-  const { history, store, pool, logger, metrics, verify } = compose(setup, link, clock);
+  const { history, store, pool, metrics, verify } = compose(setup, link, wrap, clock);
   let pollsMissed = 0;
   const take = (event: HistoryEvent): void => {
     if (event.kind === "changes") history.onChanges(unpackChanges(event.packed, verify));
@@ -50,20 +59,10 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     recent: (path) => history.recentTile(path),
     onDamage: (error) => history.noteDamage(error.message),
   });
-  const { settings } = setup;
-  const hasPort = setup.ledger !== null && settings.ledger.port !== undefined;
-  let trusteeNames: TrusteeNames | null = null;
-  const refreshTrusteeNames = async (): Promise<void> => {
-    trusteeNames = await link.call("trusteeNames", null);
-  };
-  const access = hasPort && composeAccess(settings, { clock, logger }, () => trusteeNames);
-  const ledgerServer = access ? composeLedgerServer(settings, reader, access) : null;
   link.listen({
     ...reader,
-    listen: async (_none, options) => await ledgerServer?.start(options),
     start: async ({ revision, config }, options) => {
       await store.start(options);
-      if (hasPort) await refreshTrusteeNames();
       options.signal.throwIfAborted();
       history.onConfig(config);
       history.start(revision);
@@ -74,7 +73,6 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
     },
     report: () => {
       pollsMissed = 0;
-      if (trusteeNames !== null) void refreshTrusteeNames();
       const { totalCount, idleCount, waitingCount } = pool;
       return {
         status: history.status(),
@@ -87,28 +85,24 @@ export async function runHistory(setup: ThreadSetup, clock: Clock = systemClock(
       await history.stop();
       await store.stop();
     },
-    close: async () => {
-      await ledgerServer?.stop();
-      await pool.end();
-    },
+    close: () => pool.end(),
   });
   for (; pollsMissed < POLLS_MISSED.fatal; pollsMissed++) await clock.sleep(POLL_MS);
   throw new Error(`the main thread has stalled for ${(pollsMissed * POLL_MS) / 1_000} s`);
 }
 
-function compose(setup: ThreadSetup, link: MainLink, clock: Clock) {
-  const { settings, candidate, domain, poolShare, ledger } = setup;
+function compose(setup: ThreadSetup, link: MainLink, wrap: Wrap, clock: Clock) {
+  const { settings, candidate, domain, ledger } = setup;
   const logger = mainLogger(link, settings.log.level === "debug");
   logNodeWarnings(logger);
   const metrics = new MetricsBuffer();
   const shared = { clock, logger, metrics, problems: new MainProblems(link, clock) };
-  const { store, pool } = composeStores(settings, poolShare, shared);
+  const { store, pool } = composeStores(settings, "history", shared);
   const ports = {
     ...shared,
     store,
     pool,
     election: store,
-    audit: createAuditLog(pool),
     chain: mainChain(link, domain),
     charters: mainCharters(link),
   };
@@ -118,18 +112,29 @@ function compose(setup: ThreadSetup, link: MainLink, clock: Clock) {
       ? (anchor, options) => link.call("sendAnchor", anchor, options)
       : null,
   };
-  const writing = ledger ? composeLedger(settings, ledger.seed, anchoring, ports) : undefined;
+  const {
+    audit,
+    collectorStore,
+    ledger: writing,
+  } = wrap({
+    audit: createAuditLog(pool),
+    collectorStore: store,
+    ledger: ledger ? composeLedger(settings, ledger.seed, anchoring, ports) : undefined,
+  });
   const retirer = composeRetirer(settings, ports);
   const verify = verifyOnce(verifyEd25519);
   const history = new HistoryService(
     { candidate, leaseTtlSeconds: settings.leaseTtlSeconds, finality: settings.chain.finality },
     {
       ...ports,
+      audit,
       verify,
       recover: recoverOnce(recoverSigner),
       retirer,
       collector: composeCollector(settings, candidate, {
         ...ports,
+        store: collectorStore,
+        audit,
         retirer,
         ledger: writing?.files,
       }),
@@ -138,5 +143,5 @@ function compose(setup: ThreadSetup, link: MainLink, clock: Clock) {
       onFatal: (error) => void link.call("fatal", packThrown(error)),
     },
   );
-  return { history, store, pool, logger, metrics, verify };
+  return { history, store, pool, metrics, verify };
 }

@@ -3,7 +3,7 @@ import type { ChangeSet, Check, ClusterConfig } from "@quorate/core/ports";
 /**
  * The submitter's history, as the rest of the process sees it: the projector, the ledger's writer
  * and the garbage collector. Only plain data crosses this interface, history never calls back, and
- * no call except `stop` waits for its work. So it can run in another thread.
+ * no call except `stop` waits for its work. It runs in another thread.
  */
 export interface History {
   /** Whether this process copies history, and so uses the votes that `onChanges` brings. */
