@@ -64,7 +64,7 @@ export class LedgerCopy {
   #waiting: Admitted[] = [];
   #waitingBytes = 0;
   /**
-   * The hashes and tiles that `#fetchRecent` computed for the entries up to `last`, for `stage` to
+   * The hashes and tiles that `#fetchUpTo` computed for the entries up to `last`, for `stage` to
    * reuse.
    */
   #hashed: (ReturnType<typeof appendEntries> & { last: Uint8Array | undefined }) | null = null;
@@ -245,25 +245,16 @@ export class LedgerCopy {
     const { head } = this;
     const shards = await shardsOf(source, target, { ...options, fromYear: head?.year });
     const [first] = shards;
-    const recent = await this.#fetchRecent(source, target, options);
-    if (head !== null && recent === null && !(await beginsWith(first, head))) {
+    const isSameShard = first !== undefined && first.head.year === head?.year;
+    const isExtended = isSameShard && (await this.#extend(source, first, options, own));
+    if (head !== null && !isExtended && !(await beginsWith(first, head))) {
       const message = `the checkpoint does not extend the ${head.size} entries of shard ${head.year} that are stored here`;
       throw new LedgerError({ invariant: "S1", message }, null);
     }
     for (const shard of shards) {
-      const start = shard === first ? (head?.size ?? 0) : 0;
-      for await (const [from, run] of recent ? [[start, recent] as const] : shard.runs(start)) {
-        for (const [i, bytes] of run.entries()) {
-          const index = from + i;
-          const taken = index > 0 ? own?.takeIf((place) => standsAt(bytes, index, place)) : null;
-          const read = taken
-            ? { entry: { ...taken, seq: index, json: {} }, bytes, index }
-            : shard.parse(bytes, index);
-          const claim = taken?.claim ?? (await own?.inspect(read, shard)) ?? read.entry.claim;
-          replayIn(shard, read, (entry) =>
-            this.fold.replay({ ...entry, claim }, bytes, this.#keep),
-          );
-        }
+      const start = shard === first ? (this.head?.size ?? 0) : 0;
+      for await (const [from, run] of shard.runs(start)) {
+        await this.#replay(shard, from, run, own);
         if (this.isFull) await this.flush(options);
       }
       await this.flush(options);
@@ -271,16 +262,41 @@ export class LedgerCopy {
   }
 
   /**
-   * Fast path for a few new entries: appends them to the local tree, and compares the result with
-   * the target's root. That needs no hash tiles, and hashes nothing twice. Null if there are too
-   * many entries, or they don't match the root.
+   * Stores the new entries of the current shard, a few files at a time. It appends them to the local
+   * tree and compares the root, which needs few hash tiles, and hashes nothing twice.
+   * @returns false if it stopped at files that are too large, or that do not lead to the shard's root
    */
-  async #fetchRecent(source: LedgerFiles, target: ShardHead, options: AbortOptions) {
+  async #extend(source: LedgerFiles, shard: Shard, options: AbortOptions, own?: Inspector) {
+    do {
+      const { size } = this.#tail.frontier;
+      const end = Math.min(shard.head.size, size - (size % TILE_WIDTH) + STEP_ENTRIES);
+      const entries = await this.#fetchUpTo(end, source, shard, options);
+      if (entries === null) return false;
+      await this.#replay(shard, size, entries, own);
+      await this.flush(options);
+    } while (this.#tail.frontier.size < shard.head.size);
+    return true;
+  }
+
+  /** @param from the index of the first of these entries */
+  async #replay(shard: Shard, from: number, entries: readonly Uint8Array[], own?: Inspector) {
+    for (const [i, bytes] of entries.entries()) {
+      const index = from + i;
+      const taken = index > 0 ? own?.takeIf((place) => standsAt(bytes, index, place)) : null;
+      const read = taken
+        ? { entry: { ...taken, seq: index, json: {} }, bytes, index }
+        : shard.parse(bytes, index);
+      const claim = taken?.claim ?? (await own?.inspect(read, shard)) ?? read.entry.claim;
+      replayIn(shard, read, (entry) => this.fold.replay({ ...entry, claim }, bytes, this.#keep));
+    }
+  }
+
+  /** The entries between the stored ones and `end`. Null unless the shard's tree begins with both. */
+  async #fetchUpTo(end: number, source: LedgerFiles, shard: Shard, options: AbortOptions) {
     const [before, { size }] = [this.#tail, this.#tail.frontier];
-    if (target.year !== this.#stored?.year || target.size > size + RECENT_MAX) return null;
+    const target = shard.head;
     const starts: number[] = [];
-    for (let from = size; from < target.size; from += TILE_WIDTH - (from % TILE_WIDTH))
-      starts.push(from);
+    for (let from = size; from < end; from += TILE_WIDTH - (from % TILE_WIDTH)) starts.push(from);
     const bundles = await Promise.all(
       starts.map(async (from) => {
         const tile = tileAt("entries", from, target.size);
@@ -297,9 +313,10 @@ export class LedgerCopy {
       // Copy each entry, because a view would keep its whole bundle in memory.
       for (const item of items.slice(from % TILE_WIDTH)) entries.push(new Uint8Array(item));
     }
+    const expected = end === target.size ? target.root : await shard.rootAt(end);
     const appended = appendEntries(before, entries);
     const { root, size: reached } = headOf(appended.tail.frontier);
-    if (reached !== target.size || !equalBytes(root, target.root)) return null;
+    if (reached !== end || !equalBytes(root, expected)) return null;
     this.#hashed = { ...appended, last: entries.at(-1) };
     return entries;
   }
@@ -328,10 +345,9 @@ export const namesResults = (bytes: Uint8Array): boolean =>
   /,"type":"(decisions|final)",/.test(String.fromCharCode(...bytes.subarray(0, 128)));
 
 /**
- * Maximum entries that `#fetchRecent` holds in memory at once: a few seconds' worth in a saturated
- * cluster.
+ * Maximum entries that `#extend` holds in memory at once. With fifty trustees they take 2.5 MB.
  */
-const RECENT_MAX = 4 * TILE_WIDTH;
+const STEP_ENTRIES = 4 * TILE_WIDTH;
 const WRITE_BYTES = 2_000_000;
 
 export async function beginsWith(shard: Shard | undefined, old: ShardHead): Promise<boolean> {

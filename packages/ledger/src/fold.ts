@@ -249,11 +249,11 @@ export class Fold {
     };
     if ("part" in claim) {
       const [{ part }, [{ nodeId, epoch }]] = [claim, claim.part.votes];
-      const peerId = state.charters.get(epoch)?.byNodeId.get(nodeId)?.peerId;
-      assert(claim.type === "early" || peerId !== undefined, "a vote follows its charter");
+      const trustee = state.charters.get(epoch)?.byNodeId.get(nodeId);
+      assert(claim.type === "early" || trustee !== undefined, "a vote follows its charter");
       part.votes.forEach(({ txId, value }, at) => {
-        if (peerId === undefined) remember(txId, { type: "early", seq, value, part, at });
-        else remember(txId, { type: "vote", seq, value, part, at, nodeId, peerId, epoch });
+        if (trustee === undefined) remember(txId, { type: "early", seq, value, part, at });
+        else remember(txId, { type: "vote", seq, value, part, at, trustee, epoch });
       });
     } else if (claim.type === "decisions")
       for (const { txId, value } of claim.decisions)
@@ -282,9 +282,12 @@ export class Fold {
     // Record all votes of an unknown charter. Otherwise the writer could hide a vote by inserting
     // its charter late.
     if (!placed && this.lacksCharterOf(part)) return { type: "early", part };
-    const [[{ nodeId, epoch }], taken] = [part.votes, new Map<TxId, readonly Value[]>()];
+    const [{ nodeId, epoch }] = part.votes;
+    const trustee = this.#state?.charters.get(epoch)?.byNodeId.get(nodeId);
+    const taken = new Map<TxId, readonly Value[]>();
+    // This runs for each pair of votes on an id, so it compares objects and not their names.
     const isOwn = (fact: Fact): fact is VoteFact =>
-      fact.type === "vote" && fact.nodeId === nodeId && fact.epoch === epoch;
+      fact.type === "vote" && fact.trustee === trustee && fact.epoch === epoch;
     const isNew = part.votes.map(({ txId, value }) => {
       const facts = this.#state?.facts.get(txId);
       const own = facts?.some(isOwn) ? facts.filter(isOwn).map((fact) => fact.value) : NO_VALUES;

@@ -242,6 +242,31 @@ describe("the fold", () => {
     ]);
   });
 
+  test("a follower fetches each bundle of many entries once, and finds a changed one", async () => {
+    const { store, copy, offer } = await begin();
+    const follower = await replayed(store, copy);
+    for (let i = 0; i < 2_300; i++) offer({ type: "evidence", data: `entry ${i}.` });
+    await copy.flush();
+    const head = copy.head ?? expect.fail("it has entries");
+    const asked: string[] = [];
+    const source = (changed: string): LedgerFiles => ({
+      name: "a mirror",
+      read: async (path) => {
+        if (path.includes("entries")) asked.push(path);
+        const text = Buffer.from((await store.read(path)) ?? []).toString("latin1");
+        return Buffer.from(text.replace("entry 1100.", changed), "latin1");
+      },
+    });
+    await expect(follower.follow(source("entry 9999."), head, {})).rejects.toMatchObject({
+      isDamage: true,
+      at: { entry: 1_102 },
+    });
+    expect(follower.head?.size).toBe(1_024);
+    asked.length = 0;
+    await follower.follow(source("entry 1100."), head, {});
+    expect([asked.length, follower.checkpoint()]).toEqual([5, copy.checkpoint()]);
+  });
+
   test("an abort is one that decide makes, with decide's reason", async () => {
     const { store, copy, offer, cast } = await begin();
     for (const [txId, values] of Object.entries({

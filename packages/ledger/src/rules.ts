@@ -16,6 +16,7 @@ import {
   type PeerId,
   type Result,
   type SignedVote,
+  type Trustee,
   type TxId,
   type Value,
   type Verify,
@@ -35,8 +36,8 @@ interface Cast {
 
 export interface VoteFact extends Cast {
   readonly type: "vote";
-  readonly nodeId: NodeId;
-  readonly peerId: PeerId;
+  /** The voter, as the charter of `epoch` lists it. */
+  readonly trustee: Trustee;
   readonly epoch: Epoch;
 }
 
@@ -106,11 +107,12 @@ function decideAgain(txId: TxId, set: Charter, known: Known, deadlinePassed: boo
   const violations = new Map<NodeId, Set<ViolationType>>();
   for (const fact of known.facts) {
     if (fact.type === "decision" || fact.type === "early") continue;
-    const nodeId = set.byPeerId.get(fact.peerId)?.nodeId;
+    const { peerId } = fact.type === "vote" ? fact.trustee : fact;
+    const nodeId = set.byPeerId.get(peerId)?.nodeId;
     if (nodeId === undefined) continue;
     if (fact.type === "violation") addViolation(violations, nodeId, fact.kind);
     else if (fact.epoch === set.epoch && !votes.has(nodeId)) {
-      const isMuted = bans.has(fact.peerId) && (known.bans.get(fact.peerId)?.seq ?? 0) < fact.seq;
+      const isMuted = bans.has(peerId) && (known.bans.get(peerId)?.seq ?? 0) < fact.seq;
       const signed = isMuted ? undefined : signedOf(fact);
       if (signed !== undefined) votes.set(nodeId, signed);
     }
@@ -131,7 +133,7 @@ function unopposedCharter(value: Value | null, { facts, charters, bans }: Known)
     fact.type === "vote" &&
     fact.value === value &&
     fact.epoch === set?.epoch &&
-    !bans.has(fact.peerId);
+    !bans.has(fact.trustee.peerId);
   return facts.length >= (set?.threshold ?? 1) && facts.every(agrees) ? set : undefined;
 }
 
@@ -179,7 +181,7 @@ export function judgeDecision({ txId, value, reason }: Decision, known: Known): 
 
 /** The votes that show a violation, or null if there are none. */
 function proofOf(kind: ViolationType, peerId: PeerId, known: Known): VoteFact[] | null {
-  const own = votesOf(known.facts).filter((vote) => vote.peerId === peerId);
+  const own = votesOf(known.facts).filter((vote) => vote.trustee.peerId === peerId);
   const [first] = own;
   const second = own.find(({ value }) => value !== first?.value);
   if (kind === "DOUBLE_VOTING") return first && second ? [first, second] : null;

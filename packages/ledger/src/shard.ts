@@ -5,7 +5,7 @@ import type { Divergence, Fold, Invariant } from "./fold.ts";
 import { parseCheckpoint } from "./tlog/checkpoint.ts";
 import { parseNote } from "./tlog/note.ts";
 import { LogReader, type ReadError, tilesFor } from "./tlog/reader.ts";
-import { TILE_WIDTH, tilePath } from "./tlog/tiles.ts";
+import { TILE_WIDTH, type Tile, tilePath } from "./tlog/tiles.ts";
 import { headOf, type TreeHead } from "./tlog/tree.ts";
 
 /**
@@ -62,6 +62,8 @@ export async function readText(files: LedgerFiles, path: string, options: AbortO
  * the 40 concurrent requests that a node's server allows per address.
  */
 const AHEAD = { bundlesMin: 3, bundlesMax: 8, bytesMax: 8_000_000 };
+
+type Use<T> = (reader: LogReader) => Result<T, ReadError>;
 
 /**
  * Reads one shard, and verifies everything that it returns against the head's root.
@@ -140,7 +142,11 @@ export class Shard {
 
   /** The root over the first `size` entries. `size` must be at least 1. */
   async rootAt(size: number): Promise<Uint8Array> {
-    return headOf(await this.read(size - 1, (reader) => reader.frontierAt(size))).root;
+    // The tile above has the root of a full tile that ends at or before `size`.
+    const isNeeded = ({ level, index, width }: Tile): boolean =>
+      level !== "entries" && (level > 0 || width < TILE_WIDTH || (index + 1) * TILE_WIDTH > size);
+    const tiles = tilesFor(size - 1, this.head.size).filter(isNeeded);
+    return headOf(await this.#readFrom(tiles, (reader) => reader.frontierAt(size))).root;
   }
 
   fault(divergence: Divergence, entry: number, isDamage = false): LedgerError {
@@ -151,7 +157,11 @@ export class Shard {
    * Fetches the tiles needed to verify the entry at `index`, then calls `use` with a reader over
    * them.
    */
-  async read<T>(index: number, use: (reader: LogReader) => Result<T, ReadError>): Promise<T> {
+  read<T>(index: number, use: Use<T>): Promise<T> {
+    return this.#readFrom(tilesFor(index, this.head.size), use);
+  }
+
+  async #readFrom<T>(tiles: readonly Tile[], use: Use<T>): Promise<T> {
     const fetched = new Map<string, Uint8Array>();
     const fetch = async (path: string): Promise<boolean> => {
       const bytes = await this.#fetch(path);
@@ -159,7 +169,7 @@ export class Shard {
       return bytes !== null;
     };
     await Promise.all(
-      tilesFor(index, this.head.size).map(async (tile) => {
+      tiles.map(async (tile) => {
         const isThere = await fetch(tilePath(tile));
         if (!isThere && tile.width < TILE_WIDTH)
           await fetch(tilePath({ ...tile, width: TILE_WIDTH }));

@@ -35,17 +35,19 @@ export const isLost = (error: unknown): boolean =>
   error instanceof StoreError && error.code === "CORRUPT";
 
 /**
- * Maximum size of the buffer that the process's shared etcd watch fills, in the units of
- * `weightOf`. It holds a few seconds of a busy cluster. On overflow the buffer is dropped, and its
- * revisions are read from etcd again.
+ * Maximum memory of the buffer that the process's shared etcd watch fills, in bytes. It holds over
+ * three seconds of 50,000 votes a second, and so the time between two checkpoints. On overflow the
+ * buffer is dropped, and its revisions are read from etcd again.
  */
-const WAITING_MAX = 50_000;
+const WAITING_BYTES_MAX = 40_000_000;
 /**
- * The size at which a catch-up read stops, in the units of `weightOf`. It is large because each
- * read opens a watch at a past revision, which makes etcd scan all later revisions and block
- * writers. With small reads the feed could fall further behind.
+ * The memory at which a catch-up read stops, in bytes. It is large because each read opens a watch
+ * at a past revision, which makes etcd scan all later revisions and block writers. With small reads
+ * the feed could fall further behind.
  */
-const CLAIMS_PER_READ = WAITING_MAX;
+const READ_BYTES_MAX = WAITING_BYTES_MAX;
+/** Estimates of memory use, in bytes: of any candidate entry, and of each id in it. */
+const BYTES = { claim: 600, id: 100 } as const;
 const READ_MS = 10_000;
 
 export interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
@@ -71,7 +73,7 @@ export class ClaimFeed {
    * Candidate ledger entries buffered from the process's shared etcd watch. They cover the
    * revisions after `from`, up to and including `through`.
    */
-  #live = { from: Infinity, through: 0, claims: [] as OwnClaim[], weight: 0 };
+  #live = { from: Infinity, through: 0, claims: [] as OwnClaim[], bytes: 0 };
   /**
    * Candidate ledger entries that were fetched but not yet consumed, stored newest first so that
    * `pop` returns the next one. They start at `position`, and end with the revision `through`.
@@ -100,11 +102,11 @@ export class ClaimFeed {
   onChanges(set: ChangeSet): void {
     const revision = Number(set.revision);
     const claims = this.#claimsIn(set);
-    if (this.#live.weight > WAITING_MAX) this.restart();
+    if (this.#live.bytes > WAITING_BYTES_MAX) this.restart();
     this.#live.from = Math.min(this.#live.from, revision - 1);
     this.#live.through = revision;
     this.#live.claims.push(...claims);
-    this.#live.weight += weightOf(claims);
+    this.#live.bytes += bytesOf(claims);
     this.#news.tell();
   }
 
@@ -113,7 +115,7 @@ export class ClaimFeed {
    * @param after the revision after which the watch continues, if that is known
    */
   restart(after = Infinity): void {
-    this.#live = { from: after, through: after === Infinity ? 0 : after, claims: [], weight: 0 };
+    this.#live = { from: after, through: after === Infinity ? 0 : after, claims: [], bytes: 0 };
   }
 
   seek(position: LedgerPosition): void {
@@ -156,12 +158,12 @@ export class ClaimFeed {
   async readAhead(position: LedgerPosition, options: Options): Promise<void> {
     const stop = new AbortController();
     const signal = AbortSignal.any([options.signal, stop.signal]);
-    const read = { through: position.revision - 1, claims: [] as OwnClaim[], weight: 0 };
+    const read = { through: position.revision - 1, claims: [] as OwnClaim[], bytes: 0 };
     this.#read = { position, through: read.through, claims: [] };
     const take = (set: ChangeSet): void => {
       if (signal.aborted) return;
       this.#addTo(read, set);
-      if (read.weight >= CLAIMS_PER_READ) stop.abort();
+      if (read.bytes >= READ_BYTES_MAX) stop.abort();
     };
     try {
       await this.#source.watch(BigInt(read.through), take, { signal });
@@ -170,11 +172,11 @@ export class ClaimFeed {
     }
   }
 
-  #addTo(read: { through: number; claims: OwnClaim[]; weight: number }, set: ChangeSet): void {
+  #addTo(read: { through: number; claims: OwnClaim[]; bytes: number }, set: ChangeSet): void {
     const claims = this.#claimsIn(set);
     read.through = Number(set.revision);
     read.claims.push(...claims);
-    read.weight += weightOf(claims);
+    read.bytes += bytesOf(claims);
   }
 
   #goOnWith(more: { readonly through: number; readonly claims: readonly OwnClaim[] }): void {
@@ -205,7 +207,7 @@ export class ClaimFeed {
     const signal = AbortSignal.any([options.signal, stop.signal]);
     const timeoutMs = backoffMs(this.#fruitlessReads, READ_MS, 16 * READ_MS);
     const cancel = this.#clock.schedule(timeoutMs, () => stop.abort());
-    let read = { through: after, claims: [] as OwnClaim[], weight: 0 };
+    let read = { through: after, claims: [] as OwnClaim[], bytes: 0 };
     try {
       while (after >= this.#live.from && this.#live.through <= after && !signal.aborted)
         await this.#news.next({ signal });
@@ -223,7 +225,7 @@ export class ClaimFeed {
             // at a past revision.
             const { from } = this.#live;
             const isEnough = read.through >= (from === Infinity ? through : from);
-            if (isEnough || read.weight >= CLAIMS_PER_READ) stop.abort();
+            if (isEnough || read.bytes >= READ_BYTES_MAX) stop.abort();
           },
           { signal },
         );
@@ -250,18 +252,14 @@ export class ClaimFeed {
   }
 }
 
-/**
- * Estimates the memory use of candidate ledger entries, with one vote as the unit. Evidence that
- * embeds a gossip message counts as 100, because a forged message can be that large. A missed
- * deadline counts as only 1, since it embeds no message and every id has one while a trustee is
- * offline.
- */
-const weightOf = (claims: readonly OwnClaim[]): number =>
-  claims.reduce((sum, { claim }) => {
-    if (claim.type === "votes") return sum + claim.part.votes.length;
-    if (claim.type === "decisions") return sum + claim.decisions.length;
-    if (claim.type === "receipts") return sum + 1 + claim.txIds.length;
-    const hasFrame =
-      claim.type === "evidence" || (claim.type === "violation" && claim.envelope !== null);
-    return sum + (hasFrame ? 100 : 1);
-  }, 0);
+/** Estimates the memory use of candidate ledger entries. */
+const bytesOf = (claims: readonly OwnClaim[]): number =>
+  claims.reduce((sum, { claim }) => sum + BYTES.claim + payloadBytes(claim), 0);
+
+function payloadBytes(claim: Claim): number {
+  if (claim.type === "votes") return claim.part.votes.length * BYTES.id + claim.part.path.length;
+  if (claim.type === "decisions") return claim.decisions.length * BYTES.id;
+  if (claim.type === "receipts") return claim.txIds.length * BYTES.id;
+  if (claim.type === "evidence") return claim.data.length;
+  return claim.type === "violation" ? (claim.envelope?.data.length ?? 0) : 0;
+}
