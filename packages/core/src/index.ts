@@ -323,7 +323,6 @@ export {
   valueBitsOf,
 } from "./value.ts";
 export {
-  adoptVerifiedPart,
   type FramePart,
   framePartsOf,
   isGenuinePart,

@@ -36,11 +36,13 @@ const EVIDENCE_CHARS_MAX = 48_000;
  */
 export function claimsOf(changes: readonly Change[], verify: Verify): readonly Claim[] {
   const votes: SignedVote[] = [];
+  const parts: Claim[] = [];
   const accusations: Claim[] = [];
   const [aborts, results]: [Decision[], Decision[]] = [[], []];
   const receipts: Claim[] = [];
   for (const change of changes) {
     if (change.kind === "vote") votes.push(change.vote);
+    else if (change.kind === "part") parts.push({ type: "votes", part: change.part });
     else if (change.kind === "violation") {
       const { txId, peerId, evidence } = change.violation;
       accusations.push(...accusation(txId, peerId, evidence, verify));
@@ -61,7 +63,7 @@ export function claimsOf(changes: readonly Change[], verify: Verify): readonly C
       aborts.push({ txId: change.txId, value: null, reason });
     } else if (change.kind === "receipts") receipts.push(...digestOf(change.receipts));
   }
-  const claims = [...voteClaims(votes, verify), ...accusations];
+  const claims = [...parts, ...voteClaims(votes, verify), ...accusations];
   for (const all of [aborts, results])
     while (all.length > 0)
       claims.push({ type: "decisions", decisions: all.splice(0, DECISIONS_MAX) });

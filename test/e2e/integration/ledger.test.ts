@@ -1,12 +1,10 @@
-import { once } from "node:events";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { createNodeClient, LEDGER_API } from "@quorate/api";
 import { unwrap } from "@quorate/core";
 import { startMisbehavingPeer } from "@quorate/dev/cluster";
-import { askJson, freePort } from "@quorate/dev/servers";
+import { askJson } from "@quorate/dev/servers";
 import type { AuditReport } from "@quorate/ledger";
 import { parsePolicy, parseProofFile, verifyProofFile } from "@quorate/ledger/tlog";
 import { verifyEd25519 } from "@quorate/platform/crypto";

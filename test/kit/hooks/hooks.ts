@@ -17,7 +17,7 @@ export interface Hooks {
 export function takeHooks(): Hooks {
   // A worker thread gets no arguments.
   if (isMainThread) setEnvironmentData(STEPS_OPTION, process.argv.splice(2, 1).join());
-  const option = String(getEnvironmentData(STEPS_OPTION));
+  const option = getEnvironmentData(STEPS_OPTION) as string;
   if (!option.startsWith(STEPS_OPTION)) throw new Error(`${STEPS_OPTION}[DIR] must come first`);
   const directory = option.slice(STEPS_OPTION.length);
   if (process.env.CHAOS_JOBS !== undefined) failJobsOnRequest(process.env.CHAOS_JOBS);

@@ -41,9 +41,10 @@ export function runSubmitter(spoil = (ports: SendingPorts): SendingPorts => port
   );
 }
 
-function hookedHistory(bare: HistoryPorts, { record, fault }: Hooks): HistoryPorts {
+function hookedHistory(bare: HistoryPorts, hooks: Hooks): HistoryPorts {
   const { clusterId } = workerData.settings;
-  const steps = record({ program: "history", name: "collector", clusterId });
+  const steps = hooks.record({ program: "history", name: "collector", clusterId });
+  const { fault } = hooks;
   const { audit, ledger, collectorStore } = bare;
   return {
     audit: fault === null ? audit : withProjectorFaultPoints(audit, fault),

@@ -2,6 +2,7 @@ import type { Receipt } from "../evidence/receipt.ts";
 import type { ReputationState } from "../evidence/reputation.ts";
 import type { Epoch, NodeId, PeerId, TxId, Value } from "../ids.ts";
 import type { Violation } from "../tally/tally.ts";
+import type { FramePart } from "../vote/frame-part.ts";
 import type { Vote } from "../vote/vote.ts";
 import type { LedgerAppend } from "./ledger.ts";
 import type { AbortOptions } from "./lifecycle.ts";
@@ -16,20 +17,19 @@ export interface VoteRow extends Revised, Omit<Vote, "charter"> {
   readonly kind: "vote";
   readonly peerId: PeerId;
   readonly signature: Uint8Array;
-  /**
-   * The vote's Merkle proof (leaf, path, signature) as JSON text. If the proof is shared and stored
-   * in a `PartRow`, this holds only the vote's value and index.
-   */
+  /** The vote's Merkle proof (leaf, path, signature) as JSON text. */
   readonly proofJson: string;
 }
 
 /**
- * A history row for several votes that one trustee signed together, with their shared Merkle
- * multiproof.
+ * Several votes that one trustee signed together. Each gets a row that holds only its value and
+ * index as a proof, and their shared Merkle multiproof is stored once.
  */
 export interface PartRow extends Revised {
   readonly kind: "part";
-  readonly signature: Uint8Array;
+  readonly peerId: PeerId;
+  readonly part: FramePart;
+  /** The result of `formatPart`. */
   readonly partJson: string;
 }
 

@@ -16,6 +16,7 @@ import type {
 import type { TxStatus } from "../tally/vote-fsm.ts";
 import type { FramePart } from "../vote/frame-part.ts";
 import type { VerifiedVote } from "../vote/verify.ts";
+import type { FramePart } from "../vote/frame-part.ts";
 import type { SignedVote } from "../vote/vote.ts";
 import type { StoreError } from "./errors.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
@@ -126,6 +127,17 @@ export type Change =
       readonly kind: "vote";
       readonly txId: TxId;
       readonly vote: SignedVote;
+      readonly peerId: PeerId;
+    }
+  /**
+   * Votes that were signed together, in place of their single changes. No store reports this: it is
+   * how the submitter passes votes to its history.
+   */
+  | {
+      readonly kind: "part";
+      readonly part: FramePart;
+      /** The result of `formatPart`. */
+      readonly partJson: string;
       readonly peerId: PeerId;
     }
   | { readonly kind: "count"; readonly txId: TxId; readonly value: Value; readonly count: number }

@@ -4,14 +4,9 @@ import { foldAbsences } from "./audit/absences.ts";
 import { putBookmark, putRollback, readContinuity, readNewestIds } from "./audit/continuity.ts";
 import { noteContradictions } from "./audit/contradictions.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
-import {
-  insertParts,
-  insertReceipts,
-  insertViolations,
-  insertVotes,
-  upsertBans,
-} from "./audit/rows.ts";
+import { insertReceipts, insertViolations, upsertBans } from "./audit/rows.ts";
 import { upsertTransactions } from "./audit/transactions.ts";
+import { insertVotes } from "./audit/votes.ts";
 import { appendLedger } from "./ledger-store.ts";
 import { bigintOf, bigintOrNull, numberOf, textOrNull } from "./row.ts";
 import { Database, type Queries, withSession } from "./session.ts";
@@ -106,8 +101,7 @@ async function appendIn(
   if (position !== expected) return "stale";
   if (batch.ledger && (await appendLedger(tx, batch.ledger)) === "stale") return "stale";
   const rows: AuditRow[] = batch.rows.map((row) => ({ ...row, revision: row.revision + offset }));
-  const votes = rows.filter((row) => row.kind === "vote");
-  const parts = rows.filter((row) => row.kind === "part");
+  const votes = rows.filter((row) => row.kind === "vote" || row.kind === "part");
   const violations = rows.filter((row) => row.kind === "violation");
   const bans = rows.filter((row) => row.kind === "ban");
   const transactions = rows.filter((row) => row.kind === "transaction");
@@ -119,7 +113,6 @@ async function appendIn(
     insertVotes(tx, votes),
     insertViolations(tx, violations),
     upsertTransactions(tx, transactions, offset),
-    insertParts(tx, parts),
     upsertBans(tx, bans),
     insertReceipts(tx, receipts),
     batch.partial === true

@@ -116,11 +116,9 @@ retentionContract("PostgreSQL", async () => ({
 }));
 
 test.each(["delete", "archive"])("a shared proof stays as long as its votes (%s)", async (to) => {
-  const { signature, nodeId } = vote(1n, "tx-a", "C");
-  const json = { nodeId, txIds: ["tx-z", "tx-a"] };
-  const part = { kind: "part", revision: 1n, signature, partJson: JSON.stringify(json) };
-  for (const revision of [1n, 2n])
-    await project({ ...part, revision }, vote(revision, "tx-a", "C"));
+  const partAt = (revision) => auditRows.part(vote(revision, "tx-a", "C"));
+  const json = JSON.parse(partAt(1n).partJson);
+  for (const revision of [1n, 2n]) await project(partAt(revision));
   const retire = (recordedForMs) =>
     createRetentionStore(pool).retireVotes({ recordedForMs, limit: 10, to });
   const rowsIn = async (from) => (await pool.query(`SELECT part FROM ${from}`)).rows;

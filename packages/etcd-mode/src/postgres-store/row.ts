@@ -97,8 +97,8 @@ export function bytesOfHex(hex: string): Uint8Array {
 // The history's data comes from etcd, where any trustee can write. One value that PostgreSQL
 // rejects would stall the copying permanently, so the functions below clamp or replace such values.
 
-const TIME_MS_MIN = Date.parse("0001-01-01T00:00:00.000Z");
-const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
+export const TIME_MS_MIN = Date.parse("0001-01-01T00:00:00.000Z");
+export const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
 
 /**
  * A time as a timestamptz parameter, clamped to the years 1 to 9999. It is passed as text, because

@@ -1,10 +1,11 @@
 import { REPUTATION, scoreAt } from "@quorate/core";
-import type { AuditLog, AuditRow } from "@quorate/core/ports";
+import type { AuditLog, AuditRow, VoteRow } from "@quorate/core/ports";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { AuditRecords } from "../database/memory-audit-log.ts";
 import {
   ban,
   EPOCH,
+  part,
   receipt,
   START_MS,
   transaction,
@@ -168,6 +169,20 @@ function lineageLaws(): void {
 }
 
 function rowLaws(): void {
+  test("a part gives a row to each of its new votes, and the first vote on an id stays", async () => {
+    const single = vote(1n, "tx-a", "A");
+    const wide = vote(2n, "tx-b", "A", 2n ** 64n - 1n);
+    const late = { ...vote(2n, "tx-c", "A"), issuedAtMs: Date.parse("9999-12-30T01:02:03.457Z") };
+    await append(single, part(vote(2n, "tx-a", "A", 8n), wide, late), vote(3n, "tx-b", "A", 9n));
+    const read = ({ proofJson, ...row }: VoteRow) => ({ ...row, proof: JSON.parse(proofJson) });
+    expect((await world.records()).votes.map(read)).toEqual([
+      read(single),
+      { ...read(wide), proof: { value: "18446744073709551615", index: 2 } },
+      { ...read(late), proof: { value: "7", index: 4 } },
+    ]);
+    expect(await reputation("A")).toMatchObject({ totalVotes: 3, lastSeenMs: late.issuedAtMs });
+  });
+
   test("each kind is recorded as given, also of a peer that is no trustee", async () => {
     const outsider = { ...violation(2n, "tx-a", "C", "INVALID_SIGNATURE"), nodeId: null };
     const records = {

@@ -1,6 +1,16 @@
-import { parseEpoch, parseNodeId, parsePeerId, unwrap, type ViolationType } from "@quorate/core";
+import {
+  formatPart,
+  type FramePart,
+  parseBytes32,
+  parseEpoch,
+  parseNodeId,
+  parsePeerId,
+  unwrap,
+  type ViolationType,
+} from "@quorate/core";
 import type {
   BanRow,
+  PartRow,
   ReceiptRow,
   TransactionRow,
   ViolationRow,
@@ -33,6 +43,18 @@ export function vote(revision: bigint, tx: string, letter: string, value = 7n): 
     issuedAtMs: START_MS + Number(revision),
     revision,
   };
+}
+
+/** These votes of one trustee as one part, in which their indexes are 0, 2, 4 and so on. */
+export function part(first: VoteRow, ...rest: readonly VoteRow[]): PartRow {
+  const charter = unwrap(parseBytes32(`0x${"1c".repeat(32)}`));
+  const { revision, peerId, signature } = first;
+  const votes: FramePart["votes"] = [
+    { ...first, charter },
+    ...rest.map((one) => ({ ...one, charter })),
+  ];
+  const own = { votes, indexes: votes.map((_, at) => 2 * at), size: 256, path: "", signature };
+  return { kind: "part", revision, peerId, part: own, partJson: formatPart(own) };
 }
 
 export function violation(
@@ -92,4 +114,4 @@ export function transaction(
 }
 
 /** For other packages, where these names alone would be taken. */
-export const auditRows = { receipt, transaction, violation, vote };
+export const auditRows = { part, receipt, transaction, violation, vote };

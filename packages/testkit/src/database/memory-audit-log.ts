@@ -17,6 +17,7 @@ import type {
   BanRow,
   ContinuityState,
   HistoryLineage,
+  PartRow,
   ReceiptRow,
   ReputationRow,
   TransactionRow,
@@ -44,7 +45,14 @@ export interface MemoryAuditLog extends AuditLog {
 type Faults = Partial<Record<"before" | "after", (operation: keyof AuditLog) => void>>;
 
 /** Within one revision, as the projection in PostgreSQL works. */
-const ORDER: readonly AuditRow["kind"][] = ["vote", "violation", "ban", "transaction", "receipt"];
+const ORDER: readonly AuditRow["kind"][] = [
+  "part",
+  "vote",
+  "violation",
+  "ban",
+  "transaction",
+  "receipt",
+];
 
 /** An AuditLog in memory, with the semantics of the one in PostgreSQL, reputation included. */
 export function createMemoryAuditLog({ faults }: { faults?: Faults } = {}): MemoryAuditLog {
@@ -139,6 +147,7 @@ class HistoryTables {
 
   record(row: AuditRow): void {
     if (row.kind === "vote") this.#vote(row);
+    else if (row.kind === "part") for (const vote of votesIn(row)) this.#vote(vote);
     else if (row.kind === "violation") this.#violation(row);
     else if (row.kind === "transaction") this.#transaction(row);
     else if (row.kind === "ban") {
@@ -203,6 +212,14 @@ class HistoryTables {
     this.#reputations.set(peerId, peer);
     return peer;
   }
+}
+
+function votesIn({ part, peerId, revision }: PartRow): VoteRow[] {
+  const { votes, indexes, signature } = part;
+  return votes.map(({ txId, nodeId, epoch, value, issuedAtMs }, at) => {
+    const proof = { signature, proofJson: `{"value":"${value}","index":${indexes[at]}}` };
+    return { kind: "vote", revision, txId, nodeId, peerId, epoch, value, issuedAtMs, ...proof };
+  });
 }
 
 /** Adds a row unless the table has its key. */

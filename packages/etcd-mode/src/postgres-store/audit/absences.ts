@@ -1,7 +1,8 @@
 import { type Absence, absenceAfterSilence, absenceAfterVote, type PeerId } from "@quorate/core";
 import * as col from "../row.ts";
 import type { Queries } from "../session.ts";
-import type { NewViolation, NewVotes } from "./rows.ts";
+import type { NewViolation } from "./rows.ts";
+import type { NewVotes } from "./votes.ts";
 
 const NEWEST = `
   SELECT a.* FROM unnest($1::text[]) AS peer (id),

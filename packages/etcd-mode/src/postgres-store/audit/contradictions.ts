@@ -1,6 +1,7 @@
-import type { TransactionRow, VoteRow } from "@quorate/core/ports";
+import type { PartRow, TransactionRow, VoteRow } from "@quorate/core/ports";
 import { columnsOf, jsonParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
+import { NEW_VOTES, partParameters } from "./votes.ts";
 
 /**
  * An SQL condition: whether the new row `n` may replace the row `t` that was copied before etcd was
@@ -29,12 +30,12 @@ const NOTE_TRANSACTIONS = `
   ON CONFLICT (kind, tx_id, node_id, found_md5) DO NOTHING`;
 
 const NOTE_VOTES = `
+  WITH ${NEW_VOTES}
   INSERT INTO history_contradiction (kind, tx_id, node_id, recorded, found, revision)
   SELECT 'vote', n.tx_id, n.node_id, t.proof, n.proof, n.revision
-  FROM unnest($1::text[], $2::text[], $3::numeric[], $4::jsonb[], $5::bigint[])
-    AS n (tx_id, node_id, value, proof, revision)
+  FROM new_vote n
   JOIN vote_history t ON t.tx_id = n.tx_id AND t.node_id = n.node_id
-  WHERE t.revision <= $6 AND t.value <> n.value
+  WHERE t.revision <= $4 AND t.value <> n.value
   ORDER BY n.revision
   ON CONFLICT (kind, tx_id, node_id, found_md5) DO NOTHING`;
 
@@ -46,7 +47,7 @@ export async function noteContradictions(
   tx: Queries,
   offset: bigint,
   transactions: readonly TransactionRow[],
-  votes: readonly VoteRow[],
+  votes: readonly (VoteRow | PartRow)[],
 ): Promise<void> {
   if (transactions.length > 0)
     await tx.query("noting contradictions", NOTE_TRANSACTIONS, [
@@ -56,10 +57,5 @@ export async function noteContradictions(
       offset,
     ]);
   if (votes.length > 0)
-    await tx.query("noting contradicting votes", NOTE_VOTES, [
-      ...columnsOf(votes, "txId", "nodeId", "value"),
-      votes.map(({ proofJson }) => jsonParameter(proofJson)),
-      votes.map(({ revision }) => revision),
-      offset,
-    ]);
+    await tx.query("noting contradicting votes", NOTE_VOTES, [...partParameters(votes), offset]);
 }

@@ -1,84 +1,8 @@
-import { toBase64, VIOLATION_TYPES } from "@quorate/core";
-import type { BanRow, PartRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/core/ports";
+import { VIOLATION_TYPES } from "@quorate/core";
+import type { BanRow, ReceiptRow, ViolationRow } from "@quorate/core/ports";
 
 import * as col from "../row.ts";
 import type { Queries } from "../session.ts";
-
-// Inserts votes, skipping those already stored. Only new votes count for reputation, so a repeated
-// batch or a reloaded etcd snapshot changes no score.
-const INSERT_VOTES = `
-  WITH added AS (
-    INSERT INTO vote_history
-      (tx_id, node_id, peer_id, epoch, value, signature, proof, issued_at, revision)
-    SELECT
-      tx_id, node_id, peer_id, epoch, value, decode(signature, 'base64'), proof, issued_at, revision
-    FROM ROWS FROM (
-      unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::numeric[], $6::text[]),
-      jsonb_array_elements($7::jsonb), unnest($8::timestamptz[], $9::bigint[]))
-      AS new (tx_id, node_id, peer_id, epoch, value, signature, proof, issued_at, revision)
-    ON CONFLICT (tx_id, node_id) DO NOTHING
-    RETURNING peer_id, node_id, issued_at, revision
-  ), per_peer AS (
-    SELECT peer_id, max(node_id) AS node_id, count(*) AS votes, max(issued_at) AS last_seen
-    FROM added GROUP BY peer_id ORDER BY peer_id
-  ), counted AS (
-    INSERT INTO node_reputation AS r (peer_id, node_id, total_votes, last_seen)
-    SELECT peer_id, node_id, votes, last_seen FROM per_peer
-    ON CONFLICT (peer_id) DO UPDATE SET
-      node_id = excluded.node_id,
-      total_votes = r.total_votes + excluded.total_votes,
-      -- Before its first vote it is when the peer was noticed, which may be later than what it then signed.
-      last_seen = CASE WHEN r.total_votes = 0 THEN excluded.last_seen
-        ELSE GREATEST(r.last_seen, excluded.last_seen) END
-  )
-  SELECT peer_id, revision, min(issued_at) AS issued_at FROM added GROUP BY peer_id, revision`;
-
-/** Records that a trustee has new votes in a revision, and when the earliest of them was issued. */
-export type NewVotes = Pick<VoteRow, "peerId" | "revision" | "issuedAtMs">;
-
-export async function insertVotes(
-  tx: Queries,
-  rows: readonly VoteRow[],
-): Promise<readonly NewVotes[]> {
-  if (rows.length === 0) return [];
-  // The votes of one frame share their signature, so it is encoded once.
-  const signatures = new Set(rows.map(({ signature }) => signature));
-  const encoded = new Map(signatures.values().map((bytes) => [bytes, toBase64(bytes)]));
-  const recorded = await tx.query("recording votes", INSERT_VOTES, [
-    ...col.columnsOf(rows, "txId", "nodeId", "peerId", "epoch", "value"),
-    col.arrayParameter(rows.map(({ signature }) => encoded.get(signature))),
-    col.jsonListParameter(rows.map(({ proofJson }) => proofJson)),
-    col.arrayParameter(rows.map(({ issuedAtMs }) => col.timeParameter(issuedAtMs))),
-    ...col.columnsOf(rows, "revision"),
-  ]);
-  return recorded.map((row) => ({
-    peerId: col.peerIdOf(row, "peer_id"),
-    revision: col.bigintOf(row, "revision"),
-    issuedAtMs: col.timeMsOf(row, "issued_at"),
-  }));
-}
-
-// Inserts the Merkle proofs that several votes share (parts). Run this after inserting the votes: a
-// proof is stored only if one of its votes is new, so there are never more proofs than votes.
-const INSERT_PARTS = `
-  INSERT INTO frame_part (signature, part, revision)
-  SELECT new.* FROM ROWS FROM (unnest($1::bytea[]), jsonb_array_elements($2::jsonb), unnest($3::bigint[]))
-    AS new (signature, part, revision),
-    -- One lookup for each part, whatever the planner believes of the table.
-    LATERAL (
-      SELECT FROM jsonb_array_elements_text(part -> 'txIds') AS named (tx_id),
-        LATERAL (SELECT revision FROM vote_history
-          WHERE tx_id = named.tx_id AND node_id = part ->> 'nodeId' OFFSET 0) AS vote
-      WHERE vote.revision = new.revision LIMIT 1) AS needed`;
-
-export async function insertParts(tx: Queries, rows: readonly PartRow[]): Promise<void> {
-  if (rows.length === 0) return;
-  await tx.query("recording proofs of votes", INSERT_PARTS, [
-    ...col.columnsOf(rows, "signature"),
-    col.jsonListParameter(rows.map(({ partJson }) => partJson)),
-    ...col.columnsOf(rows, "revision"),
-  ]);
-}
 
 const INSERT_VIOLATIONS = `
   INSERT INTO byzantine_violations

@@ -20,13 +20,14 @@ async function storePart(size, indexes) {
   }));
   const signed = votes(cluster, 0, items).filter((_, i) => indexes.includes(i));
   const [part] = framePartsOf(signed, cluster.verify);
-  const { signature } = part;
-  const rows = signed.map(({ vote, proof, peerId }) => {
-    const proofJson = JSON.stringify({ value: String(vote.value), index: proof.index });
-    return { kind: "vote", revision, ...vote, peerId, signature, proofJson };
-  });
-  rows.push({ kind: "part", revision, signature, partJson: formatPart(part) });
-  await audit.append(position, { revision, rows });
+  const row = {
+    kind: "part",
+    revision,
+    peerId: signed[0].peerId,
+    part,
+    partJson: formatPart(part),
+  };
+  await audit.append(position, { revision, rows: [row] });
   return signed;
 }
 

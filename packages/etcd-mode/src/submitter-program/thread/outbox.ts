@@ -1,11 +1,11 @@
 import type { ChangeSet, ClusterConfig } from "@quorate/core/ports";
 import { bytesOfSet } from "../../submitter/history/change-bytes.ts";
-import { packChanges } from "../../submitter/history/packed-changes.ts";
+import { type PackedChanges, packChanges } from "../../submitter/history/packed-changes.ts";
 import type { HistoryEvent } from "./protocol.ts";
 
 /**
- * Maximum memory of the waiting change sets, in bytes: about two seconds of a saturated cluster.
- * Beyond it they are dropped, and history reads them from etcd when it has time.
+ * Maximum memory of the waiting change sets, in bytes: about three seconds of 50,000 votes a
+ * second. Beyond it they are dropped, and history reads them from etcd when it has time.
  */
 const BYTES_MAX = 32_000_000;
 
@@ -15,7 +15,7 @@ export class Outbox {
   #config: ClusterConfig | null = null;
   /** The revisions up to this one were skipped. It precedes all of `#sets`. */
   #skippedThrough: bigint | null = null;
-  #sets: ChangeSet[] = [];
+  #sets: PackedChanges[] = [];
   #bytes = 0;
 
   get isEmpty(): boolean {
@@ -31,8 +31,10 @@ export class Outbox {
   }
 
   addChanges(set: ChangeSet): void {
-    this.#sets.push(set);
-    this.#bytes += bytesOfSet(set);
+    const packed = packChanges(set);
+    this.#sets.push(packed);
+    this.#bytes += bytesOfSet(packed);
+    for (const { partJson } of packed.parts) this.#bytes += partJson.length;
     if (this.#bytes > BYTES_MAX) this.skipThrough(set.revision);
   }
 
@@ -47,7 +49,7 @@ export class Outbox {
     const events: HistoryEvent[] = [];
     if (this.#config !== null) events.push({ kind: "config", config: this.#config });
     if (this.#skippedThrough !== null) events.push({ kind: "gap", revision: this.#skippedThrough });
-    for (const set of this.#sets) events.push({ kind: "changes", packed: packChanges(set) });
+    for (const packed of this.#sets) events.push({ kind: "changes", packed });
     this.#config = null;
     this.#skippedThrough = null;
     this.#sets = [];

@@ -19,20 +19,17 @@ function kept(signed, sharing) {
     vote,
     peerId: frame[0].peerId,
   }));
-  const { part = [], vote } = Object.groupBy(
+  const { part = [], vote = [] } = Object.groupBy(
     rowsOf({ revision: 1n, changes }, new Set(), sharing),
     ({ kind }) => kind,
   );
   const shared = part.flatMap(({ partJson }) =>
     votesOfPart(unwrap(readPart(JSON.parse(partJson), "")).part),
   );
-  const read = vote
-    .map(({ proofJson }) => JSON.parse(proofJson))
-    .map((json) =>
-      json.leaf
-        ? unwrap(voteFromJson(json))
-        : shared.find(({ proof }) => proof.index === json.index),
-    );
+  const read = [
+    ...shared,
+    ...vote.map(({ proofJson }) => unwrap(voteFromJson(JSON.parse(proofJson)))),
+  ];
   return [read, part.length];
 }
 

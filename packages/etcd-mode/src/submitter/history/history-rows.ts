@@ -1,8 +1,8 @@
 import {
-  type FramePart,
   formatPart,
   framePartsOf,
   PART_VOTES_MIN,
+  type PeerId,
   recordToJson,
   type SignedVote,
   type TxId,
@@ -10,6 +10,7 @@ import {
   type Verify,
   type Vote,
   voteToJson,
+  votesOfPart,
 } from "@quorate/core";
 import type { AuditRow, Change, ChangeSet } from "@quorate/core/ports";
 import { epochOfBan } from "@quorate/engine";
@@ -26,42 +27,16 @@ export function rowsOf(
   sharing?: { readonly verify: Verify },
 ): AuditRow[] {
   const { revision, changes } = set;
-  const votes = changes.flatMap((change): SignedVote | [] =>
-    change.kind === "vote" ? change.vote : [],
-  );
-  const parts =
-    sharing && votes.length >= PART_VOTES_MIN ? framePartsOf(votes, sharing.verify) : [];
-  const shared = parts.filter((part) => part.votes.length >= PART_VOTES_MIN);
-  const partRow = (part: FramePart): AuditRow => ({
-    kind: "part",
-    revision,
-    signature: part.signature,
-    partJson: formatPart(part),
-  });
-  const inParts = new Set(shared.flatMap((part) => part.votes.map(keyOf)));
-  return [...shared.map(partRow), ...changeRows(set, verified, inParts)];
-}
-
-/** A revision has at most one vote with this key. */
-export const keyOf = ({ txId, nodeId }: Vote): string => `${txId}/${nodeId}`;
-
-function changeRows(
-  { revision, changes }: ChangeSet,
-  verified: ReadonlySet<Change>,
-  inParts: ReadonlySet<string>,
-): AuditRow[] {
   const statuses = new Map<TxId, TxStatus | null>();
   for (const change of changes)
     if (change.kind === "status") statuses.set(change.txId, change.status);
-  return changes.flatMap((change): AuditRow | AuditRow[] => {
-    if (change.kind === "vote") {
-      const { vote, peerId, txId } = change;
-      const { nodeId, epoch, value, issuedAtMs } = vote.vote;
-      const proofJson = inParts.has(keyOf(vote.vote))
-        ? `{"value":"${value}","index":${vote.proof.index}}`
-        : JSON.stringify(voteToJson(vote, peerId));
-      const proof = { signature: vote.proof.signature, proofJson };
-      return { kind: "vote", revision, txId, nodeId, peerId, epoch, value, issuedAtMs, ...proof };
+  const grouped = sharing ? groupVotes(changes, sharing.verify) : changes;
+  return grouped.flatMap((change): AuditRow | AuditRow[] => {
+    if (change.kind === "vote") return voteRow(revision, change.vote, change.peerId);
+    if (change.kind === "part") {
+      const { part, peerId } = change;
+      if (sharing && part.votes.length >= PART_VOTES_MIN) return { ...change, revision };
+      return votesOfPart(part).map((signed) => voteRow(revision, signed, peerId));
     }
     if (change.kind === "violation") {
       const { evidence, ...rest } = change.violation;
@@ -82,4 +57,35 @@ function changeRows(
     const recordJson = JSON.stringify(recordToJson(record));
     return { kind: "transaction", revision, txId, ...state, recordJson };
   });
+}
+
+/** Replaces single votes with parts, where they can share a proof and name the same peer. */
+function groupVotes(changes: readonly Change[], verify: Verify): readonly Change[] {
+  const cast = changes.filter((change) => change.kind === "vote");
+  if (cast.length < PART_VOTES_MIN) return changes;
+  const grouped: Change[] = changes.filter(({ kind }) => kind !== "vote");
+  for (const [peerId, own] of Map.groupBy(cast, (change) => change.peerId)) {
+    const all = framePartsOf(
+      own.map(({ vote }) => vote),
+      verify,
+    );
+    const parts = all.filter(({ votes }) => votes.length >= PART_VOTES_MIN);
+    const inParts = new Set(parts.flatMap(({ votes }) => votes.map(keyOf)));
+    for (const part of parts)
+      grouped.push({ kind: "part", part, partJson: formatPart(part), peerId });
+    for (const change of own) if (!inParts.has(keyOf(change.vote.vote))) grouped.push(change);
+  }
+  return grouped;
+}
+
+/** A revision has at most one vote with this key. */
+const keyOf = ({ txId, nodeId }: Vote): string => `${txId}/${nodeId}`;
+
+function voteRow(revision: bigint, signed: SignedVote, peerId: PeerId): AuditRow {
+  const { txId, nodeId, epoch, value, issuedAtMs } = signed.vote;
+  const proof = {
+    signature: signed.proof.signature,
+    proofJson: JSON.stringify(voteToJson(signed, peerId)),
+  };
+  return { kind: "vote", revision, txId, nodeId, peerId, epoch, value, issuedAtMs, ...proof };
 }

@@ -39,21 +39,26 @@ const forged = { ...a[1], vote: { ...a[1].vote, value: 8n }, proof: { ...a[1].pr
 test.each([
   ["genuine votes", MIXED],
   ["a forged vote among them", [...MIXED, forged]],
+  ["one trustee's votes under two peer ids", [...MIXED, { ...a[1], peerId: b[0].peerId }]],
   ["no vote", []],
 ])("a revision with %s gives the same rows and ledger entries in another thread", (_, signed) => {
   const { sent, received, there } = crossing(signed);
-  expect(rowsOf(received, new Set(), { verify: there })).toEqual(rowsOf(sent, new Set(), CLUSTER));
-  expect(rowsOf(received, new Set())).toEqual(rowsOf(sent, new Set()));
+  for (const [ofReceived, ofSent] of [[{ verify: there }, CLUSTER], []]) {
+    const rows = rowsOf(received, new Set(), ofReceived);
+    expect(new Set(rows)).toEqual(new Set(rowsOf(sent, new Set(), ofSent)));
+  }
   expect(claimsOf(received.changes, there)).toEqual(claimsOf(sent.changes, verify));
-  // The ledger's writer may leave changes out.
-  const rest = ({ changes }) => changes.slice(1);
-  expect(claimsOf(rest(received), there)).toEqual(claimsOf(rest(sent), verify));
 });
 
 const verdicts = ({ received, there }) =>
   claimsOf(received.changes, there).flatMap(({ part }) =>
     part ? isGenuinePart(part, set, there) : [],
   );
+
+test("genuine votes cross by frame", () => {
+  const kinds = crossing(MIXED).received.changes.map(({ kind }) => kind);
+  expect(kinds).toEqual(["part", "part", "part", "claim"]);
+});
 
 test("history does not verify again what delivery has verified", () => {
   const crossed = crossing(MIXED);

@@ -26,7 +26,7 @@ import {
   violationBehind,
 } from "@quorate/engine";
 import { LRUCache } from "lru-cache";
-import { bytesOfSet } from "./change-bytes.ts";
+import { bytesOfSet, countChanges } from "./change-bytes.ts";
 import { describeLoss, judgeContinuity } from "./continuity.ts";
 import { rowsOf } from "./history-rows.ts";
 import { LostCommitsError } from "./lost-commits.ts";
@@ -434,7 +434,7 @@ export class Projector {
     for (const set of this.#waiting) {
       if (sets.length > 0 && size >= ROWS_MAX) break;
       sets.push(set);
-      size += set.changes.length;
+      size += countChanges(set);
     }
     const revision = sets.at(-1)?.revision ?? 0n;
     const isNew = revision !== this.#position;
@@ -459,8 +459,7 @@ export class Projector {
     const changes = sets.flatMap((set) => set.changes);
     const verified = await this.#verified(changes, options);
     if (changes.some(({ kind }) => kind === "config")) this.#isUpgraded = null;
-    if (changes.some(({ kind }) => kind === "vote"))
-      this.#isUpgraded ??= await this.#readIsUpgraded(options);
+    if (sets.some(hasVotes)) this.#isUpgraded ??= await this.#readIsUpgraded(options);
     const sharing = this.#isUpgraded ? { verify: this.#deps.verify } : undefined;
     return sets.flatMap((set) => rowsOf(set, verified, sharing));
   }
@@ -533,7 +532,8 @@ export class Projector {
   }
 }
 
-const hasVotes = ({ changes }: ChangeSet): boolean => changes.some(({ kind }) => kind === "vote");
+const hasVotes = ({ changes }: ChangeSet): boolean =>
+  changes.some(({ kind }) => kind === "vote" || kind === "part");
 
 /**
  * Whether a change set has a confirmation, an abort or a trustee's signature on a batch. Signatures

@@ -20,6 +20,7 @@ import {
 } from "@quorate/ledger";
 import { cutTile } from "@quorate/ledger/tlog";
 import { LRUCache } from "lru-cache";
+import { countChanges } from "../history/change-bytes.ts";
 import type { LedgerFollower, StagedEntries } from "../history/projector.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
 import { type CertificationDependencies, RollCall } from "./certification.ts";
@@ -64,8 +65,8 @@ const STRAGGLERS_MS = 2_000;
  * the changes in memory until they cosign, and a round's fixed cost is small beside so many.
  */
 const UNPACED_CHANGES = 1_000;
-/** The size of the cache of recent tiles: a few rounds of a saturated cluster. */
-const RECENT_BYTES = 8_000_000;
+/** The size of the cache of recent tiles: two seconds of 50,000 votes a second. */
+const RECENT_BYTES = 16_000_000;
 const CHAIN_MS = 2_000;
 /**
  * The delay after an attempt to anchor, in ms, because a failed attempt may have cost gas. A
@@ -227,7 +228,7 @@ export class LedgerWriter implements LedgerFollower {
 
   onChanges(set: ChangeSet): void {
     this.#feed.onChanges(set);
-    this.#changesSinceRound += set.changes.length;
+    this.#changesSinceRound += countChanges(set);
     for (const change of set.changes) {
       if (change.kind !== "ledger" || change.nodeId === null) continue;
       const reply = parseReply(change.text);
