@@ -85,7 +85,6 @@ export async function startDilated(
     protocol: { deadlineMs: 600_000 },
     stepsDirectory: null,
     unbundled: options.bySource,
-    submitterSettings: { historyThread: true },
     // The usual start waits by the real clock, so the processes are started below.
     absent: trusteesUpTo(size),
     submitters: 0,
