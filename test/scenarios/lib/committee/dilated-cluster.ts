@@ -4,7 +4,6 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type LocalApp, type LocalServers, startLocalServers } from "@quorate/dev/cluster";
-import { freePort } from "@quorate/dev/servers";
 import { thresholdOf } from "../bench/part.ts";
 import { type Cluster, preloading, trusteesUpTo } from "../cluster/cluster.ts";
 import { jsonRpc, quantity } from "../json-rpc.ts";
@@ -73,9 +72,6 @@ export async function startDilated(
   if (order === "etcd") void renewLeases(servers, signal);
 
   const originMs = Date.now();
-  const port = await freePort();
-  const ledgerOf = (name: string) =>
-    name === "submitter" ? { port } : { sources: [`http://127.0.0.1:${port}`] };
   const cluster = await context.cluster({
     servers,
     trustees: size,
@@ -88,10 +84,7 @@ export async function startDilated(
     // The usual start waits by the real clock, so the processes are started below.
     absent: trusteesUpTo(size),
     submitters: 0,
-    placeOf: (name) => ({
-      env: environmentOf(name, options, originMs),
-      settings: order === "etcd" ? [{ ledger: ledgerOf(name) }] : [],
-    }),
+    placeOf: (name) => ({ env: environmentOf(name, options, originMs) }),
   });
   const nodes = cluster.nodes.slice(0, running);
   const apps = [...nodes, ...cluster.submitters];

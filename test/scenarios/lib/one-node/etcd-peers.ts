@@ -1,5 +1,7 @@
-import { decide, emptySnapshot, type TxId, type VerifiedVote } from "@quorate/core";
+import { decide, emptySnapshot, type TxId, toBase64, unwrap, type VerifiedVote } from "@quorate/core";
 import { rendezvousRank } from "@quorate/engine";
+import { cosignCheckpoint, parseRequest, rollCallBytes } from "@quorate/ledger";
+import { formatNote, parseNote } from "@quorate/ledger/tlog";
 import { agreeing, standInForTrustees, tallyStore } from "../cluster/trustees.ts";
 import type { DilatedCluster } from "../committee/dilated-cluster.ts";
 import { keepOrdering, type Peers, type PeersOrdering, trusting } from "./peers.ts";
@@ -7,7 +9,10 @@ import { keepOrdering, type Peers, type PeersOrdering, trusting } from "./peers.
 const POLL_MS = 10;
 const PRESENCE_SECONDS = 600;
 
-/** The peers write the ids that the node does not own, and sign what the submitter asks for. */
+/**
+ * The peers write the ids that the node does not own, and sign what the submitter asks for. They
+ * cosign the ledger's checkpoints without reading it.
+ */
 export async function orderInEtcd(dilated: DilatedCluster, peers: Peers): Promise<PeersOrdering> {
   const { cluster } = dilated;
   const { set } = cluster;
@@ -28,8 +33,25 @@ export async function orderInEtcd(dilated: DilatedCluster, peers: Peers): Promis
     const { writes } = decide(emptySnapshot(txId), input, agreeing({ set, verify: trusting }));
     return { version: 0n, writes };
   };
+  let answered: string | null = null;
+  const cosign = async (): Promise<void> => {
+    const text = await store.readRequest();
+    const request = parseRequest(text ?? "");
+    if (text === answered || !request.ok) return;
+    answered = text;
+    const clock = { nowMs: () => dilated.wallMs() };
+    const replyOf = ({ trustee, signer }) => {
+      const { rollCall: word, checkpoint: asked } = request.value;
+      const rollCall = word && toBase64(signer.sign(rollCallBytes(word, null)));
+      const note = asked && unwrap(parseNote(asked));
+      const signatures = note && [cosignCheckpoint(note.text, trustee, set, { signer, clock })];
+      const checkpoint = note && formatNote({ text: note.text, signatures });
+      return JSON.stringify({ checkpoint, certified: null, anchor: null, rollCall });
+    };
+    await Promise.all(peers.all.map((one) => store.reply(one.nodeId, replyOf(one))));
+  };
   const step = async (): Promise<void> => {
-    await dilated.sleep(POLL_MS);
+    await Promise.all([dilated.sleep(POLL_MS), cosign()]);
     for (const [txId, votes] of Map.groupBy(peers.takeVotes(), ({ vote }) => vote.txId))
       open.set(txId, [...(open.get(txId) ?? []), ...votes]);
     const complete = [...open].filter(([, votes]) => votes.length === live.length);
