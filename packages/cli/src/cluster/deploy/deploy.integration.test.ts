@@ -178,7 +178,7 @@ describe("in etcd mode", () => {
 
     // Release 0.6.0 could send the nodes to a second port, from which no API's URL can be derived.
     const sources = ["https://one.example:7601", "https://two.example:7601"];
-    await updateConfig(at("prod/trustee-1/node.json"), "ledger", { sources });
+    await updateConfig(at("prod/anna/node.json"), "ledger", { sources });
     expect(await deploy()).toEqual(failure(2, "give --submitter-url with the API of each"));
     expect(await published("--submitter-url", api)).toEqual([api, api]);
   });
