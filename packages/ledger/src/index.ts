@@ -5,12 +5,14 @@ export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
 export {
   type Claim,
   type ClaimOf,
+  type Decision,
   isBefore,
   parseEntry,
   type Place,
   positionAfter,
   txIdsOf,
 } from "./entry.ts";
+export { WINDOW } from "./fold.ts";
 export { createMemoryLedgerStore, judgeAppend, tileIn } from "./memory-store.ts";
 export { parseReply, parseRequest, type Reply, type Request, rollCallBytes } from "./messages.ts";
 export { readManifest } from "./read-manifest.ts";

@@ -16,7 +16,6 @@ import type {
 import type { TxStatus } from "../tally/vote-fsm.ts";
 import type { FramePart } from "../vote/frame-part.ts";
 import type { VerifiedVote } from "../vote/verify.ts";
-import type { FramePart } from "../vote/frame-part.ts";
 import type { SignedVote } from "../vote/vote.ts";
 import type { StoreError } from "./errors.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";

@@ -34,6 +34,7 @@ import {
   type TrustedCharters,
   type Uses,
 } from "@quorate/engine";
+import { WINDOW } from "@quorate/ledger";
 import { BarredIds } from "./barred-ids.ts";
 import { ClaimStates } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
@@ -94,6 +95,13 @@ const RETRY_MS = 5_000;
 const AHEAD_MS = 1_000;
 /** Maximum ids in the state `ended` that one database query looks up. */
 const ENDED_AT_ONCE = 1_000;
+/**
+ * The pause between two rounds ends once the due ids have this many votes. A claim that follows its
+ * votes by more than the ledger's `WINDOW` makes the ledger's writer enter them again.
+ */
+const DUE_VOTES_MAX = WINDOW / 4;
+/** How often a pause checks for that, in ms. */
+const PAUSE_STEP_MS = 50;
 
 /**
  * Claims decided ids. The claim is a result's commit point: dissent can no longer abort it. This
@@ -210,10 +218,7 @@ export class SubmissionClaims {
 
   async #claimAll(options: Options): Promise<void> {
     const { clock } = this.#deps;
-    // Space the rounds, so that several results share an etcd commit. The first round after a pause
-    // starts at once.
-    const waitMs = Math.max(this.#nextRoundMs - clock.monotonicMs(), this.#rest.leftMs());
-    if (waitMs > 0) await clock.sleep(waitMs, options);
+    await this.#pause(options);
     this.#nextRoundMs = clock.monotonicMs() + this.#options.windowMs;
     this.#rest.begin();
     this.#failures = [];
@@ -222,6 +227,20 @@ export class SubmissionClaims {
     await this.#recoverOnce(options);
     await this.#claimOnce(options);
     if (this.#failures.length > 0) throw this.#failures[0];
+  }
+
+  /**
+   * Spaces the rounds, so that several results share an etcd commit. The first round after an idle
+   * time starts at once.
+   */
+  async #pause(options: Options): Promise<void> {
+    const { clock, config } = this.#deps;
+    const idsMax = Math.ceil(DUE_VOTES_MAX / config().set.trustees.length);
+    const pauseMs = Math.max(this.#nextRoundMs - clock.monotonicMs(), this.#rest.leftMs());
+    for (let leftMs = pauseMs; leftMs > 0; leftMs -= PAUSE_STEP_MS) {
+      await clock.sleep(Math.min(leftMs, PAUSE_STEP_MS), options);
+      if (this.#states.due("settling", clock.monotonicMs(), idsMax).length === idsMax) return;
+    }
   }
 
   /** The time until the next id is due, or null if none waits. */
