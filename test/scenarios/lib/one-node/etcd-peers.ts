@@ -1,4 +1,11 @@
-import { decide, emptySnapshot, type TxId, toBase64, unwrap, type VerifiedVote } from "@quorate/core";
+import {
+  decide,
+  emptySnapshot,
+  type TxId,
+  toBase64,
+  unwrap,
+  type VerifiedVote,
+} from "@quorate/core";
 import { rendezvousRank } from "@quorate/engine";
 import { cosignCheckpoint, parseRequest, rollCallBytes } from "@quorate/ledger";
 import { formatNote, parseNote } from "@quorate/ledger/tlog";

@@ -11,8 +11,9 @@ import {
   txIdOf,
   valueOf,
   vote,
+  votes,
 } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ClaimFeed } from "../../../../engine/src/shared/ledger/claim-feed.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
 
@@ -31,6 +32,7 @@ async function setUp(purged = new Set()) {
   } as AppenderDependencies["store"];
   const copy = await LedgerCopy.load(createMemoryLedgerStore(), cluster);
   const feed = new ClaimFeed({ store, clock: realClock, verify });
+  const votesAt = vi.fn(async (txId) => votesOn(txId));
   const appender = new Appender(copy, feed, {
     store,
     verify,
@@ -48,7 +50,7 @@ async function setUp(purged = new Set()) {
       readConfig: () => expect.fail("it has the charter"),
       follow: () => expect.fail("it has the charter"),
     },
-    past: { votesAt: async (txId) => votesOn(txId), isCompacted: async () => false },
+    past: { votesAt, isCompacted: async () => false },
     retirer: { purgedAmong: async (txIds) => purged.intersection(new Set(txIds)) },
   });
   let revision = 0;
@@ -64,7 +66,7 @@ async function setUp(purged = new Set()) {
     await copy.flush();
   };
   const isDecided = (txId: TxId) => copy.fold.state.facts.get(txId)?.at(-1)?.type === "decision";
-  return { appender, commit, pushOut, isDecided };
+  return { copy, votesAt, appender, commit, pushOut, isDecided };
 }
 
 test("votes that are placed again push others out of the window, and every result still gets its entry", async () => {
@@ -74,6 +76,21 @@ test("votes that are placed again push others out of the window, and every resul
   await pushOut("tx-0");
   await commit(txIds.map(claim));
   expect(txIds.filter((txId) => !isDecided(txId))).toEqual([]);
+});
+
+test("evicted votes are placed again by frame, and only those that the writer never entered come from etcd", async () => {
+  const { copy, votesAt, commit, pushOut, isDecided } = await setUp();
+  const txIds = ["a", "b", "c", "undecided"];
+  const specs = txIds.map((txId) => ({ txId, value: 7 }));
+  const frames = [0, 1].flatMap((i) => votes(cluster, i, specs));
+  await commit(frames.map((one) => ({ kind: "vote", vote: one })));
+  await pushOut("a");
+  const { size } = copy.fold;
+  await commit(["a", "b", "c"].map(claim));
+  expect([copy.fold.size - size, copy.fold.state.facts.has("undecided")]).toEqual([3, false]);
+  await commit([claim("unseen")]);
+  expect(["a", "b", "c", "unseen"].every(isDecided)).toBe(true);
+  expect(votesAt.mock.calls.map(([txId]) => txId)).toEqual(["unseen"]);
 });
 
 test("a forged decision on a retired id gets no entry, and the others of its commit do", async () => {

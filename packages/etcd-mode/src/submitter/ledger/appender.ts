@@ -1,4 +1,4 @@
-import { LIMITS, type TxId, toBase64 } from "@quorate/core";
+import { LIMITS, type SignedVote, type TxId, toBase64 } from "@quorate/core";
 import type {
   Chain,
   Change,
@@ -21,6 +21,7 @@ import {
   type Claim,
   charterClaims,
   claimsOf,
+  type Decision,
   isBefore,
   type LedgerCopy,
   shardClaim,
@@ -29,6 +30,7 @@ import {
 } from "@quorate/ledger";
 import { presentState } from "../history/present-state.ts";
 import type { Retirer } from "../history/retirer.ts";
+import { UndecidedVotes } from "./undecided-votes.ts";
 
 export interface AppenderDependencies extends Uses<"clock" | "logger" | "config" | "verify"> {
   readonly store: TallyFeed;
@@ -55,6 +57,7 @@ export class Appender {
   readonly #copy: LedgerCopy;
   readonly #feed: ClaimFeed;
   readonly #deps: AppenderDependencies;
+  readonly #undecided: UndecidedVotes;
   /** Facts read from the chain that wait to be inserted as entries. */
   readonly placing: Claim[] = [];
   /**
@@ -79,6 +82,7 @@ export class Appender {
     this.#copy = copy;
     this.#feed = feed;
     this.#deps = dependencies;
+    this.#undecided = new UndecidedVotes(dependencies.verify);
     feed.seek(copy.next);
   }
 
@@ -232,44 +236,77 @@ export class Appender {
     return { ...claim, decisions: claim.decisions.filter(({ txId }) => !found.has(txId)) };
   }
 
-  /**
-   * Appends a candidate entry, after inserting any charter or votes that it needs. The ledger's
-   * in-memory state holds a limited number of votes, so inserted votes may evict the id's other
-   * votes.
-   */
+  /** Appends a candidate entry, after inserting any charter or votes that it needs. */
   async #offer(own: OwnClaim, options: Options): Promise<void> {
-    const [{ claim }, { fold }, { past, verify }] = [own, this.#copy, this.#deps];
+    const { claim } = own;
+    const { fold } = this.#copy;
     if (claim.type === "votes" && fold.lacksCharterOf(claim.part))
       await this.#supplyCharter(claim.part.votes[0].epoch, options);
-    const decisions = claim.type === "decisions" ? claim.decisions : [];
-    const lacking = () =>
-      decisions.filter((one) => !fold.judgeDecision(one).ok && !this.#hasResult(one.txId));
-    const supplies = new Map<TxId, readonly Claim[]>();
-    // Read the missing votes from etcd at the decision's revision, since a trustee may have deleted
-    // them since. They are missing because they precede a gap in the ledger or its current shard,
-    // or were evicted from memory.
-    const supply = async ({ txId }: { txId: TxId }) =>
-      supplies.set(txId, voteClaims(await past.votesAt(txId, own.revision, options), verify));
-    let [size, left] = [-1, lacking()];
-    // In the worst case each round supplies only one vote.
-    for (
-      let rounds = decisions.length * LIMITS.trusteesMax;
-      fold.size > size && rounds > 0;
-      rounds--
-    ) {
-      const unread = left.filter(({ txId }) => !supplies.has(txId));
-      await Promise.all(unread.map(supply));
-      size = fold.size;
-      for (const { txId } of left) for (const votes of supplies.get(txId) ?? []) this.#place(votes);
-      if (fold.size > size) left = lacking();
-    }
-    this.#copy.offer(claim, own);
-    for (const { txId, value } of left)
+    const lacking =
+      claim.type === "decisions"
+        ? await this.#supplyVotes(claim.decisions, own.revision, options)
+        : [];
+    const offered = this.#copy.offer(claim, own);
+    const entered = offered.ok ? offered.value.claim : null;
+    if (entered?.type === "votes")
+      this.#undecided.add(entered.part, this.#deps.config().set.threshold);
+    if (entered?.type === "decisions")
+      for (const { txId } of entered.decisions) this.#undecided.forget(txId);
+    for (const { txId, value } of lacking)
       if (value !== null)
         this.#deps.logger.error(
           "a result that is claimed for submission has too few votes, so it gets no ledger entry",
           { txId },
         );
+  }
+
+  /**
+   * Inserts the votes that these decisions need. They are missing because they were evicted from the
+   * ledger's in-memory state, or precede a gap or the current shard.
+   * @returns the decisions that the ledger still refuses
+   */
+  async #supplyVotes(decisions: readonly Decision[], revision: number, options: Options) {
+    const { past, verify } = this.#deps;
+    const lacking = await this.#insertVotes(decisions, async (txIds) =>
+      this.#undecided.partsOn(txIds).map((part) => ({ type: "votes", part })),
+    );
+    if (lacking.length === 0) return lacking;
+    const stored = new Map<TxId, Promise<readonly SignedVote[]>>();
+    // Read at the decision's revision, since a trustee may have deleted the votes since.
+    const votesOn = (txId: TxId): Promise<readonly SignedVote[]> => {
+      const votes = stored.get(txId) ?? past.votesAt(txId, revision, options);
+      stored.set(txId, votes);
+      return votes;
+    };
+    return await this.#insertVotes(decisions, async (txIds) =>
+      voteClaims((await Promise.all(txIds.map(votesOn))).flat(), verify),
+    );
+  }
+
+  /**
+   * Inserts votes for as long as that adds entries. Inserted votes may evict other votes that these
+   * decisions need, so in the worst case each round supplies only one vote.
+   * @returns the decisions that the ledger still refuses
+   */
+  async #insertVotes(
+    decisions: readonly Decision[],
+    votesOn: (txIds: readonly TxId[]) => Promise<readonly Claim[]>,
+  ): Promise<readonly Decision[]> {
+    const { fold } = this.#copy;
+    const isLacking = (one: Decision): boolean =>
+      !fold.judgeDecision(one).ok && !this.#hasResult(one.txId);
+    let lacking = decisions.filter(isLacking);
+    for (
+      let rounds = decisions.length * LIMITS.trusteesMax;
+      lacking.length > 0 && rounds > 0;
+      rounds--
+    ) {
+      const { size } = fold;
+      for (const votes of await votesOn(lacking.map(({ txId }) => txId))) this.#place(votes);
+      if (fold.size === size) break;
+      lacking = decisions.filter(isLacking);
+    }
+    return lacking;
   }
 
   #hasResult(txId: TxId): boolean {

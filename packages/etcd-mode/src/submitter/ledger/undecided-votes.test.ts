@@ -1,0 +1,27 @@
+import { WINDOW } from "@quorate/ledger";
+import { expect, test } from "vitest";
+import { UndecidedVotes } from "./undecided-votes.ts";
+
+const THRESHOLD = 2;
+const partOn = (txId, count = 1) => ({ votes: Array(count).fill({ txId }) });
+
+test("lone votes are kept for one window, and those that can decide an id for four", () => {
+  const undecided = new UndecidedVotes(() => true);
+  for (const txId of ["lone", "decidable", "decidable"]) undecided.add(partOn(txId), THRESHOLD);
+  const keptAfter = (windows) => {
+    undecided.add(partOn("other", windows * WINDOW), THRESHOLD);
+    return ["lone", "decidable"].map((txId) => undecided.partsOn([txId]).length);
+  };
+  expect([0.5, 0.5, 2.5, 0.5].map(keptAfter)).toEqual([
+    [1, 2],
+    [0, 2],
+    [0, 2],
+    [0, 0],
+  ]);
+});
+
+test("an id with more votes than a charter has trustees is left to etcd", () => {
+  const undecided = new UndecidedVotes(() => true);
+  for (let i = 0; i < 101; i++) undecided.add(partOn("a"), THRESHOLD);
+  expect(undecided.partsOn(["a"])).toEqual([]);
+});
