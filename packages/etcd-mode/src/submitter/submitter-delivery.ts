@@ -1,4 +1,4 @@
-import type { ClusterId, TxId } from "@quorate/core";
+import { type ClusterId, type FramePart, type TxId, verifyPart } from "@quorate/core";
 import type {
   AbortOptions,
   ChangeSet,
@@ -134,7 +134,10 @@ export class SubmitterDelivery {
     await this.#loadOpen(options);
     const tasks = this.#tasks;
     const follower: TallyFollower = {
-      feed: store,
+      feed: {
+        watch: (after, onChanges, call) =>
+          store.watch(after, onChanges, { ...call, verifyPart: (part) => this.#verifyPart(part) }),
+      },
       onChanges: (set) => this.#onChanges(set),
       reload: (call) => this.#reload(call),
     };
@@ -186,10 +189,18 @@ export class SubmitterDelivery {
     this.#muted.load(bans, unpaid);
   }
 
+  /** Each vote is verified once, for both parts. A standby never needs most votes, so it skips that. */
+  get #needsVotes(): boolean {
+    return this.#leading || this.#deps.history.isCopying;
+  }
+
+  #verifyPart(part: FramePart): ReturnType<typeof verifyPart> {
+    const charter = this.#started().sets.get(part.votes[0].epoch);
+    return charter && this.#needsVotes ? verifyPart(part, charter, this.#deps.verify) : null;
+  }
+
   async #onChanges(stored: ChangeSet): Promise<void> {
-    // Verify each vote once, for both parts. A standby never needs most votes, so it skips this.
-    const isNeeded = this.#leading || this.#deps.history.isCopying;
-    const set = isNeeded
+    const set = this.#needsVotes
       ? withVerifiedVotes(stored, this.#started().sets, this.#deps.verify)
       : stored;
     this.#deps.history.onChanges(set);

@@ -1,4 +1,4 @@
-import { type Charters, type Verify, verifyByFrame } from "@quorate/core";
+import { type Charters, isVerifiedBy, type Verify, verifyByFrame } from "@quorate/core";
 import type { ChangeSet } from "@quorate/core/ports";
 
 /**
@@ -6,7 +6,10 @@ import type { ChangeSet } from "@quorate/core/ports";
  * are free. Other votes are left unchanged, and are judged where they are used.
  */
 export function withVerifiedVotes(set: ChangeSet, charters: Charters, verify: Verify): ChangeSet {
-  const votes = set.changes.filter((change) => change.kind === "vote").map(({ vote }) => vote);
+  const votes = set.changes
+    .filter((change) => change.kind === "vote")
+    .map(({ vote }) => vote)
+    .filter((vote) => !isVerifiedBy(vote, verify));
   if (votes.length === 0) return set;
   const verified = verifyByFrame(votes, charters, verify);
   const changes = set.changes.map((change) =>
