@@ -142,9 +142,10 @@ const action = fc.oneof(
 
 test("whatever a view holds was the store's state at the version it names, or nothing is decided on it", async () => {
   const actions = fc.array(action, { maxLength: 60 });
-  const runs = fc.record({ actions, entriesMax: fc.constantFrom(2, 100), joinsLate: fc.boolean() });
-  const property = fc.asyncProperty(runs, async ({ actions, entriesMax, joinsLate }) => {
-    const [tally, view] = [new History(cluster), new TallyView({ entriesMax })];
+  const bounds = { entriesMax: fc.constantFrom(2, 100), votesMax: fc.constantFrom(3, 100) };
+  const runs = fc.record({ actions, ...bounds, joinsLate: fc.boolean() });
+  const property = fc.asyncProperty(runs, async ({ actions, entriesMax, votesMax, joinsLate }) => {
+    const [tally, view] = [new History(cluster), new TallyView({ entriesMax, votesMax })];
     if (joinsLate) {
       await tally.cast("a", 0);
       await tally.cast("b", 1);
@@ -160,7 +161,14 @@ test("whatever a view holds was the store's state at the version it names, or no
       else for (const read of reads.splice(0, 1)) view.adopt(read);
       stream.push(...tally.news());
       expect(view.recent().length).toBeLessThanOrEqual(entriesMax);
+      const held = IDS.reduce((sum, one) => sum + view.votes(tx(one)).size, 0);
+      expect(held).toBeLessThanOrEqual(votesMax);
       for (const one of IDS) {
+        const bare = view.snapshotWithoutVotes(tx(one));
+        if (bare !== null) {
+          const stored = tally.states.get(`${one}/${bare.version}`)!;
+          expect(plain(bare.snapshot)).toEqual(plain({ ...stored, votes: new Map() }));
+        }
         const seen = view.snapshot(tx(one));
         if (seen === null || seen.version === 0n) continue;
         expect(plain(seen.snapshot)).toEqual(plain(tally.states.get(`${one}/${seen.version}`)!));
@@ -274,22 +282,20 @@ describe("single steps", () => {
     expect(view.withStatus("COLLECTING")).toEqual([A, tx("c")]);
   });
 
-  test("the cache is bounded by its votes, however they arrive and leave", async () => {
-    view = new TallyView({ votesMax: 6 });
-    await tally.cast("a", 0, 1, 2);
+  test("beyond the bound on votes, the oldest id keeps only its status, and is not archived", async () => {
+    view = new TallyView({ votesMax: 7 });
+    const held = () => ["a", "b"].map((id) => view.snapshot(tx(id))?.snapshot.votes.size);
+    await tally.cast("a", 0, 1, 2, 3);
+    await tally.do({ kind: "claim", id: "a" });
     await tally.cast("b", 0, 1, 2);
     follow();
+    expect(held()).toEqual([4, 3]);
+    await tally.cast("b", 3);
+    follow();
+    expect(held()).toEqual([undefined, 4]);
+    expect([view.status(A), view.isArchived(A)]).toEqual(["SUBMITTED", false]);
     view.adopt(await tally.read("a"));
-    expect(view.recent()).toEqual([A, tx("b")]);
-    await tally.cast("c", 0);
-    follow();
-    expect(view.recent()).toEqual([tx("c"), A]);
-    await tally.do({ kind: "deadline", id: "a" });
-    await tally.do({ kind: "purge", id: "a", level: "votes" });
-    await tally.cast("c", 1, 2, 3);
-    await tally.cast("d", 0, 1);
-    follow();
-    expect(view.recent()).toEqual([tx("d"), tx("c"), A]);
+    expect(held()).toEqual([4, undefined]);
   });
 
   test("a change stream that goes backwards is a broken invariant", () => {

@@ -41,6 +41,8 @@ interface Entry {
    * entry.
    */
   complete: boolean;
+  /** False once the votes were dropped to save memory. The other fields remain right. */
+  hasAllVotes: boolean;
   /** When `waitsMs` first saw the entry with this status. */
   since: { readonly status: TxStatus; readonly atMs: number } | undefined;
 }
@@ -182,18 +184,31 @@ export class TallyView {
   /** Whether this cache knows that the id's votes have been purged (archived). */
   isArchived(txId: TxId): boolean {
     const entry = this.#get(txId);
-    return entry !== undefined && entry.complete && isArchived(entry);
+    return entry !== undefined && entry.complete && entry.hasAllVotes && isArchived(entry);
   }
 
   /**
    * Returns the snapshot to decide on. It is empty for an unknown id, and null if the entry is
-   * incomplete and the store must be read.
+   * incomplete or lacks votes, so that the store must be read.
    */
   snapshot(txId: TxId): VersionedSnapshot | null {
     const entry = this.#get(txId);
     if (entry === undefined)
       return { snapshot: emptySnapshot(txId), version: 0n, revision: this.#revision };
-    if (!entry.complete) return null;
+    return entry.complete && entry.hasAllVotes ? this.#snapshotOf(txId, entry) : null;
+  }
+
+  /**
+   * Returns an id whose votes this cache has dropped, as if it had none. Null for any other id. Use
+   * it only for a write that does not depend on votes, and never adopt that commit.
+   */
+  snapshotWithoutVotes(txId: TxId): VersionedSnapshot | null {
+    const entry = this.#get(txId);
+    if (entry === undefined || !entry.complete || entry.hasAllVotes) return null;
+    return this.#snapshotOf(txId, { ...entry, votes: Tally.EMPTY });
+  }
+
+  #snapshotOf(txId: TxId, entry: Entry): VersionedSnapshot {
     const { status, record, votes, violations, claim, decision, version } = entry;
     const snapshot = { txId, status, record, votes, violations, claim, decision };
     return { snapshot, version, revision: this.#revision };
@@ -219,8 +234,10 @@ export class TallyView {
       version: fresh.version,
       asOf: fresh.revision,
       complete: true,
+      hasAllVotes: true,
       since: undefined,
     });
+    this.#limitVotes();
   }
 
   /** Removes an id from this cache, as an eviction does. */
@@ -289,7 +306,7 @@ export class TallyView {
         }
       }
     }
-    this.#evict();
+    this.#limitVotes();
     return touched;
   }
 
@@ -325,8 +342,24 @@ export class TallyView {
     // Only decided ids are archived. If this cache missed the decision, the entry is incomplete.
     else if (change.kind === "archived") {
       this.#setVotes(entry, Tally.EMPTY);
+      entry.hasAllVotes = true;
       if (entry.decision === null) entry.complete = false;
     }
+  }
+
+  /**
+   * Drops the votes of confirmed ids, and then those of the ids that changed least recently. It
+   * frees a tenth at once, because it walks over all entries.
+   */
+  #limitVotes(): void {
+    if (this.#votes <= this.#votesMax) return;
+    for (const isConfirmed of [true, false])
+      for (const entry of this.#entries.values()) {
+        if (this.#votes <= 0.9 * this.#votesMax) return;
+        if (entry.votes.size === 0 || (entry.status === "CONFIRMED") !== isConfirmed) continue;
+        this.#setVotes(entry, Tally.EMPTY);
+        entry.hasAllVotes = false;
+      }
   }
 
   #setVotes(entry: Entry, votes: Tally): void {
@@ -347,16 +380,9 @@ export class TallyView {
     this.#entries.set(txId, entry);
     this.#votes += entry.votes.size;
     if (entry.status === "CONFIRMED") this.#confirmed.add(txId);
-    this.#evict();
-  }
-
-  #evict(): void {
-    while (this.#entries.size > this.#entriesMax || this.#votes > this.#votesMax) this.#evictSome();
-  }
-
-  #evictSome(): void {
+    if (this.#entries.size <= this.#entriesMax) return;
     // Evict in bulk, because V8 walks over all deleted entries to find a map's first one.
-    const surplus = Math.ceil(Math.min(this.#entries.size, this.#entriesMax) / 100);
+    const surplus = Math.ceil(this.#entriesMax / 100);
     // Evict the oldest confirmed ids first. Unconfirmed ids in a backlog may be older, but still
     // have to be signed. The newest confirmed ids stay, because they have yet to be verified in the
     // contract.
@@ -399,6 +425,7 @@ function newEntry(): Entry {
     version: 0n,
     asOf: 0n,
     complete: true,
+    hasAllVotes: true,
     since: undefined,
   };
 }

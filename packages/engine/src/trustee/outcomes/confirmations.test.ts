@@ -37,6 +37,7 @@ async function start(
   const chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth, fault }, tally);
   chain.mine(finalizedDepth + 100);
   const [told, aborted, view] = [[] as string[], new Set<string>(), new TallyView()];
+  const signed = new Map<string, bigint>();
   const parts = { chain, store, view, clock, verify: CLUSTER.verify, ...unobserved(clock) };
   const follower = followerOf(() => spent, FINALIZED, parts);
   const spent = new SpentKeys(
@@ -56,6 +57,7 @@ async function start(
       charters: () => onlySet(CLUSTER.set),
       events: followsEvents ? spent.events : undefined,
       isAborted: (txId) => aborted.has(txId),
+      hasSigned: (txId, value) => signed.get(txId) === value,
       onConfirmed: (txIds) => void told.push(...txIds),
     },
   );
@@ -71,7 +73,7 @@ async function start(
     await tally.pass(ms);
     return confirmations.standingOf(await tally.snapshot(id));
   };
-  return { ...parts, tally, calls, told, aborted, confirmations, plant, after };
+  return { ...parts, tally, calls, told, aborted, signed, confirmations, plant, after };
 }
 
 test("reads of the contract that keep failing are named, although they are ever rarer", async () => {
@@ -171,6 +173,18 @@ test("a false confirmation is reported though the view has dropped its id", asyn
   view.forget(tx("a"));
   await tally.pass(90_000);
   expect(confirmations.missing).toBe(1);
+});
+
+test.for([
+  [7n, UNSURE],
+  [8n, SUBMITTED],
+] as const)("with one endpoint, only a signed value needs no votes (%s)", async ([value, is]) => {
+  const { tally, signed, plant, after } = await start(1);
+  signed.set("a", value);
+  await tally.confirm("a");
+  await tally.purge("a");
+  plant("a", 2);
+  expect(await after(60_000)).toEqual(is);
 });
 
 test("with one endpoint, a recorded id whose votes are purged is not read for ever", async () => {

@@ -47,6 +47,8 @@ export interface ConfirmationDependencies
   readonly events?: FinalEvents | undefined;
   /** Whether enough trustees have signed that the id is aborted. */
   readonly isAborted: (txId: TxId) => boolean;
+  /** Whether this trustee has signed this result, which it does only after verifying t votes. */
+  readonly hasSigned: (txId: TxId, value: Value) => boolean;
   /** Called with ids that the contract holds at a final block. */
   readonly onConfirmed: (txIds: ReadonlySet<TxId>, block: bigint) => void;
 }
@@ -410,14 +412,16 @@ export class Confirmations {
    * valid votes.
    */
   async #confirm(shown: ReadonlyMap<TxId, Value>, signal: AbortSignal): Promise<ReadonlySet<TxId>> {
-    const { charters, verify } = this.#deps;
-    const toVerify = this.#options.endpoints > 1 ? [] : [...shown.keys()];
+    const { charters, verify, hasSigned } = this.#deps;
+    const unsigned = [...shown].filter(([txId, value]) => !hasSigned(txId, value));
+    const toVerify = this.#options.endpoints > 1 ? [] : unsigned;
     const reads = await Promise.all(
-      toVerify.map((txId) => currentSnapshot(txId, this.#deps, { signal })),
+      toVerify.map(([txId]) => currentSnapshot(txId, this.#deps, { signal })),
     );
+    const snapshots = new Map(reads.map(({ snapshot }) => [snapshot.txId, snapshot]));
     const found = new Set<TxId>();
-    for (const [i, [txId, value]] of [...shown].entries()) {
-      const snapshot = reads[i]?.snapshot;
+    for (const [txId, value] of shown) {
+      const snapshot = snapshots.get(txId);
       if (snapshot && votedUnder(snapshot, value, [...charters().values()], verify) === null) {
         // The votes are purged, so stop waiting. A later change of the id, or a client's request,
         // resumes the wait.

@@ -187,6 +187,11 @@ export class Cosigner implements BatchListener {
     return outcome?.kind === "abort" && outcome.final;
   }
 
+  hasSigned(txId: TxId, value: Value): boolean {
+    const outcome = this.#deps.journal.get(txId);
+    return outcome?.kind === "result" && outcome.value === value;
+  }
+
   /** What the id's abort waits for. Call it only for an abort that is not final. */
   pendingAbortOf(txId: TxId): PendingAbort {
     const { journal, charters, config, awaitedDeadlineMs } = this.#deps;

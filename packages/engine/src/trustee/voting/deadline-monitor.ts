@@ -197,8 +197,8 @@ export class DeadlineMonitor {
     if (status === "THRESHOLD_REACHED" && (!isComplete || this.#isForbidden(txId, record, set)))
       return true;
     if (record.absent !== null) return false;
-    // An evicted id returns without its votes when it is confirmed. If its record says that no vote
-    // is missing, it is not read again. A writer who forges that could as well forge `absent`.
+    // Under load the cache drops an id's votes before it is confirmed. If its record says that no
+    // vote is missing, it is not read again. A writer who forges that could as well forge `absent`.
     if (!isComplete && record.unanimous) return false;
     const votes = view.votes(txId);
     return set.trustees.some(({ nodeId, peerId }) => !votes.has(nodeId) && !view.bans.has(peerId));

@@ -104,6 +104,17 @@ describe("crashes and repetitions", () => {
   });
 });
 
+test("a result whose votes have left memory is confirmed without a read", async () => {
+  const { confirm, view } = await stage.start(0, 100, 7);
+  await stage.votes("tx", "77777", 1_000);
+  await stage.votes("newer", "777", 50);
+  await finalize();
+  stage.chain.plant(tx("tx"), SEVEN);
+  stage.fault = faultAt("read", { failBefore: true });
+  expect([view.votes(tx("tx")).size, await confirm()]).toEqual([0, 1]);
+  expect([await stage.status("tx"), view.isArchived(tx("tx"))]).toEqual(["CONFIRMED", false]);
+});
+
 describe("what is final", () => {
   let confirm: () => Promise<number>;
 

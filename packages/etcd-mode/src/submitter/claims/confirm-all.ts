@@ -25,8 +25,12 @@ export async function confirmAll(
 ): Promise<number> {
   const { submissions, store, view } = dependencies;
   if (final.length === 0) return 0;
+  // A confirmation needs no votes, and reading them again would slow a submitter that has a backlog.
   const bases = await Promise.all(
-    final.map(({ txId }) => currentSnapshot(txId, dependencies, options)),
+    final.map(
+      async ({ txId }) =>
+        view.snapshotWithoutVotes(txId) ?? (await currentSnapshot(txId, dependencies, options)),
+    ),
   );
   const done: TxId[] = [];
   const turns: { base: VersionedSnapshot; writes: TxWrites }[] = [];
@@ -63,7 +67,8 @@ export async function confirmAll(
     for (const [i, turn] of turns.entries()) {
       const outcome = outcomes[i];
       if (outcome?.kind === "committed") {
-        view.adoptCommit(turn.base, turn.writes, outcome.revision);
+        if (turn.base.snapshot.votes.size > 0)
+          view.adoptCommit(turn.base, turn.writes, outcome.revision);
         done.push(turn.writes.txId);
       } else if (outcome !== undefined) view.adopt(outcome.fresh);
     }

@@ -62,10 +62,14 @@ export class ClaimsStage extends World {
   }
 
   /** Starts a submitter's claims as `SubmitterService` runs them. Then so much time passes. */
-  async start(ms = 0, entriesMax: number = LIMITS.viewTransactionsMax) {
+  async start(
+    ms = 0,
+    entriesMax: number = LIMITS.viewTransactionsMax,
+    votesMax: number = LIMITS.viewVotesMax,
+  ) {
     const { submissions, chain, lease, clock, cluster } = this;
     const scope = testScope();
-    const view = new TallyView({ entriesMax });
+    const view = new TallyView({ entriesMax, votesMax });
     const [logger, metrics, tracer] = [memoryLogger(), memoryMetrics(), new TestTracer()];
     const queued: string[] = [];
     const store = this.client((operation) => this.fault(operation));
