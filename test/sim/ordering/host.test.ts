@@ -1,7 +1,8 @@
 import { emptyJournal } from "@quorate/bft-mode/consensus";
-import { realClock, scratchFile, txIdOf, valueOf } from "@quorate/testkit";
+import { realClock, scratchFile, txIdOf, valueOf, vote } from "@quorate/testkit";
 import { MemoryBlockLog, memoryStorage } from "@quorate/testkit/log";
 import { expect, onTestFinished, test } from "vitest";
+import { TIMES } from "../../../packages/bft-mode/src/consensus/state.ts";
 import { BlockStore } from "../../../packages/bft-mode/src/ordering/storage/block-store.ts";
 import { CLUSTER, openWorld, trusteesOrder } from "./world.ts";
 
@@ -29,6 +30,23 @@ test("a result is confirmed once the nodes have seen it in the contract", async 
   chain.mine(2);
   await clock.advance(10_000);
   expect((await agreed("a")).status).toBe("CONFIRMED");
+});
+
+// The number of earlier blocks selects the leader. After an offline one, no leader keeps the pace.
+test.for([0, 1, 2, 3])("a double vote waits for no pace: %i earlier blocks", async (blocks) => {
+  const { clock, seats, stop, cast } = await openWorld(trusteesOrder);
+  await stop(3);
+  for (let i = 0; i < blocks; i++) await cast(`earlier-${i}`, 7, [0]);
+  const msUntil = async (status: string, value: number): Promise<number> => {
+    const sinceMs = clock.monotonicMs();
+    const signed = vote(CLUSTER, 3, "a", value);
+    for (const { recorder } of seats.slice(0, 3)) recorder.offer(signed);
+    const isPending = () => seats[0].node.view.status(txIdOf("a")) !== status;
+    while (isPending() && clock.monotonicMs() < sinceMs + 1_000) await clock.advance(1);
+    return clock.monotonicMs() - sinceMs;
+  };
+  await msUntil("COLLECTING", 7);
+  expect(await msUntil("ABORTED_BYZANTINE", 8)).toBeLessThan(TIMES.pace / 2);
 });
 
 test("a node with a lost disk rejoins before it votes, and a seed repeats the blocks", async () => {
