@@ -345,7 +345,7 @@ export {
   signFrame,
   type VoteFrame,
 } from "./vote/frame.ts";
-export { indexOfVote, signatureOfVote } from "./vote/frame-vote.ts";
+export { signatureOfVote } from "./vote/frame-vote.ts";
 export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-json.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";

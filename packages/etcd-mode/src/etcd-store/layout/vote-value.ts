@@ -6,6 +6,7 @@ import {
   signatureOfVote,
   toBase64,
   type Value,
+  valueTextOf,
   type VerifiedVote,
 } from "@quorate/core";
 
@@ -25,7 +26,7 @@ const scratch = Buffer.alloc(2_048);
 export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
   const { leaf, index, size, path, signature } = proof;
   const frame = sharedText(vote.issuedAtMs, signature, peerId);
-  return `{"value":"${vote.value}${frame}"leaf":"${leaf}","index":${index},"size":${size},"path":"${path}"}`;
+  return `{"value":"${valueTextOf(vote)}${frame}"leaf":"${leaf}","index":${index},"size":${size},"path":"${path}"}`;
 }
 
 /**
@@ -35,7 +36,7 @@ export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
 export function writeSharingVote(verified: VerifiedVote, name: string): string {
   const { vote, peerId } = verified;
   const frame = sharedText(vote.issuedAtMs, signatureOfVote(verified), peerId);
-  return `{"value":"${vote.value}${frame}"proofs":"${name}"}`;
+  return `{"value":"${valueTextOf(vote)}${frame}"proofs":"${name}"}`;
 }
 
 const VALUE_START = '{"value":"';
