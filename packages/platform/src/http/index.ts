@@ -5,7 +5,7 @@ export { createApiToken, parseTokenList, roleOfToken } from "./api-tokens.ts";
 export { expiresSoon } from "./certificate-expiry.ts";
 export { addEventRoute, createEventFeed, type EventFeed } from "./event-feed.ts";
 export { httpGet } from "./http-get.ts";
-export { createHttpServer, type HttpServer, type HttpServerOptions } from "./http-server.ts";
+export { createHttpServer, type HttpServerOptions } from "./http-server.ts";
 export type { MetricsText } from "./metrics-text.ts";
 export { createOnsets } from "./onsets.ts";
 export { createOpsServer, type OpsServer } from "./ops-server.ts";

@@ -1,13 +1,15 @@
 import { subscribe } from "node:diagnostics_channel";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
+import { threadId } from "node:worker_threads";
 
 // Loaded into a node before the product, so that every release is counted alike. It writes the
 // totals of its peer messages, syncs and TCP bytes to a file. It is not TypeScript, because
 // stripping types would add to the process's memory.
 
 const WRITE_MS = 500;
-const file = process.env.BENCH_COUNTS_FILE;
+// A submitter's history thread must not write the main thread's file.
+const file = process.env.BENCH_COUNTS_FILE + (threadId === 0 ? "" : `.${threadId}`);
 const totals = { messages: 0, syncs: 0 };
 
 function countCalls(owner, method, total) {

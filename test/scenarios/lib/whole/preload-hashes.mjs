@@ -1,11 +1,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { threadId } from "node:worker_threads";
 
-// Loaded into a process before the product. It counts the hashes of core, which all end in
+// Loaded into each thread before the product. It counts the hashes of core, which all end in
 // hash-wasm's `Hash_Final`. It is no TypeScript, because stripping types would add to the process's memory.
 
 const WRITE_MS = 250;
-const file = join(process.env.BENCH_HASHES_DIRECTORY, `${process.pid}`);
+const file = join(process.env.BENCH_HASHES_DIRECTORY, `${process.pid}-${threadId}`);
 const instantiate = WebAssembly.instantiate.bind(WebAssembly);
 let hashes = 0;
 
