@@ -1,5 +1,6 @@
 import { LIMITS, signingDigest, type TxId } from "@quorate/core";
 import type { Chain, ChainSigner, Clock, FinalityMode } from "@quorate/core/ports";
+import type { IdlePace } from "@quorate/core/runtime";
 import { TrustedCharters } from "@quorate/engine";
 import { submitterInOneThread } from "@quorate/etcd-mode/submitter/testing";
 import { StartUp } from "@quorate/platform/settings";
@@ -57,14 +58,14 @@ export class MemorySubmitter {
     await this.#trustee.initCluster(this.#cluster.set);
   }
 
-  startProcess(chain: Chain, finality: FinalityMode) {
+  startProcess(chain: Chain, finality: FinalityMode, idlePace?: IdlePace) {
     const ended = new AbortController();
     const { signal } = ended;
     const { set, recover } = this.#cluster;
     const { clusterId } = set;
     const [clock, logger] = [this.#clock, memoryLogger()];
     const store = new MemoryTallyStore(this.#tally, { clock });
-    const ports = { store, chain, recover, clock, logger };
+    const ports = { store, chain, recover, clock, logger, idlePace };
     const service = submitterInOneThread(
       { ...SETTINGS, finality, clusterId },
       {

@@ -6,7 +6,7 @@ export {
 } from "./delivery/certifying/certifier.ts";
 export { deliveryMetrics } from "./delivery/delivery-metrics.ts";
 export { type CourierPorts, NodeCourier } from "./delivery/node-courier.ts";
-export { leadAccount, refreshAccount } from "./delivery/sending/account.ts";
+export { accountCheck, leadAccount } from "./delivery/sending/account.ts";
 export { Finality } from "./delivery/sending/finality.ts";
 export {
   type SenderDependencies,
@@ -90,7 +90,12 @@ export type {
 export { ReceiptBook, receiptMetrics } from "./trustee/receipts/receipt-book.ts";
 export type { CastOutcome } from "./trustee/receipts/refusal.ts";
 export { checksumJob } from "./trustee/records/checksum-job.ts";
-export { CURRENT_MS, type PollOutcome, RecordFollower } from "./trustee/records/record-follower.ts";
+export {
+  CURRENT_MS,
+  LATE_MS,
+  type PollOutcome,
+  RecordFollower,
+} from "./trustee/records/record-follower.ts";
 export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
 export type { RecordedSpan, RecordSink } from "./trustee/records/record-sink.ts";
 export type { NodeUses } from "./trustee/uses.ts";

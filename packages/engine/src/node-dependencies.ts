@@ -8,7 +8,7 @@ import type {
   VoteJournal,
   VoteSigner,
 } from "@quorate/core/ports";
-import type { Problems } from "@quorate/core/runtime";
+import type { Problems, UsesIdlePace } from "@quorate/core/runtime";
 import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import type { FeedPorts } from "./trustee/feed/outcome-feed.ts";
 import type { OrderingOptions } from "./trustee/ordering-mode.ts";
@@ -31,7 +31,8 @@ export interface TrusteeNodeOptions extends OrderingOptions {
 export type TrusteeNodeDependencies = CommonDependencies & (OrderingPorts | OwnLogPorts);
 
 interface CommonDependencies
-  extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
+  extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip">,
+    UsesIdlePace {
   readonly charters: TrustedCharters;
   /** Signs votes. */
   readonly signer: VoteSigner;

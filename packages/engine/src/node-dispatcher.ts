@@ -8,7 +8,7 @@ import { FinishedIds } from "./trustee/tally/finished-ids.ts";
 import type { NodeSteps } from "./wire-node.ts";
 
 export interface DispatcherDependencies
-  extends Pick<TrusteeNodeDependencies, "charters" | "clock" | "gossip" | "logger"> {
+  extends Pick<TrusteeNodeDependencies, "charters" | "clock" | "gossip" | "idlePace" | "logger"> {
   /** The node's readiness checks, which are also exported as metrics. */
   readonly checks: () => readonly Check[];
 }
@@ -44,6 +44,7 @@ export class Dispatcher {
     // 3. Update the cache and the indexes beside it. Nothing is awaited here, so other tasks never
     // see one without the other. `muted` verifies bans itself, and notes which ids the cache holds.
     const touched = view.apply(set);
+    if (touched.size > 0) this.#deps.idlePace?.noteWork();
     claimed?.onChanges(set);
     wired.retired?.onChanges(set);
     review?.onChanges(set);

@@ -85,10 +85,12 @@ export function createNodeParts(
     clock,
     logger,
     problems,
+    idlePace: deps.idlePace,
     file: deps.review?.file,
     // The index comes last, because it alone may throw.
     sinks: () => [review, outcomeFeed?.sink, retired?.keys.sink].filter((one) => one !== undefined),
     onPoll: (outcome) => retired?.keys.onPoll(outcome),
+    onNewEpoch: (epoch) => charters.noteEpoch(epoch),
   });
 
   // The ordering mode. Each mode selects the dependencies that it needs.

@@ -34,13 +34,20 @@ interface LoadedNode extends CreatedNode {
  */
 export async function startNode(created: CreatedNode, call: AbortOptions): Promise<void> {
   const { options, deps, parts, checks } = created;
-  const { charters, clock, gossip, logger } = deps;
+  const { charters, clock, gossip, idlePace, logger } = deps;
   const revision = await loadState(created, call);
 
   const steps = wireNode(options, deps, parts, (txIds, block): void =>
     dispatcher.onConfirmed(txIds, block),
   );
-  const dispatcher = new Dispatcher(parts, steps, { charters, clock, gossip, logger, checks });
+  const dispatcher = new Dispatcher(parts, steps, {
+    charters,
+    clock,
+    gossip,
+    idlePace,
+    logger,
+    checks,
+  });
   steps.lone.onView(parts.view.withStatus("COLLECTING"));
   steps.deadlines.onView(parts.view.withStatus("COLLECTING"));
   steps.deadlines.onView(parts.view.withStatus("THRESHOLD_REACHED"));
@@ -103,6 +110,7 @@ function startTasks({ deps, parts, steps, dispatcher, revision }: LoadedNode): v
   tasks.start("charters", (until) =>
     charters.run((config) => dispatcher.reconfigure(config), until),
   );
+  deps.idlePace?.stayAwakeWhile(() => steps.confirmations.isWaiting, tasks.untilStopped);
   const keepsRecords = (parts.review ?? parts.outcomeFeed ?? wired.retired) !== undefined;
   const running = {
     bans: parts.response,

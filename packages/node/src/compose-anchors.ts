@@ -14,6 +14,7 @@ export function composeAnchoring(settings: NodeSettings, parts: OrderParts): Anc
   const feeCapWei = weiOfGwei(settings.sender.feeCapGwei);
   return {
     chain: parts.chain,
+    idlePace: parts.idlePace,
     certifier: parts.trusteeSigner,
     finality: settings.chain.finality,
     readAnchorAt: createAnchorsAtBlocks(settings.chain, parts),

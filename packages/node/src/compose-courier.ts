@@ -9,8 +9,9 @@ import type {
   Logger,
   MetricsFactory,
 } from "@quorate/core/ports";
+import type { IdlePace } from "@quorate/core/runtime";
 import { type CourierPorts, NodeCourier } from "@quorate/engine";
-import { openKey, slowsWhenIdle } from "@quorate/evm";
+import { openKey } from "@quorate/evm";
 import {
   type NodeSettings,
   nodeSenderOf,
@@ -20,6 +21,7 @@ import {
 
 export interface CourierParts {
   readonly clock: Clock;
+  readonly idlePace: IdlePace;
   readonly logger: Logger;
   readonly metrics: MetricsFactory;
   readonly chain: Chain;
@@ -47,7 +49,6 @@ export function composeCourier(
     clusterId: settings.clusterId,
     finality: settings.chain.finality,
     delivers: settings.consensus.delivers,
-    slowsWhenIdle: slowsWhenIdle(settings.chain),
     resetAdvice: `stop the node, move ${file} and its -wal file aside, and start it again`,
   };
   return (ports) =>

@@ -10,7 +10,7 @@ import {
   isRemoteSigner,
   lacksSecondProvider,
 } from "@quorate/core/ports";
-import { Problems, Tasks } from "@quorate/core/runtime";
+import { createIdlePace, Problems, Tasks } from "@quorate/core/runtime";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
   questionMetrics,
@@ -113,7 +113,8 @@ export function composeNode(
   const clock = systemClock();
   const logger = createLogger({ ...settings.log, base: { clusterId, nodeId } });
   const metrics = createMetrics();
-  const shared = { clock, logger, metrics, problems: new Problems({ clock, logger }) };
+  const idlePace = createIdlePace(settings.chain, clock);
+  const shared = { clock, logger, metrics, idlePace, problems: new Problems({ clock, logger }) };
   requireHeadersFile(settings, shared);
   refuseExposures(settings, hasRpcHeaders);
   countRpcCalls({ chain: settings.chain }, shared);
@@ -227,6 +228,7 @@ export function composeNode(
   );
   const stalls = new StallMonitor("chain", settings.chain, {
     clock,
+    idlePace,
     gauges: stallGauges(metrics),
     report: (text) => shared.problems.advise("following the chain", text),
   });

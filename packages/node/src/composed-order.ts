@@ -17,6 +17,7 @@ import type {
   TrusteeSigner,
   VoteSigner,
 } from "@quorate/core/ports";
+import type { IdlePace } from "@quorate/core/runtime";
 import type {
   IdSource,
   OrderingPorts,
@@ -39,6 +40,7 @@ export interface NodePorts<Store = NodeStore & CharterProposals> {
 /** What `composeEtcd` and `composeLog` are given. */
 export interface OrderParts {
   readonly clock: Clock;
+  readonly idlePace: IdlePace;
   readonly logger: Logger;
   readonly metrics: MetricsFactory;
   readonly signer: VoteSigner;

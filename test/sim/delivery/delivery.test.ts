@@ -192,25 +192,24 @@ test("a result whose claim has expired leaves the sender's queue", async () => {
   expect(world.problems()).toBe("");
 });
 
-test("an idle courier checks healthy endpoints once a minute, and failing ones every 10 s", async () => {
-  const world = await new DeliveryWorld().start({ slowsWhenIdle: true });
-  await world.pass(15);
+test("an idle courier checks healthy endpoints every 36 rounds, and failing ones every 10 s", async () => {
+  const world = await new DeliveryWorld().start({ idlePollMs: 2_000 });
+  await world.pass(35);
   const reports = vi.spyOn(world.chain, "endpointReports");
-  await world.pass(120);
+  await world.pass(160);
   expect(reports).toHaveBeenCalledTimes(2 * world.seats.length);
   world.isChainDown = true;
-  await world.pass(60);
+  await world.pass(80);
   expect(world.problems()).toContain("chain endpoint");
   world.isChainDown = false;
   await world.pass(10);
   expect(world.problems()).toBe("");
 });
 
-test("a courier lets the polls for heads slow down only until a result is decided", async () => {
-  const world = new DeliveryWorld();
-  const watchHeads = vi.spyOn(world.chain, "watchHeads");
-  await world.start();
-  const areIdle = () => watchHeads.mock.calls.map(([, { isIdle }]) => isIdle());
+test("a courier keeps its node awake while a result is decided", async () => {
+  const world = await new DeliveryWorld().start({ idlePollMs: 2_000 });
+  await world.pass(35);
+  const areIdle = () => world.seats.map(({ idlePace }) => idlePace.isIdle);
   expect(areIdle()).toEqual([true, true, true, true]);
   world.decide(["a"]);
   expect(areIdle()).toEqual([false, false, false, false]);

@@ -1,4 +1,5 @@
 import { addTrustee, readCertificate, signingDigest, txIdsOf, unwrap } from "@quorate/core";
+import { createIdlePace } from "@quorate/core/runtime";
 import { NodeCourier } from "@quorate/engine";
 import {
   MemoryChain,
@@ -194,10 +195,12 @@ export class DeliveryWorld {
     };
     const all = { ...OPTIONS, clusterId: this.cluster.set.clusterId, ...options };
     const { outcomes } = deliverer;
-    const heads = { onHead: () => {}, awaitsHead: () => false };
+    const idlePace =
+      options.idlePollMs && createIdlePace({ pollMs: 1_000, ...options }, this.clock);
+    const heads = { onHead: () => {}, idlePace };
     const courier = new NodeCourier(all, { ...heads, ...parts, outcomes, requests: exchange });
     deliverer.onDecided(() => courier.wake());
-    return { self, address, exchange, deliverer, courier, metrics: parts.metrics };
+    return { self, address, exchange, deliverer, courier, idlePace, metrics: parts.metrics };
   }
 
   #carry(from, to, note) {

@@ -1,35 +1,27 @@
 import { expect, test } from "vitest";
 import { SECOND, startSubmitter } from "./submitter-over-rpc.ts";
 
-test("an idle submitter polls once per block, and once a second while a result is under way", async () => {
-  let polls = 0;
-  const counting = (method, [at]) => {
-    if (method === "eth_getBlockByNumber" && at === "latest") polls++;
-  };
+test("an idle submitter asks little, polls no heads, and wakes for a result", async () => {
+  const calls: string[] = [];
   const world = await startSubmitter([null, null, null]);
-  world.lies[2] = counting;
-  const pollsDuring = async (work: Promise<void>): Promise<number> => {
-    polls = 0;
-    await work;
-    return polls;
+  world.lies.fill((method, [at]) => void calls.push(at === "latest" ? "head" : method));
+  const during = async (work: () => Promise<void>): Promise<string[]> => {
+    calls.length = 0;
+    await work();
+    return [...calls];
   };
-  await world.pass(20 * SECOND);
-  // Ten blocks, and two reads for the check of the charter.
-  expect(await pollsDuring(world.pass(40 * SECOND))).toBeLessThanOrEqual(12);
-  expect(await pollsDuring(world.passDeciding(20 * SECOND))).toBeGreaterThan(15);
+  const expectIdle = async (): Promise<void> => {
+    await world.pass(120 * SECOND);
+    const idle = await during(() => world.pass(600 * SECOND));
+    // Ten checks of a final block and two of the endpoints on all three, and twelve of the nonce on one.
+    expect(idle.length).toBeLessThanOrEqual(3 * (10 + 2 * 2) + 12);
+    expect(idle).toContain("eth_chainId");
+    expect(idle).not.toContain("head");
+  };
+  await expectIdle();
+  const busy = await during(() => world.passDeciding(20 * SECOND));
+  expect(busy.filter((call) => call === "head").length).toBeGreaterThan(3 * 15);
   expect(await world.confirmed()).toBe(1);
-  expect(await pollsDuring(world.pass(40 * SECOND))).toBeLessThanOrEqual(12);
+  await expectIdle();
   expect(world.problems()).toEqual([]);
-});
-
-test("an idle submitter reads its nonce only for the account's check, and once a minute for gaps", async () => {
-  let reads = 0;
-  const world = await startSubmitter([null, null, null]);
-  await world.pass(20 * SECOND);
-  world.lies[2] = (method) => {
-    if (method === "eth_getTransactionCount") reads++;
-  };
-  await world.pass(60 * SECOND);
-  expect(reads).toBeGreaterThan(0);
-  expect(reads).toBeLessThanOrEqual(9);
 });

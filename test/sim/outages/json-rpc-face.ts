@@ -29,8 +29,8 @@ import {
 const addressOf = (text: unknown): EvmAddress => unwrap(parseEvmAddress(text));
 
 /** A chain in memory behind the JSON-RPC of a real node: the real client encodes, signs and decodes as ever. */
-export function jsonRpcFace(cluster: TestCluster, clock: Clock) {
-  const chain: MemoryChain = new MemoryChain({ cluster, decode }, { clock });
+export function jsonRpcFace(cluster: TestCluster, clock: Clock, served?: MemoryChain) {
+  const chain: MemoryChain = served ?? new MemoryChain({ cluster, decode }, { clock });
   /** What the contract is told are keys; who asks knows the ids. */
   const ids = new Map<Hex, TxId>();
   /** Senders, by the hashes of their transactions: to recover one takes time that the chain does not have. */
@@ -67,12 +67,18 @@ export function jsonRpcFace(cluster: TestCluster, clock: Clock) {
     },
     eth_maxPriorityFeePerGas: () => quantity(chain.terms.marketTipWei),
     eth_gasPrice: () => quantity(chain.tip.baseFeePerGasWei + chain.terms.marketTipWei),
-    eth_estimateGas: async ({ from, data }: { from: Hex; data?: Hex }) => {
+    eth_estimateGas: async ({ from, to, data }: { from: Hex; to?: Hex; data?: Hex }) => {
       if (data === undefined) return quantity(await chain.emptyTransferGas(addressOf(from)));
+      // The probe of what one result costs runs no contract.
+      if (to?.toLowerCase() !== chain.contractAddress.toLowerCase()) return quantity(80_000);
       return quantity((await chain.simulateDelivery(addressOf(from), deliveryIn(data))).gasLimit);
     },
-    eth_call: ({ data }: { data: Hex }, at: string) =>
-      view(data, at === "latest" ? at : BigInt(at)),
+    eth_call: ({ to, data }: { to: Hex; data: Hex }, at: string) =>
+      addressOf(to) === chain.contractAddress
+        ? view(data, at === "latest" ? at : BigInt(at))
+        : "0x",
+    eth_getLogs: ({ fromBlock, toBlock }: { fromBlock: Hex; toBlock: Hex }) =>
+      logsIn(BigInt(fromBlock), BigInt(toBlock)),
     eth_sendRawTransaction: async (raw: TransactionSerializedEIP1559) => {
       const from = await recoverTransactionAddress({ serializedTransaction: raw });
       senders.set(keccak256(raw), addressOf(from));
@@ -133,6 +139,7 @@ export function jsonRpcFace(cluster: TestCluster, clock: Clock) {
       const fingerprint = await chain.charterAt(unwrap(parseEpoch(Number(args[0]))), block);
       return encodeFunctionResult({ abi, functionName, result: fingerprint ?? zeroHash });
     }
+    if (functionName === "anchoredSize" || functionName === "anchoredRoot") return zeroHash;
     assert(functionName === "recordsOf", "records are read in batches");
     const records = await chain.recordsOf(args[0].map(idOf), block);
     const result = records.map((one) => ({
@@ -142,6 +149,27 @@ export function jsonRpcFace(cluster: TestCluster, clock: Clock) {
       set: one !== null,
     }));
     return encodeFunctionResult({ abi, functionName, result });
+  }
+
+  /** A charter's event is listed in the range's last block. */
+  async function logsIn(from: bigint, to: bigint) {
+    const { keys, hasDeployment, newEpoch } = await chain.recordedIn(from, to);
+    const recorded = keys.map(({ key, value, block }) => ({
+      topics: encodeEventTopics({ abi, eventName: "Recorded", args: { key } }),
+      data: quantity(value, { size: 32 }),
+      blockNumber: quantity(block),
+    }));
+    const advanced = [hasDeployment ? 1 : [], newEpoch ?? []].flat().map((epoch) => ({
+      topics: encodeEventTopics({ abi, eventName: "Advanced", args: { epoch: BigInt(epoch) } }),
+      data: zeroHash,
+      blockNumber: quantity(to),
+    }));
+    return [...recorded, ...advanced].map((log, index) => ({
+      ...log,
+      address: chain.contractAddress,
+      transactionHash: keccak256(log.topics[1]),
+      logIndex: quantity(index),
+    }));
   }
 
   function receiptJson({ hash, status, blockNumber, blockHash, gasUsed, events }: ChainReceipt) {

@@ -1,3 +1,4 @@
+import { createIdlePace } from "@quorate/core/runtime";
 import { createEvmChain, createLocalSigner } from "@quorate/evm";
 import { memoryLogger, SimClock, testCluster, txIdOf } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
@@ -58,11 +59,9 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
   async function startProcess(isWaitedFor: boolean) {
     const rpcUrls = lies.map((_, index) => `http://chain-${index}.invalid`);
     const where = { rpcUrls, chainId, contractAddress, clusterId, timeoutMs: 10 * SECOND };
-    const chain = createEvmChain(
-      { ...where, idlePollMs: 12 * SECOND },
-      { clock, logger: memoryLogger(), post },
-    );
-    const process = submitter.startProcess(chain, finality);
+    const idlePace = createIdlePace({ pollMs: SECOND, idlePollMs: 50 * SECOND }, clock);
+    const chain = createEvmChain(where, { clock, logger: memoryLogger(), post, idlePace });
+    const process = submitter.startProcess(chain, finality, idlePace);
     await world.pass(BLOCK_MS);
     if (isWaitedFor) await process.started;
     const stop = async (): Promise<void> => {

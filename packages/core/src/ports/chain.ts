@@ -114,6 +114,8 @@ export interface RecordedKeys {
    * record.
    */
   readonly hasDeployment: boolean;
+  /** The epoch of the newest charter that replaced another within this block range, if one did. */
+  readonly newEpoch?: number | undefined;
 }
 
 export interface ChainReceipt {
@@ -313,12 +315,11 @@ export interface Chain extends Lifecycle {
   send(raw: Uint8Array, options?: AbortOptions): Promise<SendOutcome>;
   /**
    * Calls `onHead` for each new head, using the highest that any endpoint reports, and resolves
-   * when aborted. Heads may be skipped, and calls never overlap.
-   * @param options while `isIdle` returns true, a new head may be reported up to one block late
+   * when aborted. Heads may be skipped, and calls never overlap. An idle process may get none.
    */
   watchHeads(
     onHead: (head: BlockRef) => void | Promise<void>,
-    options: AbortOptions & { readonly isIdle?: () => boolean },
+    options: AbortOptions,
   ): Promise<void>;
 }
 

@@ -2,6 +2,7 @@ export { checkOf } from "./check-of.ts";
 export { countWrites } from "./count-writes.ts";
 export { FencedError, throwIfFenced } from "./fenced-error.ts";
 export { FundsError } from "./funds-error.ts";
+export { createIdlePace, type IdlePace, NEVER_IDLE, type UsesIdlePace } from "./idle-pace.ts";
 export {
   eachAlone,
   eachInBatches,

@@ -13,7 +13,16 @@ import {
   type SignatureRequests,
   SignerError,
 } from "@quorate/core/ports";
-import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/core/runtime";
+import {
+  type IdlePace,
+  Job,
+  NEVER_IDLE,
+  Problems,
+  type Running,
+  runTogether,
+  type UsesIdlePace,
+  untilDone,
+} from "@quorate/core/runtime";
 import { submitterMetrics } from "../shared/monitoring/metrics.ts";
 import type { Options } from "../shared/uses.ts";
 import { LeastCost } from "../shared/util/least-cost.ts";
@@ -28,7 +37,12 @@ import { type DeliveryMetrics, deliveryMetrics } from "./delivery-metrics.ts";
 import { DueResults } from "./due-results.ts";
 import { RequestedBatches } from "./requested-batches.ts";
 import { RollbackResponse, type Rollbacks } from "./rollback-response.ts";
-import { type AccountDependencies, leadAccount, refreshAccount } from "./sending/account.ts";
+import {
+  type AccountDependencies,
+  accountCheck,
+  leadAccount,
+  refreshAccount,
+} from "./sending/account.ts";
 import { Finality } from "./sending/finality.ts";
 import { type SenderOptions, SubmissionSender } from "./sending/submission-sender.ts";
 import { withSenderSpans } from "./submission-spans.ts";
@@ -42,11 +56,6 @@ export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
   /** If false, this node leaves results to the other trustees. It still certifies aborts. */
   readonly delivers: boolean;
   readonly resetAdvice: string;
-  /**
-   * If true, healthy endpoints and the balance are checked less often while no result or abort is
-   * pending.
-   */
-  readonly slowsWhenIdle?: boolean;
 }
 
 /**
@@ -62,15 +71,14 @@ export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   readonly watchResult: (txId: TxId) => void;
   /** Called when the chain has a new head. Blocks may be skipped. */
   readonly onHead: () => void;
-  /** Whether the node waits for a block, so that `onHead` must not be late. */
-  readonly awaitsHead: () => boolean;
   /** If omitted, the node notices only its own lost nonces, and delivers no lost result again. */
   readonly rollbacks?: Rollbacks | undefined;
 }
 
 export interface NodeCourierDependencies
   extends CourierPorts,
-    SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer"> {
+    SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer">,
+    UsesIdlePace {
   readonly metrics: MetricsFactory;
   /**
    * Opens the sender's database. The call is retried until it succeeds, and voting continues
@@ -87,8 +95,6 @@ export interface NodeCourierDependencies
  */
 const TURN_POLL_MS = 250;
 const CHECK_MS = 10_000;
-/** With `slowsWhenIdle`, how often an idle node checks healthy endpoints, in ms. */
-const IDLE_CHECK_MS = 60_000;
 const WEI_PER_ETHER = 1e18;
 const CHECKS = ["delivery", "chain endpoint", "account"] as const;
 
@@ -115,6 +121,7 @@ export class NodeCourier implements Courier {
     SubmitterUses<"problems" | "metrics" | "clusterId">;
   readonly #metrics: DeliveryMetrics;
   readonly #leastCost: LeastCost;
+  readonly #idlePace: IdlePace;
   /** Whether the sender's database is open, and sending is not suspended (frozen). */
   #isSending = false;
   #isFrozen = false;
@@ -127,15 +134,19 @@ export class NodeCourier implements Courier {
   /** This hook and the next do nothing until the store is open and the account's nonce is known. */
   #onOutcome = (): void => {};
   #onHead = (): void => {};
-  #isSenderIdle = (): boolean => true;
-  /** While the node is idle, the endpoints need no check until this monotonic time. */
-  #checkedUntilMs = Number.NEGATIVE_INFINITY;
+  /** When the last check of the endpoints ended, by the monotonic clock. Null unless it passed. */
+  #passedAtMs: number | null = null;
+  /** The same for the probe of the signer. */
+  #signedAtMs: number | null = null;
+  /** When the balance was last read, by the monotonic clock. */
+  #balanceAtMs: number | null = null;
 
   constructor(options: NodeCourierOptions, dependencies: NodeCourierDependencies) {
     this.#options = options;
     this.#metrics = deliveryMetrics(dependencies.metrics);
     this.#metrics.balance.set({}, Number.NaN);
     this.#leastCost = new LeastCost(dependencies);
+    this.#idlePace = dependencies.idlePace ?? NEVER_IDLE;
     this.#deps = {
       ...dependencies,
       clusterId: options.clusterId,
@@ -153,13 +164,15 @@ export class NodeCourier implements Courier {
       this.#onHead();
       this.#deps.onHead();
     };
+    const endpoints = this.#job("checking the endpoints", (call) => this.#checkEndpoints(call));
+    // A trustee that can no longer pay must say so before its turn comes.
+    this.#idlePace.onWake(() => endpoints.wake(), options);
+    this.#idlePace.stayAwakeWhile(() => !outcomes.isEmpty, options);
     const parts: Running[] = [
       this.#job("delivering", (call) => this.#deliver(call)),
-      this.#job("checking the endpoints", (call) => this.#checkEndpoints(call)),
+      endpoints,
       // This also finds the endpoints that lag, which all reads then avoid.
-      this.#job("watching heads", (call) =>
-        chain.watchHeads(onHead, { ...call, isIdle: () => this.#isIdle() }),
-      ),
+      this.#job("watching heads", (call) => chain.watchHeads(onHead, call)),
       // The node checks only a limited number of results for confirmation, and in a backlog it
       // evicts the oldest. Register those again, because they are delivered first.
       this.#job("watching open results", async () => {
@@ -187,11 +200,6 @@ export class NodeCourier implements Courier {
   payer(): Payer | null {
     if (!this.#options.delivers) return null;
     return { address: this.#deps.signer.address, balanceWei: this.#balanceWei };
-  }
-
-  #isIdle(): boolean {
-    const { outcomes, awaitsHead } = this.#deps;
-    return outcomes.isEmpty && this.#isSenderIdle() && !awaitsHead();
   }
 
   async #deliver(options: Options): Promise<void> {
@@ -246,8 +254,7 @@ export class NodeCourier implements Courier {
         review.wake();
       },
     });
-    const refreshNonce = (call: Options): Promise<void> =>
-      refreshAccount(lease, payer, call, (low) => sender.noteCount(low));
+    const onLowCount = (count: bigint): void => sender.noteCount(count);
     const onQueued = (txIds: readonly TxId[], readAtMs: number): void => {
       sender.noteQueued(txIds);
       certifier.noteLacking(txIds, readAtMs);
@@ -259,20 +266,20 @@ export class NodeCourier implements Courier {
       if (!delivers || outcomes.dueResults(1).length === 0) return;
       // Refresh the nonce, because a CLI command may just have used this key. The `account` job
       // reports failures.
-      const refreshing = refreshNonce(call).catch(() => {});
+      const refreshing = refreshAccount(lease, payer, call, onLowCount).catch(() => {});
       await dueResults.queue(call, refreshing).finally(() => refreshing);
       // Each round reads the chain, so pause to let closely following results share the next round.
       await this.#deps.clock.sleep(TURN_POLL_MS, call);
     };
     const everyMs = (): number | null => (outcomes.isEmpty ? null : TURN_POLL_MS);
     const turn = new Job({ name: "queueing due results", everyMs, work: takeDue }, this.#deps);
-    const account = this.#job("reading the account's nonce", refreshNonce);
+    const checkAccount = accountCheck("health", lease, { ...this.#deps, ...payer }, onLowCount);
+    const account = this.#job("reading the account's nonce", checkAccount);
     const review = this.#job("reading the queue", (call) =>
       this.#reviewStore(lease, submissions, call),
     );
     this.#onOutcome = () => turn.wake();
     this.#onHead = () => sender.noteHead();
-    this.#isSenderIdle = () => sender.isIdle;
     const response =
       rollbacks &&
       new RollbackResponse(lease, this.#knownRollbackMs, {
@@ -288,9 +295,11 @@ export class NodeCourier implements Courier {
   /** Reports each endpoint that fails or lags, because confirmations need two that agree. */
   async #checkEndpoints(options: Options): Promise<void> {
     const { chain, signer, problems, outcomes, clock } = this.#deps;
-    const beganMs = clock.monotonicMs();
-    if (beganMs < this.#checkedUntilMs && this.#isIdle()) return;
-    this.#checkedUntilMs = Number.NEGATIVE_INFINITY;
+    const { delivers } = this.#options;
+    if (delivers && this.#idlePace.isDue("round", this.#signedAtMs))
+      await this.#checkSigner(options);
+    if (!(await this.#needsCheck(options))) return;
+    this.#passedAtMs = null;
     const reports = await chain.endpointReports(signer.address, this.#options.finality, options);
     if (reports.every(({ head }) => head === null)) outcomes.restartTurns();
     const faults = reports.flatMap(({ endpoint, problem }) => {
@@ -299,13 +308,24 @@ export class NodeCourier implements Courier {
     });
     const text = `${faults.length} of ${reports.length} can't be used: ${faults.join("; ")}`;
     problems.set("endpoints", faults.length === 0 ? null : text, "chain endpoint");
-    if (this.#options.delivers) {
-      await this.#checkSigner(options);
-      await this.#checkBalance(reports, options);
-    }
-    const isAble = !this.#options.delivers || (this.#canPay && this.#canSign);
-    if (this.#options.slowsWhenIdle && faults.length === 0 && isAble)
-      this.#checkedUntilMs = beganMs + IDLE_CHECK_MS;
+    if (delivers) await this.#checkBalance(reports, options);
+    const isAble = !delivers || (this.#canPay && this.#canSign);
+    if (faults.length === 0 && isAble) this.#passedAtMs = clock.monotonicMs();
+    this.#balanceAtMs = clock.monotonicMs();
+  }
+
+  /**
+   * The check costs about ten calls for each endpoint, so an idle node makes it only rarely, after a
+   * fault, and when one endpoint shows that the balance has changed.
+   */
+  async #needsCheck(options: Options): Promise<boolean> {
+    const { chain, signer, clock } = this.#deps;
+    const pace = this.#idlePace;
+    const passedAtMs = this.#canSign ? this.#passedAtMs : null;
+    if (pace.isDue("rare", passedAtMs) || pace.hasFaultSince(passedAtMs ?? 0)) return true;
+    if (!this.#options.delivers || !pace.isDue("health", this.#balanceAtMs)) return false;
+    this.#balanceAtMs = clock.monotonicMs();
+    return (await chain.balanceWei(signer.address, options).catch(() => null)) !== this.#balanceWei;
   }
 
   /**
@@ -313,12 +333,13 @@ export class NodeCourier implements Courier {
    * when it has to deliver for another trustee.
    */
   async #checkSigner(options: Options): Promise<void> {
-    const { probeSigner, problems } = this.#deps;
+    const { probeSigner, problems, clock } = this.#deps;
     const problem = await probeSigner?.(options).catch((error: unknown) => {
       if (!(error instanceof SignerError)) throw error;
       return `the paying key can't sign: ${error.message}`;
     });
     this.#canSign = problem === undefined;
+    this.#signedAtMs = this.#canSign ? clock.monotonicMs() : null;
     problems.set("paying key", problem ?? null);
   }
 

@@ -17,7 +17,7 @@ import type {
   TrusteeSigner,
   VoteJournal,
 } from "@quorate/core/ports";
-import type { Running } from "@quorate/core/runtime";
+import type { Running, UsesIdlePace } from "@quorate/core/runtime";
 import type { LedgerError } from "@quorate/ledger";
 import type { TrustedCharters } from "../shared/contract/trusted-charters.ts";
 import type { Muted } from "../shared/evidence/muted.ts";
@@ -40,8 +40,17 @@ export interface OrderingOptions {
 /** What the node provides to the parts that an ordering mode adds. */
 export interface OrderingDependencies
   extends NodeUses<
-    "chain" | "clock" | "config" | "logger" | "problems" | "recover" | "signer" | "spans" | "verify"
-  > {
+      | "chain"
+      | "clock"
+      | "config"
+      | "logger"
+      | "problems"
+      | "recover"
+      | "signer"
+      | "spans"
+      | "verify"
+    >,
+    UsesIdlePace {
   readonly charters: TrustedCharters;
   readonly view: TallyView;
   readonly muted: Muted;

@@ -10,7 +10,7 @@ import type {
   SubmissionStore,
   TallyStore,
 } from "@quorate/core/ports";
-import { Problems, Tasks } from "@quorate/core/runtime";
+import { Problems, Tasks, createIdlePace } from "@quorate/core/runtime";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters } from "@quorate/engine";
 import {
@@ -24,7 +24,6 @@ import {
   recorderAddressOf,
   recoverSigner,
   requireHeadersFile,
-  slowsWhenIdle,
   stallGauges,
   StallMonitor,
 } from "@quorate/evm";
@@ -108,7 +107,8 @@ export async function composeSubmitter(
   const registry = createMetrics();
   const metrics = new SharedMetrics(registry);
   const problems = new Problems({ clock, logger });
-  const shared = { clock, logger, metrics, problems };
+  const idlePace = createIdlePace(settings.chain, clock);
+  const shared = { clock, logger, metrics, problems, idlePace };
   requireHeadersFile(settings, shared);
   refuseExposures(settings, hasRpcHeaders);
   countRpcCalls({ chain: settings.chain }, shared);
@@ -206,7 +206,6 @@ export async function composeSubmitter(
     ...shared,
     ...bare,
     lastBackupSeconds: (options) => lastBackupSeconds(pool, options),
-    slowsWhenIdle: slowsWhenIdle(settings.chain),
   });
   const sizes = {
     etcd: async (options: AbortOptions) => {
@@ -222,6 +221,7 @@ export async function composeSubmitter(
   const violations = createViolationHistory(pool);
   const stalls = new StallMonitor("chain", settings.chain, {
     clock,
+    idlePace,
     gauges: stallGauges(metrics),
     report: (text) => problems.advise("following the chain", text),
   });

@@ -19,9 +19,11 @@ import {
   type Problems,
   runTogether,
   Tasks,
+  type UsesIdlePace,
   untilDone,
 } from "@quorate/core/runtime";
 import {
+  accountCheck,
   BatchSize,
   Finality,
   followTally,
@@ -30,7 +32,6 @@ import {
   type Options,
   pagesAtStart,
   readChangedConfig,
-  refreshAccount,
   SeenVotes,
   SubmissionSpans,
   type SubmitterMetrics,
@@ -60,8 +61,9 @@ export interface DeliveryOptions extends WiringOptions, CandidateOptions {
 
 export interface DeliveryDependencies
   extends SubmitterUses<
-    "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions" | "metrics"
-  > {
+      "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions" | "metrics"
+    >,
+    UsesIdlePace {
   readonly store: TallyStore & SignatureExchange & TransactionLists;
   readonly charters: TrustedCharters;
   readonly election: Election;
@@ -205,6 +207,7 @@ export class SubmitterDelivery {
       : stored;
     this.#deps.history.onChanges(set);
     const touched = this.view.apply(set);
+    if (touched.size > 0) this.#deps.idlePace?.noteWork();
     if (set.changes.some(({ kind }) => kind === "config"))
       this.#adopt(await readChangedConfig(this.#deps, this.#tasks.untilStopped));
     this.#muted.onChanges(set);
@@ -249,6 +252,7 @@ export class SubmitterDelivery {
       logger,
       metrics: this.#metrics,
       problems: this.#deps.problems,
+      idlePace: this.#deps.idlePace,
       reported: { used: 0n },
       spans,
     };
@@ -260,8 +264,10 @@ export class SubmitterDelivery {
     const confirm = job("confirming in etcd", async (options) => {
       while ((await claims.confirmOnce(options)) > 0);
     });
+    // Only this check notices that another program uses the key, so it runs in every round.
+    const checkAccount = accountCheck("round", lease, shared, (low) => sender.noteCount(low));
     const check = job("reading the account's nonce", async (options) => {
-      await refreshAccount(lease, shared, options, (low) => sender.noteCount(low));
+      await checkAccount(options);
       sender.resume();
     });
     const count = job("counting submissions", (options) => this.#count(options));
@@ -296,10 +302,7 @@ export class SubmitterDelivery {
       sender.noteHead();
       check.wake();
     };
-    const heads = {
-      run: (options: Options) =>
-        chain.watchHeads(onHead, { ...options, isIdle: () => sender.isIdle }),
-    };
+    const heads = { run: (options: Options) => chain.watchHeads(onHead, options) };
     const exchange = this.#deps.abortRequests;
     const replay = exchange === undefined ? [] : [new AbortReplay({ ...shared, exchange })];
     try {

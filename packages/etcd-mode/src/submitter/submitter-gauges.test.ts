@@ -1,3 +1,4 @@
+import { createIdlePace } from "@quorate/core/runtime";
 import { memoryChainSigner } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { ADDRESS } from "../../../engine/src/testing/fixtures.ts";
@@ -40,17 +41,22 @@ test("the gauges show the account's money, the nonces in flight and the age of t
   await expectGauges({ submitter_nonce_gap: 0, postgres_up: 1 });
 });
 
-test("an idle submitter reads a healthy chain once a minute, and a busy one at each poll", async () => {
+test("an idle submitter reads a healthy chain every five minutes, and after a fault or work", async () => {
   const { submissions, chain, clock, logger, metrics, problems, finality } = world;
-  const parts = { submissions, chain, clock, logger, problems, metrics, slowsWhenIdle: true };
+  const idlePace = createIdlePace({ pollMs: 1_000, idlePollMs: 50_000 }, clock);
+  const parts = { submissions, chain, clock, logger, problems, metrics, idlePace };
   const signer = memoryChainSigner(ADDRESS);
   gauges = new SubmitterGauges(finality, { ...parts, signer, lastBackupSeconds: lastBackup });
   await expectGauges({ submitter_balance_ether: 1 });
   chain.fund(ADDRESS, ETHER);
-  await clock.advance(50_000);
+  await clock.advance(290_000);
   await expectGauges({ submitter_balance_ether: 1 });
   await clock.advance(10_000);
   await expectGauges({ submitter_balance_ether: 2 });
+  chain.fund(ADDRESS, ETHER);
+  await clock.advance(10_000);
+  idlePace.noteFault();
+  await expectGauges({ submitter_balance_ether: 3 });
   await world.start();
   await world.queue("a");
   await expectGauges({ submitter_nonce_gap: 1 });

@@ -10,7 +10,7 @@ import {
   oneLabel,
   type SubmissionStore,
 } from "@quorate/core/ports";
-import type { Need, Problems } from "@quorate/core/runtime";
+import { NEVER_IDLE, type Need, type Problems, type UsesIdlePace } from "@quorate/core/runtime";
 import { LeastCost, type LeastCostDependencies } from "@quorate/engine";
 
 const WATCHED = ["chain", "postgres", "backup"] as const;
@@ -58,7 +58,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
   };
 }
 
-export interface SubmitterGaugesDependencies {
+export interface SubmitterGaugesDependencies extends UsesIdlePace {
   readonly submissions: Pick<SubmissionStore, "senderState" | "list">;
   readonly chain: Pick<Chain, "chainId" | "endpointReports"> & LeastCostDependencies["chain"];
   readonly signer: Pick<ChainSigner, "address">;
@@ -68,16 +68,9 @@ export interface SubmitterGaugesDependencies {
   readonly logger: Logger;
   readonly problems: Problems;
   readonly metrics: MetricsFactory;
-  /**
-   * If true, healthy endpoints and the balance are read less often while every assigned nonce is
-   * mined.
-   */
-  readonly slowsWhenIdle?: boolean;
 }
 
 const INTERVAL_MS = 10_000;
-/** With `slowsWhenIdle`, how often healthy endpoints are read, in ms. */
-const IDLE_INTERVAL_MS = 60_000;
 /** Timeout of one poll, in ms. It ends before the next poll is due. */
 const LOOK_TIMEOUT_MS = 8_000;
 const WEI_PER_ETHER = 1e18;
@@ -93,10 +86,10 @@ export class SubmitterGauges {
   readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
   readonly #leastCost: LeastCost;
   /**
-   * With `slowsWhenIdle`, a read of the chain that found no problem. It is reused until `untilMs`,
-   * by the monotonic clock.
+   * The last read of the chain, if it found no problem, and when it ended, by the monotonic clock.
+   * An idle submitter reuses it.
    */
-  #sound: { readonly mined: bigint; readonly untilMs: number } | null = null;
+  #sound: { readonly mined: bigint; readonly atMs: number } | null = null;
   #balanceWei: bigint | null = null;
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
@@ -167,9 +160,11 @@ export class SubmitterGauges {
 
   /** @returns the account's mined transaction count, by the endpoint that reports the highest */
   async #lookAtChain(options: AbortOptions): Promise<bigint> {
-    const { chain, signer, clock } = this.#deps;
-    const beganMs = clock.monotonicMs();
-    if (this.#sound !== null && beganMs < this.#sound.untilMs) return this.#sound.mined;
+    const { chain, signer, clock, idlePace = NEVER_IDLE } = this.#deps;
+    const sound = this.#sound;
+    if (sound && !idlePace.isDue("health", sound.atMs) && !idlePace.hasFaultSince(sound.atMs))
+      return sound.mined;
+    this.#sound = null;
     const reports = await chain.endpointReports(signer.address, this.#finality, options);
     const good = reports.filter((report) => report.problem === null);
     this.#metrics.endpoints.set({}, reports.length);
@@ -190,8 +185,8 @@ export class SubmitterGauges {
     this.#balanceWei = least;
     this.#metrics.balance.set({}, least === null ? Number.NaN : Number(least) / WEI_PER_ETHER);
     const isFunded = least !== null && (await this.#checkBalance(least, options));
-    if (this.#deps.slowsWhenIdle && isFunded && good.length === reports.length)
-      this.#sound = { mined, untilMs: beganMs + IDLE_INTERVAL_MS };
+    if (isFunded && good.length === reports.length)
+      this.#sound = { mined, atMs: clock.monotonicMs() };
     return mined;
   }
 

@@ -7,7 +7,7 @@ import type {
   TallyStore,
   Tracer,
 } from "@quorate/core/ports";
-import { type Problems, Tasks } from "@quorate/core/runtime";
+import { type Problems, Tasks, type UsesIdlePace } from "@quorate/core/runtime";
 import {
   recoverOnce,
   type SubmitterUses,
@@ -26,8 +26,9 @@ export type SubmitterOptions = DeliveryOptions;
 
 export interface SubmitterDependencies
   extends SubmitterUses<
-    "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions"
-  > {
+      "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions"
+    >,
+    UsesIdlePace {
   readonly store: TallyStore & SignatureExchange;
   readonly charters: TrustedCharters;
   readonly election: Election;

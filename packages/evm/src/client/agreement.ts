@@ -165,18 +165,18 @@ async function commonBlock(
   for (const [index, { block }] of blocks.entries()) {
     const { number, hash } = block;
     if (index + 1 < pool.quorum) continue;
-    let supporters = 1;
-    for (const higher of blocks.slice(0, index)) {
-      if (supporters === pool.quorum) break;
+    // Compare the timestamp too. Otherwise a single endpoint could report a false timestamp with
+    // the correct block hash.
+    const isSame = (other: BlockRef | null | undefined): boolean =>
+      other?.number === number &&
+      other.hash === hash &&
+      other.timestampSeconds === block.timestampSeconds;
+    let supporters = blocks.filter((other) => isSame(other.block)).length;
+    for (const higher of blocks.filter((other) => other.block.number > number)) {
+      if (supporters >= pool.quorum) break;
       const canonical: Work<BlockRef | null> = (call) => blockByNumber(call, number);
-      const there =
-        higher.block.number === number
-          ? higher.block
-          : answersOf([await pool.askAt(higher.from, canonical, { signal })])[0]?.value;
-      // Compare the timestamp too. Otherwise a single endpoint could report a false timestamp with
-      // the correct block hash.
-      if (there?.hash === hash && there.timestampSeconds === block.timestampSeconds)
-        supporters += 1;
+      const [there] = answersOf([await pool.askAt(higher.from, canonical, { signal })]);
+      if (isSame(there?.value)) supporters += 1;
     }
     if (supporters < pool.quorum) continue;
     for (const other of blocks)

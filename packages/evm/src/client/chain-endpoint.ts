@@ -1,4 +1,5 @@
 import type { AbortOptions, Clock } from "@quorate/core/ports";
+import { type IdlePace, NEVER_IDLE, News, type UsesIdlePace } from "@quorate/core/runtime";
 import { chainIdOf } from "../rpc/common-reads.ts";
 import {
   nullOn,
@@ -18,7 +19,7 @@ export type Work<T> = (call: RpcCall, label: string) => Promise<T>;
 
 /**
  * Between two reads an endpoint may start to sync again, or be routed to another chain. So it is
- * checked at this interval, in ms.
+ * checked at this interval, in ms, and less often while the process is idle.
  */
 const CHECK_MS = 60_000;
 
@@ -41,30 +42,68 @@ export class ChainEndpoint {
   lag: string | null = null;
   readonly #chainId: number;
   readonly #clock: Clock;
-  #checkDueMs = 0;
+  readonly #idlePace: IdlePace;
+  /** When the last check began, by the monotonic clock. */
+  #checkedAtMs = 0;
+  #recheck: Promise<void> | null = null;
 
-  constructor(rpc: RpcEndpoint, chainId: number, clock: Clock) {
+  constructor(
+    rpc: RpcEndpoint,
+    chainId: number,
+    { clock, idlePace = NEVER_IDLE }: { readonly clock: Clock } & UsesIdlePace,
+  ) {
     this.rpc = rpc;
     this.label = rpc.label;
     this.#chainId = chainId;
     this.#clock = clock;
+    this.#idlePace = idlePace;
   }
 
   async run<T>(work: Work<T>, { signal }: AbortOptions = {}): Promise<T> {
     const call = withOptions(this.rpc.call, { signal });
-    await this.#verify(call);
-    return await work(call, this.label);
+    if (!this.isVerified) await this.#verify(call);
+    // A repeated check runs beside the read, so that a vote after a quiet time waits for no further
+    // round trip. Other reads share it, so this read's signal must not end it.
+    else if (this.#isRecheckDue)
+      this.#recheck = this.#checkAgain().finally(() => (this.#recheck = null));
+    const recheck = this.#recheck;
+    if (recheck === null) return await work(call, this.label);
+    const answer = work(call, this.label);
+    const checked = new News();
+    void Promise.allSettled([recheck]).then(() => checked.tell());
+    answer.catch(() => {});
+    await checked.next({ signal });
+    signal?.throwIfAborted();
+    await recheck;
+    return await answer;
+  }
+
+  get #isRecheckDue(): boolean {
+    const isOld = this.#clock.monotonicMs() - this.#checkedAtMs >= CHECK_MS;
+    return isOld && this.#recheck === null && this.#idlePace.isDue("health", this.#checkedAtMs);
   }
 
   async #verify(call: RpcCall): Promise<void> {
-    const nowMs = this.#clock.monotonicMs();
-    if (this.isVerified && nowMs < this.#checkDueMs) return;
-    this.#checkDueMs = nowMs + CHECK_MS;
-    const asked = chainIdOf(call);
-    // If a repeated check gets no answer, the read decides whether the endpoint still works.
-    const actual = await (this.isVerified ? asked.catch(nullOn(RpcFailure)) : asked);
-    if (actual !== null) requireChainId(this.label, actual, this.#chainId);
+    this.#checkedAtMs = this.#clock.monotonicMs();
+    requireChainId(this.label, await chainIdOf(call), this.#chainId);
     await checkCaughtUp(call, this.#clock);
     this.isVerified = true;
+  }
+
+  async #checkAgain(): Promise<void> {
+    const { call } = this.rpc;
+    this.#checkedAtMs = this.#clock.monotonicMs();
+    // If it gets no answer, the read decides whether the endpoint still works.
+    const checkChainId = async (): Promise<void> => {
+      const actual = await chainIdOf(call).catch(nullOn(RpcFailure));
+      if (actual !== null) requireChainId(this.label, actual, this.#chainId);
+    };
+    try {
+      await Promise.all([checkChainId(), checkCaughtUp(call, this.#clock)]);
+    } catch (error) {
+      // The reads that waited for this check may all have been aborted.
+      this.isVerified = false;
+      throw error;
+    }
   }
 }

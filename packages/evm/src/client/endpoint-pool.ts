@@ -8,6 +8,7 @@ import {
   type Logger,
   type SendOutcome,
 } from "@quorate/core/ports";
+import type { UsesIdlePace } from "@quorate/core/runtime";
 import type { Rank } from "../rpc/budget.ts";
 import { gather } from "../rpc/gather.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
@@ -58,7 +59,7 @@ export interface PoolOptions {
   readonly quorumAdvice?: string | undefined;
 }
 
-export interface PoolDependencies {
+export interface PoolDependencies extends UsesIdlePace {
   /** The HTTP transport. Default: Node's HTTP client. */
   readonly post?: HttpPost | undefined;
   readonly clock: Clock;
@@ -236,6 +237,7 @@ export class EndpointPool extends Panel<ChainEndpoint> {
   #onHealth(endpoint: ChainEndpoint, fault: Fault | null): void {
     if (fault === null) return;
     if (fault.kind === "failed") endpoint.isVerified = false;
+    this.#deps.idlePace?.noteFault();
     const trouble = TROUBLE_OF[fault.kind];
     this.#deps.onEndpointTrouble?.(endpoint.label, trouble);
     if (this.#pace.isDue(`${endpoint.label} ${trouble}: ${fault.problem}`, fault.atMs))
@@ -276,7 +278,7 @@ function connect(
     const nth = (hosts.get(rpc.label) ?? 0) + 1;
     hosts.set(rpc.label, nth);
     const label = nth === 1 ? rpc.label : `${rpc.label} (${nth})`;
-    return new ChainEndpoint({ ...rpc, label }, options.chainId, dependencies.clock);
+    return new ChainEndpoint({ ...rpc, label }, options.chainId, dependencies);
   });
 }
 

@@ -127,10 +127,11 @@ export function createHeadWatch(pool: EndpointPool, pollers: readonly HeadPoller
       return highest.head;
     },
     /**
-     * Clears all lag marks, because nothing would notice an endpoint catching up once polling
-     * stops.
+     * Call when polling stops. It clears all lag marks, because nothing would notice an endpoint
+     * catching up, and forgets the heads, which would later make a slow endpoint seem to lag.
      */
-    close: () => {
+    reset: () => {
+      for (const known of [underWay, heads, standings]) known.clear();
       for (const from of pool.labels.keys()) pool.lagging(from, null);
     },
   };

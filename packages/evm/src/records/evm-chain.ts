@@ -14,6 +14,7 @@ import {
   type Hex,
   type ReadOptions,
 } from "@quorate/core/ports";
+import { NEVER_IDLE } from "@quorate/core/runtime";
 import { bytesToHex } from "viem";
 import {
   type AccountCounts,
@@ -40,7 +41,6 @@ import { createMarketReader, type FeePolicy, feesFor } from "../client/fees.ts";
 import * as gas from "../client/gas.ts";
 import { createHeadWatch } from "../client/head-watch.ts";
 import { checkNotSyncing } from "../client/sync-status.ts";
-import { idleIntervalMs } from "../heads/block-time.ts";
 import { HeadPoller } from "../heads/head-poller.ts";
 import * as codec from "../recorder/recorder-codec.ts";
 import { chainIdOf } from "../rpc/common-reads.ts";
@@ -64,13 +64,6 @@ export interface EvmChainOptions {
   readonly timeoutMs: number;
   /** The interval between polls of the chain's head, in ms. Default 1,000. */
   readonly headPollIntervalMs?: number | undefined;
-  /**
-   * While the caller of `watchHeads` is idle, the polls follow the chain's block time up to this
-   * many ms. Default: `headPollIntervalMs`.
-   */
-  readonly idlePollMs?: number | undefined;
-  /** True if the chain makes no empty blocks. Its polls then never slow down. */
-  readonly quiet?: boolean | undefined;
   /** How long a failed endpoint is tried last, in ms. Default 10,000. */
   readonly unhealthyMs?: number | undefined;
   readonly feePolicy?: FeePolicy | undefined;
@@ -98,7 +91,7 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
     Number.isSafeInteger(options.chainId) && options.chainId > 0,
     "the chain id must be a positive whole number",
   );
-  const { clock } = dependencies;
+  const { clock, idlePace = NEVER_IDLE } = dependencies;
   const logger = dependencies.logger.child({ chainId: options.chainId });
   const contract = addressHex(options.contractAddress);
   const stopped = new AbortController();
@@ -275,24 +268,16 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
 
     simulateDelivery: (from, delivery, how = {}) => deliveryGas.simulate(from, delivery, how),
 
-    watchHeads: async (onHead, { signal, isIdle }) => {
+    watchHeads: async (onHead, { signal }) => {
       const ended = AbortSignal.any([stopped.signal, ...(signal === undefined ? [] : [signal])]);
       const { headPollIntervalMs = HEAD_POLL_INTERVAL_MS_DEFAULT } = options;
-      const polling = { ...options, pollMs: headPollIntervalMs };
       const pollers = distinctEndpoints(options.rpcUrls).map(
         (url) => new HeadPoller(url, "latest", clock),
       );
       const heads = createHeadWatch(pool, pollers);
-      // Wait in steps of the normal interval, so that new work never waits longer for a poll.
-      const pause = async (idleMs: number): Promise<void> => {
-        let leftMs = idleMs;
-        do {
-          const stepMs = Math.min(leftMs, headPollIntervalMs);
-          // An abort ends the sleep early, and then the loop.
-          await clock.sleep(stepMs, { signal: ended }).catch(() => {});
-          leftMs -= stepMs;
-        } while (leftMs > 0 && !ended.aborted && isIdle?.() === true);
-      };
+      // An abort ends the sleep early, and then the loop.
+      const pause = (): Promise<void> =>
+        clock.sleep(headPollIntervalMs, { signal: ended }).catch(() => {});
       let lastHash: Hex | null = null;
       const pace = new LogPace();
       try {
@@ -313,11 +298,12 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
             if (outcome.hash !== lastHash) await onHead(outcome);
             lastHash = outcome.hash;
           }
-          const blockTimesMs = pollers.map(({ blockMs }) => blockMs);
-          await pause(idleIntervalMs(polling, blockTimesMs, pool.quorum));
+          await pause();
+          if (idlePace.isIdle) heads.reset();
+          while (idlePace.isIdle && !ended.aborted) await pause();
         }
       } finally {
-        heads.close();
+        heads.reset();
       }
     },
   };

@@ -26,9 +26,12 @@ export async function recordedIn(
     const { key, value, block, txHash } = event;
     return [{ key, value, block, txHash }];
   });
+  const epochs = events.flatMap((event) => (event.kind === "advanced" ? event.epoch : []));
+  const newEpoch = Math.max(...epochs);
   return {
     // Sorted, so that endpoints agree whatever order they answer in.
     keys: keys.toSorted((a, b) => (a.key < b.key ? -1 : 1)),
-    hasDeployment: events.some((event) => event.kind === "advanced" && event.epoch === 1),
+    hasDeployment: epochs.includes(1),
+    ...(newEpoch > 1 && { newEpoch }),
   };
 }

@@ -1,4 +1,5 @@
 import type { Gauge, MetricsFactory } from "@quorate/core/ports";
+import { NEVER_IDLE, type UsesIdlePace } from "@quorate/core/runtime";
 import { slowsWhenIdle } from "../heads/block-time.ts";
 import {
   type HeadDependencies,
@@ -6,7 +7,7 @@ import {
   HeadReader,
   type Section,
 } from "./head-reader.ts";
-import { isOneAhead, StallHistory } from "./stall-rules.ts";
+import { isOneAhead, reachedBy, StallHistory } from "./stall-rules.ts";
 
 export interface StallGauges {
   readonly stalled: Gauge<"chain" | "endpoint">;
@@ -28,7 +29,7 @@ export function stallGauges(factory: MetricsFactory): StallGauges {
   };
 }
 
-export interface MonitorDependencies extends HeadDependencies {
+export interface MonitorDependencies extends HeadDependencies, UsesIdlePace {
   readonly gauges: StallGauges;
   /** The value of the gauges' `chain` label. Default: the name of the configuration section. */
   readonly label?: string;
@@ -55,12 +56,14 @@ export class StallMonitor {
   #isQuorumStalled = false;
   #isCurrent = true;
   #isDisputed = false;
+  /** When the last poll began, by the monotonic clock. Null unless it found a healthy quorum. */
+  #passedAtMs: number | null = null;
 
   constructor(section: Section, options: HeadOptions, dependencies: MonitorDependencies) {
     this.#label = dependencies.label ?? section;
     this.#isQuiet = options.quiet === true;
     const { pollMs = 0, idlePollMs = 0 } = options;
-    this.#headAgeMsMax = slowsWhenIdle({ pollMs, idlePollMs }) ? idlePollMs : 0;
+    this.#headAgeMsMax = slowsWhenIdle({ pollMs, idlePollMs }) ? Math.min(idlePollMs, LOOK_MS) : 0;
     this.#deps = dependencies;
     this.#heads = new HeadReader(section, options, dependencies);
     this.#history = new StallHistory(this.#heads.quorum, dependencies.clock.monotonicMs());
@@ -107,11 +110,13 @@ export class StallMonitor {
   }
 
   /**
-   * Polls the endpoints' heads once.
+   * Polls the endpoints' heads once, unless the process is idle and no poll is due.
    * @returns the delay before the next poll, in ms
    */
   async look(signal: AbortSignal): Promise<number> {
-    const { clock, gauges, report } = this.#deps;
+    const { clock, gauges, report, idlePace = NEVER_IDLE } = this.#deps;
+    if (!idlePace.isDue("health", this.#passedAtMs)) return LOOK_MS;
+    const beganMs = clock.monotonicMs();
     const chain = this.#label;
     const heights = await this.#heads.heights({ signal, ageMsMax: this.#headAgeMsMax });
     const found = this.#history.note(heights, clock.monotonicMs());
@@ -127,7 +132,10 @@ export class StallMonitor {
         { chain, endpoint: String(place + 1) },
         Number(found.stalled.includes(place)),
       );
-    report(this.#heads.describe(heights, { ...found, standstillMs }));
+    const problem = this.#heads.describe(heights, { ...found, standstillMs });
+    const hasQuorum = reachedBy(this.#heads.quorum, heights) !== null;
+    this.#passedAtMs = problem === null && hasQuorum ? beganMs : null;
+    report(problem);
     return LOOK_MS;
   }
 

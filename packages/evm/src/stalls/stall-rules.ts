@@ -66,10 +66,12 @@ export class StallHistory {
   #movedMs: number;
   #gapsMs: number[] = [];
   #overdueBlock = -1;
+  #notedMs: number;
 
   constructor(quorum: number, startMs: number) {
     this.#quorum = quorum;
     this.#movedMs = startMs;
+    this.#notedMs = startMs;
   }
 
   /** The highest block that some endpoint has had for `STALL_MS`, or -1. */
@@ -111,6 +113,9 @@ export class StallHistory {
 
   #noteProgress(nowMs: number): void {
     const height = reachedBy(this.#quorum, this.#heights);
+    // An idle process pauses for minutes. One failed poll does not show that no block came meanwhile.
+    if (height === null) this.#movedMs += Math.max(0, nowMs - this.#notedMs - STALL_MS);
+    this.#notedMs = nowMs;
     if (height === null || this.#reached.includes(height)) return;
     const blocks = height - (this.#reached.at(-1) ?? height);
     if (blocks > 0)

@@ -1,3 +1,4 @@
+import { createIdlePace } from "@quorate/core/runtime";
 import { memoryMetrics, SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { HeadReader } from "./head-reader.ts";
@@ -30,6 +31,7 @@ function setUp(views, { gapSeconds = 2, ...settings } = {}) {
   const monitor = new StallMonitor("source", options, {
     clock,
     post,
+    idlePace: createIdlePace({ pollMs: 1_000, idlePollMs: settings.idlePollMs ?? 0 }, clock),
     gauges: stallGauges(metrics),
     report: (problem) => reports.push(problem),
   });
@@ -137,4 +139,22 @@ test("a single absurd answer leaves no trace", async () => {
 test("the configured quorum counts", async () => {
   const { after } = setUp([follows, follows, stuck], { quorum: 3 });
   expect(await after(300)).toMatchObject({ stalled: [3], isStill: true });
+});
+
+describe("an idle process", () => {
+  test("reports a stuck endpoint at its second poll", async () => {
+    const { after, reports } = setUp([follows, follows, stuck], { idlePollMs: 50_000 });
+    expect(await after(15)).toMatchObject({ stalled: [] });
+    expect([(await after(300)).stalled, reports.length]).toEqual([[3], 4]);
+  });
+
+  test("takes one failed poll for no standstill, but a lasting outage", async () => {
+    let isDown = false;
+    const view = (newest) => (isDown ? null : newest);
+    const { after } = setUp([view, view, view], { idlePollMs: 50_000 });
+    await after(30);
+    isDown = true;
+    expect(await after(300)).toMatchObject({ isStill: false, problem: null });
+    expect(await after(60)).toMatchObject({ isStill: true });
+  });
 });

@@ -111,7 +111,9 @@ const quiet = z.boolean().optional().meta({
   help: "the chain makes no empty blocks, so a long time without a block raises no alert",
 });
 
-/** The default of `idlePollMs`, and its maximum. */
+/** The default of `chain.idlePollMs`, and its maximum. */
+const IDLE_ROUND_MS = 50_000;
+/** The default of `idlePollMs` in the bridge's settings, and its maximum. */
 export const IDLE_POLL_MS = 12_000;
 
 const idlePollMs = whole(50, IDLE_POLL_MS).default(IDLE_POLL_MS).meta({
@@ -145,7 +147,9 @@ const chain = {
   }),
   quiet,
   pollMs: whole(50, 60_000).default(1_000).meta({ help: "how often to poll for a new head" }),
-  idlePollMs,
+  idlePollMs: whole(50, IDLE_ROUND_MS).default(IDLE_ROUND_MS).meta({
+    help: "how often an idle process reads the chain; its checks of endpoints and balance follow this interval. With the value of pollMs, the process never slows down",
+  }),
   timeoutMs: whole(100, 120_000)
     .default(10_000)
     .meta({ help: "timeout of one request to an endpoint" }),

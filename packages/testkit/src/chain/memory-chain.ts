@@ -300,7 +300,10 @@ export class MemoryChain implements Chain {
     if (toBlock > this.tip.number)
       throw new ChainError("RPC_ERROR", `there is no block ${toBlock} yet`, { retryable: true });
     const events = await this.recordedEvents(fromBlock, toBlock, options);
+    const epochAt = (block: bigint): number => this.#recorder.charterInForce(block)?.epoch ?? 1;
+    const newEpoch = epochAt(toBlock);
     return {
+      ...(newEpoch > epochAt(fromBlock - 1n) && { newEpoch }),
       keys: events.map(({ blockNumber: block, ...event }) => ({ ...event, block })),
       hasDeployment: fromBlock === 0n,
     };

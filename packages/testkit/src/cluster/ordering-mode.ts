@@ -8,6 +8,7 @@ import type {
   Logger,
   MetricsFactory,
 } from "@quorate/core/ports";
+import type { UsesIdlePace } from "@quorate/core/runtime";
 import type { FeedPorts, OrderingPorts, OwnLogPorts, TrusteeNode } from "@quorate/engine";
 import type { TestNode } from "../builders.ts";
 
@@ -17,7 +18,7 @@ type Dependencies = ConstructorParameters<typeof TrusteeNode>[1];
 export type TrusteePorts = Pick<Dependencies, keyof Dependencies>;
 
 /** What a node shares with the parts that its ordering mode adds. */
-export interface NodeBase {
+export interface NodeBase extends UsesIdlePace {
   readonly identity: TestNode;
   readonly first: Charter;
   readonly finality: FinalityMode;

@@ -58,7 +58,7 @@ interface NodeParts extends Partial<TrusteePorts> {
 
 /** A process that follows the charters. */
 interface CharterReader
-  extends Pick<NodeBase, "clock" | "chain" | "recover" | "logger">,
+  extends Pick<NodeBase, "clock" | "chain" | "recover" | "logger" | "idlePace">,
     Pick<NodeOrder, "store" | "repairs"> {
   readonly file: CharterFile;
 }
@@ -108,6 +108,7 @@ export class SimCluster<Ports, Order extends NodeOrder> {
       recover: own.recover ?? this.keys.recover,
       metrics: own.metrics ?? quietMetrics,
       logger: own.logger ?? memoryLogger(),
+      idlePace: own.idlePace,
     };
     const { finality } = this.#settings;
     const order = this.#mode({ ...shared, identity, first: this.first, finality }, ports);

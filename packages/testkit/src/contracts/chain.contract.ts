@@ -251,6 +251,8 @@ function charterLaws(): void {
     expect([status, events]).toEqual(["success", []]);
     const sinceSeconds = Number((await chain.blockAt(blockNumber))?.timestampSeconds);
     const second = { epoch: 2, fingerprint: next.fingerprint, sinceSeconds };
+    expect((await chain.recordedIn(0n, before, AGREED)).newEpoch).toBeUndefined();
+    expect((await chain.recordedIn(blockNumber, blockNumber, AGREED)).newEpoch).toBe(2);
     for (const options of [{}, AGREED]) {
       expect(await chain.charterInForce("latest", options)).toEqual(second);
       expect(await chain.charterInForce(before, options)).toEqual(first);

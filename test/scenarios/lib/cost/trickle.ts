@@ -17,8 +17,8 @@ import {
   startMeteredCluster,
 } from "./metered-cluster.ts";
 
-/** After the last record: finality, the log's confirmations and the last checkpoint. */
-const SETTLE_MS = 30_000;
+/** After the last record: finality, the log's confirmations, and the time until a node is idle. */
+const SETTLE_MS = 90_000;
 const DRAIN_MS = 120_000;
 const MESSAGES = "peer messages sent";
 
@@ -86,7 +86,10 @@ async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptio
 async function measure(metered: MeteredCluster, seconds: number, signal: AbortSignal) {
   const { nodes } = metered.cluster;
   const mark = () => Promise.all(nodes.map((node) => totalsOf(metered, node)));
+  const submitterCalls = (): number =>
+    metered.rpc.calls.filter(({ process }) => process.startsWith("submitter")).length;
   const before = await mark();
+  const submitterBefore = submitterCalls();
   const startedMs = performance.now();
   await sleep(seconds * 1_000, null, { signal });
   const after = await mark();
@@ -94,6 +97,8 @@ async function measure(metered: MeteredCluster, seconds: number, signal: AbortSi
   const figures: Totals = {};
   for (const label of Object.keys(after[0]))
     figures[label] = sum(after.map((totals, i) => totals[label] - before[i][label])) / nodeSeconds;
+  figures["the submitter's RPC calls"] =
+    ((submitterCalls() - submitterBefore) * nodes.length) / nodeSeconds;
   figures["resident MiB"] = sum(nodes.map(residentMiBOf)) / nodes.length;
   return figures;
 }

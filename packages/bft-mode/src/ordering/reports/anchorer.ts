@@ -18,7 +18,14 @@ import {
   signDocument,
   type TrusteeSigner,
 } from "@quorate/core/ports";
-import { Job, type Options, Problems, runTogether } from "@quorate/core/runtime";
+import {
+  Job,
+  type Options,
+  Problems,
+  runTogether,
+  NEVER_IDLE,
+  type UsesIdlePace,
+} from "@quorate/core/runtime";
 import type { SignedAnchor } from "@quorate/ledger";
 import type { OwnReports } from "../mempool/own-reports.ts";
 import type { Tell } from "../peers/notes.ts";
@@ -26,7 +33,7 @@ import type { ReplicatedTally } from "../replicated/tally.ts";
 import { AnchorWatch, type AnchorWatchDependencies } from "./anchor-watch.ts";
 import type { LogLedger } from "./log-ledger.ts";
 
-export interface Anchoring extends AnchorWatchDependencies {
+export interface Anchoring extends AnchorWatchDependencies, UsesIdlePace {
   readonly certifier: TrusteeSigner;
   /**
    * Sends a ledger checkpoint (an anchor) to the contract. Null if this trustee does not pay for
@@ -60,7 +67,7 @@ interface Request {
 const TICK_MS = 2_000;
 /**
  * The contract is polled at every tick for this many ms after this node signs an anchor, and
- * otherwise once per this interval.
+ * otherwise once per this interval. An idle node that awaits no anchor polls only rarely.
  */
 const WATCH_MS = 60_000;
 const ASKS_MAX = 10;
@@ -94,6 +101,8 @@ export class Anchorer {
   #signedMs = Number.NEGATIVE_INFINITY;
   #readMs = Number.NEGATIVE_INFINITY;
   #sendAfterMs = 0;
+  /** The size of the newest anchor that this node has signed, or seen in the contract. */
+  #awaitedSize = 0;
 
   constructor(anchoring: Anchoring, dependencies: AnchorerDependencies) {
     this.#deps = { ...dependencies, ...anchoring };
@@ -150,19 +159,22 @@ export class Anchorer {
       const document = anchorDocument(store.tally.charter.fingerprint, anchor.size, anchor.root);
       const signature = await signDocument(certifier, document, domain, options);
       this.#signedMs = clock.monotonicMs();
+      this.#awaitedSize = anchor.size;
       if (peer === self) this.onSignature(self, signature);
       else tell(peer, { kind: "anchorSignature", signature });
     }
   }
 
   async #report(options: Options): Promise<void> {
-    const { clock, ledger, reports } = this.#deps;
+    const { clock, ledger, reports, idlePace = NEVER_IDLE } = this.#deps;
     const { anchored } = ledger();
     const nowMs = clock.monotonicMs();
     const isDue = nowMs - this.#signedMs < WATCH_MS || nowMs - this.#readMs >= WATCH_MS;
     if (anchored === null || !isDue) return;
+    if (this.#awaitedSize <= anchored.size && !idlePace.isDue("rare", this.#readMs)) return;
     this.#readMs = nowMs;
     const seen = await this.#watch.read(anchored.size, options);
+    if (seen !== null) this.#awaitedSize = seen.anchor.size;
     const fit = seen?.isFinal ? await ledger().compare(seen.anchor) : null;
     const text = `the contract has anchored another history of ${seen?.anchor.size} entries: audit this node's ledger with --rpc`;
     this.#problems.set("another history", fit === "different" ? text : null);

@@ -8,8 +8,8 @@ import {
   type SenderState,
   type SenderStore,
 } from "@quorate/core/ports";
-import { throwIfFenced } from "@quorate/core/runtime";
-import type { Options } from "../../shared/uses.ts";
+import { NEVER_IDLE, throwIfFenced, type UsesIdlePace } from "@quorate/core/runtime";
+import type { Options, Uses } from "../../shared/uses.ts";
 import type { SubmitterUses } from "../uses.ts";
 
 /**
@@ -74,6 +74,26 @@ export async function refreshAccount(
   if (state === null || used <= state.nextNonce) return;
   reportBehind(used, state.nextNonce, deps);
   if (state.frozen === null) throwIfFenced(await submissions.raiseFloor(lease, used, options));
+}
+
+/**
+ * Makes the work of a job that repeats `refreshAccount`. While the process is idle, it reads the
+ * chain only once in that interval, but still reports a freeze.
+ */
+export function accountCheck(
+  interval: "round" | "health",
+  lease: SenderLease,
+  deps: AccountDependencies & Uses<"clock"> & UsesIdlePace,
+  onLowCount: (count: bigint) => void,
+): (options: Options) => Promise<void> {
+  const { clock, idlePace = NEVER_IDLE } = deps;
+  let passedAtMs: number | null = null;
+  return async (options) => {
+    if (!idlePace.isDue(interval, passedAtMs)) return void (await readState(lease, deps, options));
+    const beganMs = clock.monotonicMs();
+    await refreshAccount(lease, deps, options, onLowCount);
+    passedAtMs = beganMs;
+  };
 }
 
 /**

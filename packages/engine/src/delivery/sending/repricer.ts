@@ -19,7 +19,7 @@ import {
   type SenderStore,
   type Slot,
 } from "@quorate/core/ports";
-import { throwIfFenced } from "@quorate/core/runtime";
+import { NEVER_IDLE, throwIfFenced, type UsesIdlePace } from "@quorate/core/runtime";
 import { newestRecords } from "../../shared/contract/recent-records.ts";
 import type { Options } from "../../shared/uses.ts";
 import type { SubmitterUses } from "../uses.ts";
@@ -47,7 +47,8 @@ export interface RepricerOptions {
 }
 
 export interface RepricerDependencies
-  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "problems" | "charters"> {
+  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "problems" | "charters">,
+    UsesIdlePace {
   readonly chain: Pick<
     Chain,
     | "domain"
@@ -72,8 +73,11 @@ export interface RepricerDependencies
 const LOWER_NONCE_ADVICE =
   "freeze the sender, and run: quorate submissions lower-nonce --reason TEXT";
 const GAPS_FILLED_AT_ONCE = 16;
-/** While no transaction waits and no gap is known, how often the chain is checked for gaps, in ms. */
-const IDLE_GAP_CHECK_MS = 60_000;
+/**
+ * While no transaction waits and no gap is known, how often the chain is checked for gaps, in ms. An
+ * idle process checks only rarely.
+ */
+const GAP_CHECK_MS = 60_000;
 
 /**
  * Unblocks stuck nonces: replaces transactions that are underpriced or refused, fills unused
@@ -194,9 +198,11 @@ export class Repricer {
    * then have opened a gap, which blocks nothing yet.
    */
   async #canSkipGapCheck(options: Options): Promise<boolean> {
-    const { submissions, clock } = this.#deps;
+    const { submissions, clock, idlePace = NEVER_IDLE } = this.#deps;
     const checked = this.#checked;
-    if (checked === null || clock.monotonicMs() - checked.atMs >= IDLE_GAP_CHECK_MS) return false;
+    if (checked === null) return false;
+    const isOld = clock.monotonicMs() - checked.atMs >= GAP_CHECK_MS;
+    if (isOld && idlePace.isDue("rare", checked.atMs)) return false;
     const live = await submissions.liveSlots(this.#lease, options);
     if (live.length > 0) return false;
     const gaps = await submissions.gaps(this.#lease, checked.count, 1, options);

@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
 import type { BlockRef, Delivery, SenderLease, SenderStore, Submission } from "@quorate/core/ports";
-import { Job, type Running, runTogether } from "@quorate/core/runtime";
+import { Job, type Running, runTogether, type UsesIdlePace } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { BatchSize } from "../certifying/batch-size.ts";
 import type { SubmitterUses } from "../uses.ts";
@@ -29,7 +29,8 @@ export interface SenderOptions
 
 export interface SenderDependencies
   extends Uses<"clock" | "logger" | "recover" | "chain">,
-    SubmitterUses<"metrics" | "problems" | "clusterId" | "signer" | "charters" | "spans"> {
+    SubmitterUses<"metrics" | "problems" | "clusterId" | "signer" | "charters" | "spans">,
+    UsesIdlePace {
   readonly submissions: SenderStore;
   readonly finality: Finality;
   readonly batchSize: BatchSize;
@@ -152,6 +153,7 @@ export class SubmissionSender implements Running {
 
   /** Runs until aborted. Rejects with FencedError when another process leads. */
   async run(options: Options): Promise<void> {
+    this.#deps.idlePace?.stayAwakeWhile(() => !this.isIdle, options);
     await runTogether([...Object.values(this.#jobs), this.#rollbacks], options);
   }
 

@@ -16,7 +16,7 @@ export async function agreedHead(
 export async function readSpent(
   chain: Pick<Chain, "recordsOf">,
   txIds: readonly TxId[],
-  block: bigint,
+  block: bigint | "latest",
   options: AbortOptions,
 ): Promise<ReadonlyMap<TxId, Value>> {
   const values = new Map<TxId, Value>();

@@ -32,7 +32,7 @@ import {
   type Logger,
   StoreError,
 } from "@quorate/core/ports";
-import { Job, Problems } from "@quorate/core/runtime";
+import { Job, NEVER_IDLE, Problems, type UsesIdlePace } from "@quorate/core/runtime";
 import { recentBlock } from "./recent-records.ts";
 
 export interface TrustOptions {
@@ -42,7 +42,7 @@ export interface TrustOptions {
   readonly finality: FinalityMode;
 }
 
-export interface TrustDependencies {
+export interface TrustDependencies extends UsesIdlePace {
   /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
   readonly store: CharterStore;
@@ -85,10 +85,11 @@ interface Look extends CharterInForce {
 
 /**
  * The interval between polls of the contract while a charter change may be under way, in ms. The
- * next constant applies at other times.
+ * next constant applies at other times. An idle process polls only rarely, because a change shows
+ * in the store, or in the logs that a node follows.
  */
 const LOOK_MS = 5_000;
-const LOOK_IDLE_MS = 60_000;
+const LOOK_STEADY_MS = 60_000;
 /** Maximum number of pending proposals whose signatures are verified in one poll. */
 const CHECKED_PER_LOOK = 5;
 
@@ -122,6 +123,10 @@ export class TrustedCharters {
   #following: Promise<unknown> = Promise.resolve();
   /** When the contract is polled next, by the monotonic clock. */
   #dueMs = 0;
+  /** When the last read of the contract began. Null unless it left no change under way. */
+  #steadyAtMs: number | null = null;
+  /** The newest epoch that the contract's logs have shown. */
+  #loggedEpoch = 0;
   #job: Job | null = null;
 
   constructor(options: TrustOptions, dependencies: TrustDependencies) {
@@ -156,8 +161,17 @@ export class TrustedCharters {
    */
   async readChanged(options: AbortOptions = {}): Promise<ClusterConfig> {
     const config = await this.readConfig(options);
+    this.#deps.idlePace?.noteWork();
     this.#job?.wake();
     return config;
+  }
+
+  /** Call when the contract's logs show this epoch's charter. It only triggers a poll. */
+  noteEpoch(epoch: number): void {
+    if (epoch <= (this.#look?.epoch ?? 0)) return;
+    this.#loggedEpoch = epoch;
+    this.#steadyAtMs = null;
+    this.#job?.wake();
   }
 
   /**
@@ -173,18 +187,36 @@ export class TrustedCharters {
   }
 
   async #follow(options: AbortOptions): Promise<ClusterConfig> {
-    const { store, logger, clock } = this.#deps;
+    const { store, logger, clock, idlePace = NEVER_IDLE } = this.#deps;
+    const beganMs = clock.monotonicMs();
     const claimed = await this.#readStore(options);
     const proposals = await store.readProposals(options);
     await this.#keepApproved(proposals);
-    const why = await this.#adopt(claimed, proposals, options);
+    const hasNews = proposals.length > 0 || claimed.set.epoch > this.#current().epoch;
+    const lastAtMs = hasNews || idlePace.isDue("rare", this.#steadyAtMs) ? null : this.#steadyAtMs;
+    this.#steadyAtMs = null;
+    const why = await this.#adopt(
+      lastAtMs === null ? null : this.#look,
+      claimed,
+      proposals,
+      options,
+    );
     const told = await this.#tellStore(claimed, options);
     const problem = this.#problemWith(told, why);
     if (problem !== null && this.#pace.isDue(problem, clock.monotonicMs())) logger.warn(problem);
     this.#problem = problem;
     const isBusy = problem !== null || proposals.length > 0;
-    this.#dueMs = clock.monotonicMs() + (isBusy ? LOOK_MS : LOOK_IDLE_MS);
+    this.#dueMs = clock.monotonicMs() + (isBusy ? LOOK_MS : LOOK_STEADY_MS);
+    if (!isBusy && this.#isLookFinal) this.#steadyAtMs = lastAtMs ?? beganMs;
     return this.#configOf(told);
+  }
+
+  /** Whether only a new charter or a rollback can change what the last read of the contract showed. */
+  get #isLookFinal(): boolean {
+    const epoch = this.#look?.epoch;
+    if (epoch === undefined || this.#unread !== null) return false;
+    const isNewest = epoch === this.#current().epoch && epoch >= this.#loggedEpoch;
+    return isNewest && this.expiresAtMs(epoch - 1) === null;
   }
 
   /**
@@ -262,7 +294,7 @@ export class TrustedCharters {
     onChange: (config: ClusterConfig) => void,
     options: { readonly signal: AbortSignal },
   ): Promise<void> {
-    const { clock, problems = new Problems(this.#deps) } = this.#deps;
+    const { clock, idlePace, problems = new Problems(this.#deps) } = this.#deps;
     // Kept between runs of the job, because a run may adopt a charter and then fail before it calls
     // `onChange`.
     let told = this.#known.at(-1);
@@ -276,6 +308,7 @@ export class TrustedCharters {
     const everyMs = (): number => Math.max(0, this.#dueMs - clock.monotonicMs());
     const plan = { name: "following the contract's charter", everyMs, work, advisory: true };
     this.#job = new Job(plan, { clock, problems });
+    idlePace?.onWake(() => this.#job?.wake(), options);
     return this.#job.run(options);
   }
 
@@ -403,9 +436,11 @@ export class TrustedCharters {
 
   /**
    * Adopts every charter that the contract has put in force.
+   * @param recent used in place of a new read of the contract
    * @returns why there was nothing more to adopt
    */
   async #adopt(
+    recent: Look | null,
     claimed: ClusterConfig,
     proposals: readonly CharterProposal[],
     options: AbortOptions,
@@ -413,7 +448,7 @@ export class TrustedCharters {
     try {
       // Poll even if etcd has no new charter: only the contract tells whether the previous one is
       // still valid.
-      const look = await this.#lookAtContract(options);
+      const look = recent ?? (await this.#lookAtContract(options));
       let why = await this.#adoptNext(look, claimed, proposals, options);
       while (why === "adopted") why = await this.#adoptNext(look, claimed, proposals, options);
       this.#unread = null;

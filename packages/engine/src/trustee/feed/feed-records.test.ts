@@ -29,6 +29,7 @@ async function start(coverage) {
     },
   };
   const follower = {
+    pollMs: 20_000,
     final: {},
     rewinds: [],
     isFilling: (holes) => holes.length > 0,

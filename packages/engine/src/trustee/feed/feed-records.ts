@@ -13,7 +13,7 @@ import {
 import type { FinalRecord, RecordedKeys, SpentKey } from "@quorate/core/ports";
 import { Job, type Running } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
-import { type FollowerStatus, POLL_MS } from "../records/record-follower.ts";
+import type { FollowerStatus } from "../records/record-follower.ts";
 import type { RecordedSpan, RecordSink } from "../records/record-sink.ts";
 import type { FeedOptions, FeedWriter } from "./feed-writer.ts";
 
@@ -40,8 +40,8 @@ interface Confirmed {
 
 export const RECORD_JOB = "listing the contract's records in the outcome feed";
 
-/** How long a read of the contract's records counts as recent, in ms. One poll may fail. */
-const RECENT_MS = 2 * POLL_MS + 5_000;
+/** A read of the contract's records counts as recent until the next poll is this many ms late. */
+const GRACE_MS = 25_000;
 /**
  * The pause after a write, in ms, so that a busy node writes in batches. It grows with the write's
  * records, because fewer writes mean fewer syncs, and fewer copies of the index's pages.
@@ -211,7 +211,8 @@ export class FeedRecords implements Running, RecordSink {
   }
 
   #isRecent(atMs: number | null): boolean {
-    return atMs !== null && this.#deps.clock.monotonicMs() - atMs < RECENT_MS;
+    const { clock, follower } = this.#deps;
+    return atMs !== null && clock.monotonicMs() - atMs < follower.pollMs + GRACE_MS;
   }
 
   async #work(options: Options): Promise<void> {

@@ -112,7 +112,7 @@ export class LogReader {
       let read = await ask();
       if (repeatsEmpty && read.keys.length === 0 && !read.hasDeployment) read = await ask();
       if (read.keys.length < KEYS_OF_A_BUSY_READ) this.#sparseReads += 1;
-      return { ...range, keys: read.keys, hasDeployment: read.hasDeployment };
+      return { ...read, ...range };
     } catch (error) {
       options.signal.throwIfAborted();
       return errorOf(error);

@@ -1,17 +1,26 @@
 import { type BlockRange, backoffMs, describeHoles, type Rewind } from "@quorate/core";
 import type { BlockRef, Chain, FinalityMode, Hex, ReadOptions } from "@quorate/core/ports";
-import { Job, type Running, runTogether } from "@quorate/core/runtime";
+import {
+  type IdlePace,
+  Job,
+  NEVER_IDLE,
+  type Running,
+  runTogether,
+  type UsesIdlePace,
+} from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { FILLER_JOB, HoleFiller, type Obstacle } from "./hole-filler.ts";
 import { LogReader, type RangeLogs } from "./log-reader.ts";
 import type { RecordedSpan, RecordSink } from "./record-sink.ts";
 import { type Finding, Trail, type TrailDependencies } from "./trail.ts";
 
-export interface FollowerDependencies extends TrailDependencies, Uses<"logger"> {
+export interface FollowerDependencies extends TrailDependencies, Uses<"logger">, UsesIdlePace {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordedIn" | "charterInForce">;
   readonly sinks: () => readonly RecordSink[];
   /** Called after each request for the final block. */
   readonly onPoll?: ((outcome: PollOutcome) => void) | undefined;
+  /** Called when the logs show that the contract has put this epoch's charter in force. */
+  readonly onNewEpoch?: ((epoch: number) => void) | undefined;
 }
 
 export type PollOutcome = "answered" | "noFinalBlock" | "failed";
@@ -27,6 +36,8 @@ export interface FollowerStatus {
    * or given up its hashes, and may thus have missed a rollback. Null before the first final block.
    */
   readonly trailStart: Hex | null;
+  /** The pause that followed the last successful poll, in ms. It is longer if the node was idle. */
+  readonly pollMs: number;
   /** Why no new records arrive, if the follower knows. */
   readonly problem: string | null;
   /** Whether one of these holes is still being filled, so that more records are about to arrive. */
@@ -59,7 +70,8 @@ type State =
 const JOB = "reading the contract's records";
 /**
  * The interval between polls while nothing wakes the follower, in ms. A poll takes up to three
- * reads. Confirmed results wake the follower, so only records of third parties wait this long.
+ * reads. Confirmed results wake the follower, so only records of third parties wait this long. An
+ * idle node polls once in each round of its `IdlePace`.
  */
 export const POLL_MS = 20_000;
 /** The interval between checks of a block that is in doubt, in ms. */
@@ -76,8 +88,10 @@ const BELIEVE_MS = { replaced: 4_000, unreadable: 4_000, absent: 60_000 } as con
 const REWIND_MEMORY_MS = 86_400_000;
 /** A final block that is more than this many blocks after the anchor needs a check of the chain id. */
 const JUMP_BLOCKS = 1_000n;
-/** The follower is current if it was at the final block within this many ms. */
-export const CURRENT_MS = 1.5 * POLL_MS;
+/** A poll is overdue once it is this many ms late. */
+export const LATE_MS = 10_000;
+/** What the follower has read is current if it was at the final block within this many ms. */
+export const CURRENT_MS = POLL_MS + LATE_MS;
 
 /**
  * A node's only reader of the contract's final records. It passes each range of blocks to the spent
@@ -104,6 +118,8 @@ export class RecordFollower implements Running, FollowerStatus {
   readonly #logs: LogReader;
   readonly #filler: HoleFiller;
   readonly #job: Job;
+  readonly #idlePace: IdlePace;
+  #pollMs = POLL_MS;
   #state: State = { kind: "starting" };
   /** When the cursor last reached the final block, by the monotonic clock. */
   #headAtMs = Number.NEGATIVE_INFINITY;
@@ -113,6 +129,7 @@ export class RecordFollower implements Running, FollowerStatus {
   constructor(finality: FinalityMode, dependencies: FollowerDependencies) {
     this.#finality = finality;
     this.#deps = dependencies;
+    this.#idlePace = dependencies.idlePace ?? NEVER_IDLE;
     this.#trail = new Trail(dependencies);
     this.#logs = new LogReader("oldestFirst", dependencies.chain);
     this.#filler = new HoleFiller({
@@ -123,7 +140,12 @@ export class RecordFollower implements Running, FollowerStatus {
     const plan = {
       name: JOB,
       everyMs: (): number => this.#pauseMs(),
-      work: (options: Options): Promise<void> => this.#inTurn(() => this.#poll(options)),
+      work: async (options: Options): Promise<void> => {
+        await this.#inTurn(() => this.#poll(options));
+        const { isIdle, roundMs } = this.#idlePace;
+        if (this.#state.kind === "following")
+          this.#pollMs = isIdle ? Math.max(POLL_MS, roundMs) : POLL_MS;
+      },
       advisory: true,
     };
     this.#job = new Job(plan, dependencies);
@@ -135,7 +157,12 @@ export class RecordFollower implements Running, FollowerStatus {
   }
 
   run(options: Options): Promise<void> {
+    this.#idlePace.onWake(() => this.#job.wake(), options);
     return runTogether([this.#job, this.#filler], options);
+  }
+
+  get pollMs(): number {
+    return this.#pollMs;
   }
 
   get final(): BlockRef | null {
@@ -219,7 +246,8 @@ export class RecordFollower implements Running, FollowerStatus {
   #pauseMs(): number {
     const state = this.#state;
     if (state.kind === "catchingUp") return this.#logs.pauseMs;
-    if (state.kind !== "doubting") return POLL_MS;
+    if (state.kind === "starting") return POLL_MS;
+    if (state.kind !== "doubting") return this.#pollMs;
     const lastedMs = this.#deps.clock.monotonicMs() - state.sinceMs;
     return lastedMs < BELIEVE_MS.absent ? DOUBT_POLL_MS : POLL_MS;
   }
@@ -287,7 +315,7 @@ export class RecordFollower implements Running, FollowerStatus {
   async #readAfter(cursor: bigint, final: bigint, options: Options): Promise<RangeLogs | null> {
     const fromBlock = cursor + 1n;
     if (cursor >= final) return { fromBlock, throughBlock: cursor, keys: [], hasDeployment: false };
-    const repeatsEmpty = this.#deps.clock.monotonicMs() - this.#headAtMs >= CURRENT_MS;
+    const repeatsEmpty = this.#deps.clock.monotonicMs() - this.#headAtMs >= this.#pollMs + LATE_MS;
     const request = { fromBlock, throughBlock: final, final, repeatsEmpty };
     const read = await this.#logs.read(request, options);
     return read.kind === "truncated" ? null : read.logs;
@@ -377,6 +405,8 @@ export class RecordFollower implements Running, FollowerStatus {
     // The trail goes last. After a crash before it, the next process finds the same doubt.
     for (const sink of sinks()) sink.onRewind(rewind);
     this.#trail.rewind(rewind);
+    // The other readers must look again too: the chain may have lost a charter or a nonce.
+    this.#idlePace.noteWork();
     logger.error(
       "a final block is no longer on the chain, so the node reads the contract's records again",
       { block: String(block), afterBlock: String(rewind.sharedBlock ?? 0n) },
@@ -399,5 +429,6 @@ export class RecordFollower implements Running, FollowerStatus {
 
   #deliver(span: RecordedSpan): void {
     for (const sink of this.#deps.sinks()) sink.onRecorded(span);
+    if (span.newEpoch !== undefined) this.#deps.onNewEpoch?.(span.newEpoch);
   }
 }

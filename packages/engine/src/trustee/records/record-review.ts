@@ -88,8 +88,8 @@ const CLAIMS_MAX = 100_000;
 const RECENT_MAX = 10_000;
 /** After each page a search pauses for `factor` times the page's duration, but at most `msMax`. */
 const REST = { factor: 2, msMax: 2_000 } as const;
-/** How long the review counts as up to date after it has read the newest final block, in ms. */
-const CURRENT_MS = 60_000;
+/** The review counts as up to date until the follower's next poll is this many ms late. */
+const GRACE_MS = 40_000;
 /**
  * How long contract records may stay unchecked before a readiness check fails, in ms. It matches
  * the alert RecordsUnjudged.
@@ -433,7 +433,8 @@ export class RecordReview implements Running, RecordSink {
   }
 
   get #isCurrent(): boolean {
-    return this.#deps.clock.monotonicMs() - this.#readAtMs < CURRENT_MS;
+    const { clock, follower } = this.#deps;
+    return clock.monotonicMs() - this.#readAtMs < follower.pollMs + GRACE_MS;
   }
 
   #unjudgedMs(): number {

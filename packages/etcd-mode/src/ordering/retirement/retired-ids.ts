@@ -18,7 +18,7 @@ import {
   type VersionedSnapshot,
   type VoteJournal,
 } from "@quorate/core/ports";
-import { Job, runTogether } from "@quorate/core/runtime";
+import { Job, runTogether, type UsesIdlePace } from "@quorate/core/runtime";
 import {
   type CastOutcome,
   type Check,
@@ -34,7 +34,10 @@ import {
   type SpentKeysOptions,
 } from "./spent-keys.ts";
 
-export interface RetiredIdsDependencies extends SpentKeysDependencies, Uses<"config" | "problems"> {
+export interface RetiredIdsDependencies
+  extends SpentKeysDependencies,
+    Uses<"config" | "problems">,
+    UsesIdlePace {
   readonly store: Pick<TallyStore, "read" | "commit" | "lineage">;
   readonly outcomes: Pick<OutcomeJournal, "lockOutOlderReleases">;
   readonly journal: Pick<VoteJournal, "get" | "hasGaps">;
@@ -162,7 +165,9 @@ export class RetiredIds implements RemovedIds {
    * etcd can show an old version.
    */
   async screen(votes: readonly Ballot[]): Promise<ReadonlyMap<TxId, CastOutcome>> {
-    const { journal, logger } = this.#deps;
+    const { journal, logger, idlePace } = this.#deps;
+    // Wake first, so that the endpoints are checked again beside the read that permits these votes.
+    idlePace?.noteWork();
     const refused = new Map<TxId, CastOutcome>();
     const txIds = votes.map(({ txId }) => txId);
     try {

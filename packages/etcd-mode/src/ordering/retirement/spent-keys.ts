@@ -19,6 +19,7 @@ import {
   checksumJob,
   type FinalEvents,
   forgetOldest,
+  LATE_MS,
   type Options,
   type PollOutcome,
   type RecordFollower,
@@ -41,7 +42,10 @@ export interface SpentKeysOptions {
 export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
   /** Passes the contract's records to `sink`, and the outcome of each poll to `onPoll`. */
-  readonly follower: Pick<RecordFollower, "problem" | "describeLacking" | "pollNow" | "followTo">;
+  readonly follower: Pick<
+    RecordFollower,
+    "pollMs" | "problem" | "describeLacking" | "pollNow" | "followTo"
+  >;
 }
 
 export interface Lookup {
@@ -83,6 +87,8 @@ const ASK_MS = 3_000;
  *     else the contract answers       its answer counts
  *     else the index covers the mark  the id is free: nothing that the index lacks has left etcd
  *     else                            unknown
+ *
+ * An idle node reads less often than the index needs to stay fresh, so it may have to ask.
  *
  * The mark, stored in etcd, is the block up to which results may have been retired. While the chain
  * answers, a false mark can only make the node more careful. Once a read of the index has failed,
@@ -264,7 +270,7 @@ export class SpentKeys {
         : misses;
     if (unsure.length === 0 && misses.length === txIds.length)
       return { spent: new Map(), unknown: new Set() };
-    const isAnswered = unsure.length === 0 || (await this.#ask(unsure));
+    const isAnswered = unsure.length === 0 || (await this.#ask(unsure, caution));
     const unknown = isAnswered ? [] : await this.#unknownWithoutChain(unsure, caution);
     // Read the values last. The index may have grown meanwhile, and the check above relied on its
     // new coverage.
@@ -294,10 +300,21 @@ export class SpentKeys {
   }
 
   /** @returns whether the contract has answered in time */
-  async #ask(txIds: readonly TxId[]): Promise<boolean> {
+  async #ask(txIds: readonly TxId[], { mustAsk = false }: Caution): Promise<boolean> {
     if (this.#isChainAway) return false;
+    // If the index has all that has left etcd, the endpoints need not show that they have reached
+    // the mark. That saves a round trip.
+    const mayLackRemoved =
+      mustAsk ||
+      this.#isDamaged ||
+      !this.#records.covers(this.#mark ?? 0n) ||
+      txIds.some((txId) => this.#doubted.has(txId));
     try {
-      const read = await this.#withinAskTime((timeout) => this.#readNewest(txIds, timeout));
+      const read = await this.#withinAskTime((timeout) =>
+        mayLackRemoved
+          ? this.#readNewest(txIds, timeout)
+          : readSpent(this.#deps.chain, txIds, "latest", timeout),
+      );
       for (const [txId, value] of read) this.#answers.set(txId, value);
       forgetOldest(this.#answers);
       this.#deps.problems.advise(JOBS.asking, null);
@@ -351,10 +368,14 @@ export class SpentKeys {
 
   /** Polls sooner than the follower would, while votes depend on reading the contract. */
   async #refreshIndex(options: Options): Promise<void> {
-    const isSettled = this.#records.isAtHead && !this.#isChainAway && this.#doubted.size === 0;
-    if (isSettled) return;
+    if (this.#isFollowing && this.#doubted.size === 0) return;
     await this.#deps.follower.pollNow(options);
-    if (this.#records.isAtHead && !this.#isChainAway) await this.#resolveDoubts(options);
+    if (this.#isFollowing) await this.#resolveDoubts(options);
+  }
+
+  /** Whether the follower's polls reach the final block on time. */
+  get #isFollowing(): boolean {
+    return this.#records.ageMs < this.#deps.follower.pollMs + LATE_MS && !this.#isChainAway;
   }
 
   /**

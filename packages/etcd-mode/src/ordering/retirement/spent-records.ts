@@ -50,14 +50,14 @@ export class SpentRecords implements RecordSink {
     return this.#deps.index.coverage();
   }
 
-  /** Whether the index has reached the final block within the last `CURRENT_MS`. */
-  get isAtHead(): boolean {
-    return this.#deps.clock.monotonicMs() - this.#headAtMs < CURRENT_MS;
+  /** The time since the index last reached the final block, in ms. Infinite while it is stale. */
+  get ageMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#headAtMs;
   }
 
   /** Whether the index held every final record within the last `CURRENT_MS`. */
   get isFresh(): boolean {
-    return this.isAtHead && (this.coverage?.holes.length ?? 0) === 0;
+    return this.ageMs < CURRENT_MS && (this.coverage?.holes.length ?? 0) === 0;
   }
 
   /** Whether the index is complete, not too old, and reaches this block. */
