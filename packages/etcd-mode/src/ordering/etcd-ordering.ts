@@ -59,17 +59,18 @@ export class EtcdOrdering implements Ordering, NodeFeed {
   }
 
   watch: NodeFeed["watch"] = async (after, onChanges, options) => {
-    const expected = this.#pipeline?.expected;
     this.#isWatching = true;
     try {
-      await this.#deps.store.watch(after, onChanges, {
-        ...options,
-        expected,
-        verifyPart: this.#verifyPart,
-      });
+      await this.watchStore(after, onChanges, options);
     } finally {
       this.#isWatching = false;
     }
+  };
+
+  /** The store's watch, which opens only those votes that this node has not verified yet. */
+  readonly watchStore: NodeFeed["watch"] = (after, onChanges, options) => {
+    const known = { expected: this.#pipeline?.expected, verifyPart: this.#verifyPart };
+    return this.#deps.store.watch(after, onChanges, { ...options, ...known });
   };
 
   /** Verifies votes that etcd shows before gossip has brought them. */

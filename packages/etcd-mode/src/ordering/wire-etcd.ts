@@ -47,13 +47,14 @@ export function wireEtcd(ports: EtcdPorts, batching: Batching = BATCHING): WireO
     const store = retired
       ? overriding(verified, { read: retired.read, commit: retired.commit })
       : verified;
-    const witness = ledger && new Witness(nodeId, { ...node, ...ledger, store: ports.store });
     const rollbacks =
       spent && new RollbackDetector({ ...node, ...spent, store: ports.store, hasSubmitter });
     const ordering = new EtcdOrdering(
       { nodeId, ...batching },
       { ...node, store, metrics: node.nodeMetrics },
     );
+    const commits = overriding(ports.store, { watch: ordering.watchStore });
+    const witness = ledger && new Witness(nodeId, { ...node, ...ledger, store: commits });
     const parts = { repairs: store, connection: store, hasSubmitter, retired, witness, rollbacks };
     return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, ...parts };
   };
