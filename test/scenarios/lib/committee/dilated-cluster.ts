@@ -77,8 +77,6 @@ export async function startDilated(
     trustees: size,
     threshold: thresholdOf(size),
     ledger: true,
-    // A slow decision must show as slow, and not as an abort.
-    protocol: { deadlineMs: 600_000 },
     stepsDirectory: null,
     unbundled: options.bySource,
     // The usual start waits by the real clock, so the processes are started below.
