@@ -91,8 +91,8 @@ export const scenarios = [
       {
         rule: "a vote that repeats id, voter and value is a duplicate before any hashing",
         module: "engine/src/trustee/voting/admission.ts",
-        text: "#isRepeated(vote: Vote): boolean {",
-        instead: "#isRepeated(vote: Vote): boolean { return false;",
+        text: "voter !== null && this.#isRepeated(vote, voter)",
+        instead: "false",
       },
     ],
     act: async (stage) => {
