@@ -237,6 +237,24 @@ describe("single steps", () => {
     expect(view.violations(A)).toEqual(expected);
   });
 
+  test.each([
+    ["before", 1n, 2n],
+    ["after", 2n, 1n],
+  ])("an own commit hides no vote that a writer has put just %s it", async (_, putAt, ownAt) => {
+    await tally.cast("a", 0);
+    follow();
+    const base = view.snapshot(A)!;
+    const dissent = vote(cluster, 4, A, 8);
+    const put = { kind: "vote", txId: A, vote: dissent, peerId: dissent.peerId } as const;
+    const echo = { kind: "status", txId: A, status: "COLLECTING", created: false } as const;
+    // The stream is faster than the commit's answer.
+    if (ownAt < putAt) view.apply({ revision: base.revision + ownAt, changes: [echo] });
+    view.apply({ revision: base.revision + putAt, changes: [put] });
+    const writes = statusWrites(A, "COLLECTING", { record: null, decision: null });
+    view.adoptCommit(base, writes, base.revision + ownAt);
+    expect(view.snapshot(A)?.snapshot.votes.get(dissent.vote.nodeId)).toBe(dissent);
+  });
+
   test("a transaction that was there before the view began is not decided upon unread", async () => {
     await tally.cast("a", 0);
     await tally.join(view);

@@ -257,7 +257,11 @@ export class TallyView {
     // missing from `base`.
     for (const [node, types] of this.violations(txId))
       for (const type of types) addViolation(violations, node, type);
-    const snapshot = { ...applyWrites(base.snapshot, writes), violations };
+    // Likewise keep the votes that a writer has put without a status. The stream won't repeat them.
+    const known = this.snapshot(txId);
+    const isCurrent = base.version > 0n && [base.version, revision].includes(known?.version ?? 0n);
+    const votes = isCurrent ? this.votes(txId) : base.snapshot.votes;
+    const snapshot = { ...applyWrites({ ...base.snapshot, votes }, writes), violations };
     this.adopt({ snapshot, version: revision, revision });
   }
 
