@@ -48,6 +48,11 @@ test("single votes fill the buffer sooner", async () => {
   expect(await watchesFor(history)).toBeGreaterThan(0);
 });
 
+test("votes with short proofs count as if each had its own id and value", async () => {
+  const history = { revisions: 200_000 / 50, part: partOf(50, 0), isLive: true };
+  expect(await watchesFor(history)).toBeGreaterThan(0);
+});
+
 test("forged frames are too large to wait, and are read again", async () => {
   expect(await watchesFor({ revisions: 600, evidence: FORGERY, isLive: true })).toBeGreaterThan(0);
 });

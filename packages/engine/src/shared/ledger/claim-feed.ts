@@ -46,8 +46,11 @@ const WAITING_BYTES_MAX = 40_000_000;
  * the feed could fall further behind.
  */
 const READ_BYTES_MAX = WAITING_BYTES_MAX;
-/** Estimates of memory use, in bytes: of any candidate entry, and of each id in it. */
-const BYTES = { claim: 600, id: 100 } as const;
+/**
+ * Estimates of memory use, in bytes: of any candidate entry, and of each id in it. A vote counts as
+ * at least `voteMin`, because a faulty trustee's votes share their ids and values with no others.
+ */
+const BYTES = { claim: 600, id: 100, voteMin: 250 } as const;
 const READ_MS = 10_000;
 
 export interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
@@ -254,7 +257,10 @@ export class ClaimFeed {
 
 /** Estimates the memory use of candidate ledger entries. */
 const bytesOf = (claims: readonly OwnClaim[]): number =>
-  claims.reduce((sum, { claim }) => sum + BYTES.claim + payloadBytes(claim), 0);
+  claims.reduce((sum, { claim }) => {
+    const votes = claim.type === "votes" ? claim.part.votes.length : 0;
+    return sum + Math.max(BYTES.claim + payloadBytes(claim), votes * BYTES.voteMin);
+  }, 0);
 
 function payloadBytes(claim: Claim): number {
   if (claim.type === "votes") return claim.part.votes.length * BYTES.id + claim.part.path.length;

@@ -10,7 +10,7 @@ import { WINDOW } from "@quorate/ledger";
 
 /**
  * For how many later votes an id's votes are kept: at most 30 MB, and over two seconds of 50,000
- * votes a second. An id with too few votes for a result is kept only as long as in the ledger's
+ * votes a second. An id with too few voters for a result is kept only as long as in the ledger's
  * own state, so that a faulty trustee's lone votes take no further memory.
  */
 const KEPT_FOR_VOTES = { decidable: 4 * WINDOW, other: WINDOW } as const;
@@ -70,8 +70,10 @@ export class UndecidedVotes {
   #sweep(threshold: number): void {
     this.#sweepAt = this.#added + SWEEP_EVERY_VOTES;
     for (const [txId, { since, parts }] of this.#byId) {
-      const { decidable, other } = KEPT_FOR_VOTES;
-      if (this.#added - since > (parts.length >= threshold ? decidable : other)) this.forget(txId);
+      const age = this.#added - since;
+      if (age <= KEPT_FOR_VOTES.other) continue;
+      const voters = new Set(parts.map(({ votes }) => votes[0].nodeId));
+      if (age > KEPT_FOR_VOTES.decidable || voters.size < threshold) this.forget(txId);
     }
   }
 }
