@@ -37,3 +37,18 @@ test("the oldest ids are forgotten once all ids together have too many votes", (
   seen.onView([tx("one-more")]);
   expect(kept()).toEqual(txIds.slice(41));
 });
+
+test("a dissent is remembered though a writer has put as many other votes in its place", () => {
+  const [dissent, other] = [vote(CLUSTER, 0, "a", 8), vote(CLUSTER, 1, "a", 7)];
+  let votes = Tally.EMPTY.with(dissent);
+  const seen = new SeenVotes({
+    view: { status: () => "COLLECTING", votes: () => votes },
+    clock: new SimClock(),
+    verify: CLUSTER.verify,
+    config: () => ({ sets: new Map() }),
+  });
+  seen.onView([tx("a")]);
+  votes = Tally.EMPTY.with(other);
+  seen.onView([tx("a")]);
+  expect([...seen.complete(emptySnapshot(tx("a"))).votes.values()]).toEqual([dissent, other]);
+});
