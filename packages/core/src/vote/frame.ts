@@ -100,7 +100,7 @@ function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
 
 /** A frame that is decoded and hashed. The signature is not yet verified. */
 export interface OpenedFrame extends HashedVotes {
-  /** The votes with their proofs. They are built on each read: `read` is free. */
+  /** The votes with their proofs, built on each access. `read` has them without proofs, at no cost. */
   readonly votes: readonly SignedVote[];
 }
 

@@ -1,5 +1,5 @@
-import type { AbortOptions, Clock } from "@quorate/core/ports";
-import { type IdlePace, NEVER_IDLE, News, type UsesIdlePace } from "@quorate/core/runtime";
+import { type AbortOptions, type Clock, untilAborted } from "@quorate/core/ports";
+import { type IdlePace, NEVER_IDLE, type UsesIdlePace } from "@quorate/core/runtime";
 import { chainIdOf } from "../rpc/common-reads.ts";
 import {
   nullOn,
@@ -69,12 +69,8 @@ export class ChainEndpoint {
     const recheck = this.#recheck;
     if (recheck === null) return await work(call, this.label);
     const answer = work(call, this.label);
-    const checked = new News();
-    void Promise.allSettled([recheck]).then(() => checked.tell());
     answer.catch(() => {});
-    await checked.next({ signal });
-    signal?.throwIfAborted();
-    await recheck;
+    await untilAborted(recheck, signal);
     return await answer;
   }
 

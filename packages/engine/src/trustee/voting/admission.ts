@@ -68,7 +68,6 @@ type Refuse = (verdict: "IGNORE" | "REJECT", reason: RefusalReason) => GossipVer
 /** A successfully decoded frame (a gossip message with a batch of votes). */
 interface Heard {
   readonly opened: OpenedFrame;
-  readonly votes: readonly Vote[];
   readonly stale: boolean;
   /** When the gossip message arrived, for tracing. */
   readonly heardAtMs: number;
@@ -191,7 +190,7 @@ export class Admission {
     // A frame over the author's rate limit is neither verified nor forwarded.
     if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
     const opened = unwrap(openFrame(frame.value, read));
-    const heard = { opened, votes, stale, heardAtMs };
+    const heard = { opened, stale, heardAtMs };
     return this.#checkSignature(message, heard, refuse);
   }
 
@@ -220,7 +219,8 @@ export class Admission {
 
   #checkSignature(message: GossipMessage, heard: Heard, refuse: Refuse): GossipVerdict {
     const { verify, view, sets, spans } = this.#deps;
-    const { opened, votes, stale } = heard;
+    const { opened, stale } = heard;
+    const votes = opened.read;
     const checkingAtMs = spans?.now() ?? 0;
     const [named] = votes;
     const trustees = named === undefined ? undefined : sets().get(named.epoch);

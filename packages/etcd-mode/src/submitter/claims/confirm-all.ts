@@ -67,8 +67,9 @@ export async function confirmAll(
     for (const [i, turn] of turns.entries()) {
       const outcome = outcomes[i];
       if (outcome?.kind === "committed") {
-        if (turn.base.snapshot.votes.size > 0)
-          view.adoptCommit(turn.base, turn.writes, outcome.revision);
+        // A snapshot that was made without its votes must not replace the cached one.
+        const isComplete = turn.base.snapshot.votes.size > 0;
+        if (isComplete) view.adoptCommit(turn.base, turn.writes, outcome.revision);
         done.push(turn.writes.txId);
       } else if (outcome !== undefined) view.adopt(outcome.fresh);
     }
