@@ -1,6 +1,5 @@
 import { join } from "node:path";
-import { type BenchOptions, type Part, rounded, table } from "../bench/part.ts";
-import { residentMiBOf } from "../bench/usage.ts";
+import { type BenchOptions, type Part, table } from "../bench/part.ts";
 import { Clients } from "../committee/clients.ts";
 import { startDilated } from "../committee/dilated-cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
@@ -25,9 +24,9 @@ export const oneNode: Part = {
     const figures: Record<string, object> = {};
     const lines: string[] = [];
     for (const order of options.order ? [options.order] : (["etcd", "trustees"] as const)) {
-      const { threads, mib } = await measure(context, order, options);
-      figures[order] = { threads, mib };
-      lines.push(...threads.flatMap(linesOf), `Resident MiB: ${JSON.stringify(mib)}`, "");
+      const threads = await measure(context, order, options);
+      figures[order] = threads;
+      lines.push(...threads.flatMap(linesOf));
     }
     lines.push(
       "A step is a folder of the product, with the calls that it makes into core and libraries.",
@@ -65,12 +64,9 @@ async function measure(context: ScenarioContext, order: Order, options: BenchOpt
   await offer(warm);
   dilated.toggleProfiles();
   const votes = await offer(seconds);
-  const mib = Object.fromEntries(
-    dilated.apps.map((app) => [app.name, rounded(residentMiBOf(app))]),
-  );
   dilated.toggleProfiles();
   await Promise.race([Promise.all(answers), ordering.failed]);
-  return { threads: await readThreads(profile, order, votes), mib };
+  return await readThreads(profile, order, votes);
 }
 
 function linesOf({ name, all, steps }: ThreadCost): string[] {
