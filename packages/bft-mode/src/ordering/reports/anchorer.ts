@@ -101,6 +101,8 @@ export class Anchorer {
   #signedMs = Number.NEGATIVE_INFINITY;
   #readMs = Number.NEGATIVE_INFINITY;
   #sendAfterMs = 0;
+  /** When the last read of the contract began. Null if it failed. */
+  #passedAtMs: number | null = null;
   /** The size of the newest anchor that this node has signed, or seen in the contract. */
   #awaitedSize = 0;
 
@@ -159,7 +161,7 @@ export class Anchorer {
       const document = anchorDocument(store.tally.charter.fingerprint, anchor.size, anchor.root);
       const signature = await signDocument(certifier, document, domain, options);
       this.#signedMs = clock.monotonicMs();
-      this.#awaitedSize = anchor.size;
+      this.#awaitedSize = Math.max(this.#awaitedSize, anchor.size);
       if (peer === self) this.onSignature(self, signature);
       else tell(peer, { kind: "anchorSignature", signature });
     }
@@ -171,9 +173,11 @@ export class Anchorer {
     const nowMs = clock.monotonicMs();
     const isDue = nowMs - this.#signedMs < WATCH_MS || nowMs - this.#readMs >= WATCH_MS;
     if (anchored === null || !isDue) return;
-    if (this.#awaitedSize <= anchored.size && !idlePace.isDue("rare", this.#readMs)) return;
+    if (this.#awaitedSize <= anchored.size && !idlePace.isDue("rare", this.#passedAtMs)) return;
     this.#readMs = nowMs;
+    this.#passedAtMs = null;
     const seen = await this.#watch.read(anchored.size, options);
+    this.#passedAtMs = nowMs;
     if (seen !== null) this.#awaitedSize = seen.anchor.size;
     const fit = seen?.isFinal ? await ledger().compare(seen.anchor) : null;
     const text = `the contract has anchored another history of ${seen?.anchor.size} entries: audit this node's ledger with --rpc`;
