@@ -113,3 +113,18 @@ test("an idle node notices a rollback of the chain after one round", async () =>
   await world.pass(ROUND_MS);
   expect(world.problems()).toContainEqual(expect.stringMatching(/^finality/));
 });
+
+test("a client that keeps asking an idle node for an id causes no read of the contract", async () => {
+  const world = await startIdleNode("etcd");
+  const answers: Promise<unknown>[] = [];
+  const ask = (): void => void answers.push(world.node.retired.lookUp(txIdOf("awaited"), {}));
+  world.calls.length = 0;
+  await world.pass(5 * MINUTE, ask);
+  await world.pass(5_000);
+  expect(new Set(await Promise.all(answers))).toEqual(new Set([null]));
+  expect(world.calls.filter((method) => method === "eth_call")).toEqual([]);
+
+  world.plant("awaited");
+  await world.pass(ROUND_MS);
+  expect(await world.node.retired.lookUp(txIdOf("awaited"), {})).toBe(7n);
+});

@@ -151,7 +151,7 @@ export class RetiredIds implements RemovedIds {
     options: AbortOptions,
   ): Promise<Value | "unknown" | "unverified" | null> {
     if (!this.#isRetiring || this.#followed.has(txId)) return null;
-    const { spent, unknown } = await this.#spent.lookUp([txId]);
+    const { spent, unknown } = await this.#spent.lookUp([txId], { isOnlyShown: true });
     const value = spent.get(txId);
     if (value === undefined) return unknown.has(txId) ? "unknown" : null;
     const { snapshot } = await this.#deps.store.read(txId, options);

@@ -55,8 +55,13 @@ export interface Lookup {
   readonly unknown: ReadonlySet<TxId>;
 }
 
-/** Extra conditions before an id that the index lacks counts as unused. */
+/** The conditions under which an id that the index lacks counts as unused. */
 export interface Caution {
+  /**
+   * Nothing is signed or committed on the answer, so an idle node's index may be one round old.
+   * Otherwise each request of a polling client would cost a read of the contract.
+   */
+  readonly isOnlyShown?: boolean;
   /** Ask the contract even if the index is fresh. */
   readonly mustAsk?: boolean;
   /**
@@ -264,10 +269,9 @@ export class SpentKeys {
    */
   async lookUp(txIds: readonly TxId[], caution: Caution = {}): Promise<Lookup> {
     const misses = txIds.filter((txId) => this.get(txId) === undefined);
+    const isEnough = this.#isTrusted || (caution.isOnlyShown === true && this.#hasAllRemoved);
     const unsure =
-      this.#isTrusted && !caution.mustAsk
-        ? misses.filter((txId) => this.#doubted.has(txId))
-        : misses;
+      isEnough && !caution.mustAsk ? misses.filter((txId) => this.#doubted.has(txId)) : misses;
     if (unsure.length === 0 && misses.length === txIds.length)
       return { spent: new Map(), unknown: new Set() };
     const isAnswered = unsure.length === 0 || (await this.#ask(unsure, caution));
@@ -287,6 +291,11 @@ export class SpentKeys {
   get #isTrusted(): boolean {
     if (this.#isDamaged) return false;
     return this.#records.isFresh && (this.#mark === null || this.#records.covers(this.#mark));
+  }
+
+  /** Whether the index is as new as the follower's pace allows, and has all that has left etcd. */
+  get #hasAllRemoved(): boolean {
+    return !this.#isDamaged && this.#isFollowing && this.#records.covers(this.#mark ?? 0n);
   }
 
   #indexed(txId: TxId): Value | undefined {
