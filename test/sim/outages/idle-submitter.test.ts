@@ -25,3 +25,29 @@ test("an idle submitter asks little, polls no heads, and wakes for a result", as
   await expectIdle();
   expect(world.problems()).toEqual([]);
 });
+
+async function pollsHeads(world): Promise<boolean> {
+  let hasPolled = false;
+  world.lies.fill((_, [at]) => void (hasPolled ||= at === "latest"));
+  await world.pass(4 * SECOND);
+  return hasPolled;
+}
+
+test("a change of the tally keeps a submitter awake, though it has nothing left to send", async () => {
+  const world = await startSubmitter();
+  await world.pass(40 * SECOND);
+  expect(await pollsHeads(world)).toBe(false);
+  await world.passDeciding(20 * SECOND);
+  await world.pass(8 * SECOND);
+  expect(await world.confirmed()).toBe(1);
+  expect(await pollsHeads(world)).toBe(true);
+});
+
+test("a submitter stays awake while its transaction waits to be mined", async () => {
+  const world = await startSubmitter();
+  world.chain.poolHeld = true;
+  await world.passDeciding(20 * SECOND);
+  await world.pass(20 * SECOND);
+  expect(world.chain.poolSize).toBe(1);
+  expect(await pollsHeads(world)).toBe(true);
+});

@@ -7,6 +7,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import { StoreError } from "@quorate/core/ports";
+import { createIdlePace } from "@quorate/core/runtime";
 import {
   type ChainFault,
   MemoryChain,
@@ -217,6 +218,24 @@ describe("the next charter", () => {
     expect(calls).toHaveLength(2);
     await world.pass(60_000);
     expect(calls).toHaveLength(3);
+  });
+
+  test("keeps an idle process asking once a minute while the one before still counts", async () => {
+    const idlePace = createIdlePace({ pollMs: 1_000, idlePollMs: 50_000 }, world.clock);
+    charters = world.charters({ idlePace });
+    const { calls } = vi.spyOn(world.chain, "charterInForce").mock;
+    const readsInFiveIdleMinutes = async (): Promise<number> => {
+      await world.pass(90_000);
+      const before = calls.length;
+      await world.pass(300_000);
+      return calls.length - before;
+    };
+    run();
+    expect(await readsInFiveIdleMinutes()).toBe(0);
+    await world.enact(NEXT);
+    await charters.readChanged();
+    expect(await readsInFiveIdleMinutes()).toBe(5);
+    expect([idlePace.isIdle, charters.counting()]).toEqual([true, [NEXT, FIRST]]);
   });
 
   test("is followed by the clock once the endpoint is back", async () => {

@@ -1,6 +1,7 @@
 // packages/node/src/http/outcome-route.test.ts covers the follower together with the feed's file.
 import { recordKeyOf } from "@quorate/core";
 import { ChainError } from "@quorate/core/ports";
+import { createIdlePace } from "@quorate/core/runtime";
 import { SpentRecords } from "@quorate/etcd-mode/ordering/testing";
 import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -30,6 +31,7 @@ function setUp(provider = (read) => read) {
   let stopped = new AbortController();
   onTestFinished(() => stopped.abort());
   const world = {
+    clock,
     chain,
     index,
     file,
@@ -39,11 +41,11 @@ function setUp(provider = (read) => read) {
     poll: () => clock.advance(POLL_MS + 1_000),
     indexed: (txId) => index.get(recordKeyOf(CLUSTER.set.clusterId, txId)),
     stop: () => stopped.abort(),
-    start: async (seconds = 1) => {
+    start: async (seconds = 1, idlePace = undefined) => {
       stopped.abort();
       stopped = new AbortController();
       const sinks = world.indexes.map((one) => new SpentRecords({ index: one, clock }));
-      const parts = { chain: endpoints, clock, file, ...quietly(clock) };
+      const parts = { chain: endpoints, clock, file, idlePace, ...quietly(clock) };
       const follower = new RecordFollower(FINALITY, { ...parts, sinks: () => sinks });
       Object.assign(world, { follower, records: sinks[0], problems: parts.problems });
       follower.open();
@@ -234,6 +236,20 @@ describe("a chain that contradicts the cursor", () => {
       expect(world.records.isFresh).toBe(true);
     },
   );
+
+  test("a rewind wakes an idle node's other readers", async () => {
+    const world = setUp();
+    const idlePace = createIdlePace({ pollMs: 1_000, idlePollMs: 50_000 }, world.clock);
+    const wake = vi.fn();
+    idlePace.onWake(wake, new AbortController());
+    await world.start(60, idlePace);
+    expect(idlePace.isIdle).toBe(true);
+    world.chain.rollBack(5);
+    world.chain.mine(5);
+    await world.pass(120);
+    expect(world.follower.rewinds).toHaveLength(1);
+    expect(wake).toHaveBeenCalledOnce();
+  });
 
   test("a replaced block is noticed although the chain does not grow", async () => {
     const world = setUp();
