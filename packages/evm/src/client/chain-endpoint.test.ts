@@ -26,8 +26,8 @@ test("no read gets past a check that fails, even if the read that began it is ab
   answers.eth_chainId = "0x2";
   const aborted = new AbortController();
   const reads = [read(aborted), read()];
-  aborted.abort("stopped");
-  expect(await reads[0]).toBe("stopped");
+  aborted.abort(new Error("stopped"));
+  expect(await reads[0]).toBe(aborted.signal.reason);
   await clock.advance(100);
   expect([(await reads[1]).code, endpoint.isVerified]).toEqual(["WRONG_CHAIN", false]);
 });
