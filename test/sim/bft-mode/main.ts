@@ -7,6 +7,7 @@ const takeCoverage = process.argv.includes("--coverage") ? await startCoverage()
 const { playBlocks } = await import("./lib/any-blocks.ts");
 const { INCIDENTS, runBadDay } = await import("./lib/bad-day.ts");
 const { isChainTroubleSeed } = await import("../../kit/chain-troubles.ts");
+const { isIdlingSeed } = await import("../../kit/idling.ts");
 const { runChainTrouble } = await import("./lib/chain-trouble.ts");
 const { MISTAKES } = await import("./lib/mistakes.ts");
 const { isOverloadSeed } = await import("../../kit/overload.ts");
@@ -44,8 +45,9 @@ async function simulate(options) {
   const failed = [];
   for (let done = 0; done < seeds; done++) {
     const seed = firstSeed + done;
-    const run = await play(seed, { mistake, say: trace && say });
-    if (done % REPEAT_EVERY === 0 && (await play(seed, { mistake })).digest !== run.digest)
+    const given = { mistake, idles: isIdlingSeed(seed) };
+    const run = await play(seed, { ...given, say: trace && say });
+    if (done % REPEAT_EVERY === 0 && (await play(seed, given)).digest !== run.digest)
       run.broken.push("a second run of this seed differs");
     for (const [what, n] of Object.entries(run.counts)) counts[what] = (counts[what] ?? 0) + n;
     if (run.broken.length > 0) {

@@ -11,6 +11,7 @@ import { createAccusationJournal } from "../../../../packages/node/src/journals/
 import { createOutcomeJournal } from "../../../../packages/node/src/journals/outcome-journal.ts";
 import { createVoteJournal } from "../../../../packages/platform/src/journals/vote-journal.ts";
 import { isRewindMessage } from "../../../kit/chain-troubles.ts";
+import { defaultIdlePace } from "../../../kit/idling.ts";
 import { LossyDisk } from "../../../kit/lossy-disk.ts";
 
 export const FINALITY = { kind: "confirmations", blocks: 1 };
@@ -143,6 +144,7 @@ export class Seat {
     const world = this.#world;
     const { disk, identity } = this;
     const { clock } = process;
+    const idlePace = world.idles ? defaultIdlePace(clock) : undefined;
     disk.syncDelay = () => clock.sleep(this.syncMs);
     const chain = overriding(this.endpoint.client, {
       watchHeads: (onHead, call) =>
@@ -169,11 +171,12 @@ export class Seat {
         turnMs: 2_000,
         delivers: this.isHonest,
         batchMax: world.batchMax,
-        ...(world.anchorMs && this.#reportSources(chain)),
+        ...(world.anchorMs && this.#reportSources(chain, idlePace)),
       },
       {
         clock,
         chain,
+        idlePace,
         gossip,
         // Blocks reuse the verification of heard votes, as in the product.
         verify: verifyOnce(world.keys.verify),
@@ -192,14 +195,14 @@ export class Seat {
     return { process, node, log, link, gossip, journal, mempool: null, onWire: [], isUp: false };
   }
 
-  #reportSources(chain) {
+  #reportSources(chain, idlePace) {
     const { reports, anchorMs } = this.#world;
     const { findRecords, readAnchorAt, sendAnchor } = reports;
     const certifier = this.identity.certifier;
     const send = this.isHonest ? sendAnchor : null;
     return {
       findRecords,
-      anchoring: { chain, certifier, finality: FINALITY, readAnchorAt, send, anchorMs },
+      anchoring: { chain, certifier, finality: FINALITY, readAnchorAt, send, anchorMs, idlePace },
     };
   }
 

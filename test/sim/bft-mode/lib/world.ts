@@ -51,6 +51,8 @@ export interface WorldOptions {
   readonly anchorMs?: number;
   /** How many endpoints each node believes it has. With one, the default, no result is final. */
   readonly endpoints?: number;
+  /** If true, the nodes read the chain less often while they are idle. */
+  readonly idles?: boolean;
   /** Plants a mistake in each process. */
   readonly mistake?: (now, seat: Seat) => void;
   readonly say?: (line: string) => void;
@@ -127,6 +129,7 @@ export class World extends SimCluster {
     this.#options = options;
     this.batchMax = options.batchMax ?? 5;
     this.anchorMs = options.anchorMs;
+    this.idles = options.idles ?? false;
     this.random = random;
     this.network = network;
     /** The one that the contract has in force. */

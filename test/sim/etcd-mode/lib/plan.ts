@@ -92,6 +92,8 @@ export interface Plan {
   readonly storage?: StorageTrouble;
   /** If present, the chain or its endpoints have this trouble. */
   readonly chainTrouble?: ChainTrouble;
+  /** If true, nodes and submitters read the chain less often while they are idle. */
+  readonly idles?: boolean;
 }
 
 /** Trustees and thresholds that keep 2t > N. */

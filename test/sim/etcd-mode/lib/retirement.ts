@@ -1,6 +1,7 @@
 import { unwrap } from "@quorate/core";
 import { prng, txIdOf } from "@quorate/testkit";
 import { isChainTroubleSeed } from "../../../kit/chain-troubles.ts";
+import { isIdlingSeed } from "../../../kit/idling.ts";
 import { isOverloadSeed } from "../../../kit/overload.ts";
 import { overloadPlan } from "./overload.ts";
 import { badDayPlan } from "./bad-day.ts";
@@ -56,6 +57,10 @@ export function retirementPlan(seed: number, mishaps: readonly Mishap[] = MISHAP
  * rollbacks, and a trouble with etcd's storage.
  */
 export function planOf(seed: number): Plan {
+  return { ...mixedPlan(seed), idles: isIdlingSeed(seed) };
+}
+
+function mixedPlan(seed: number): Plan {
   if (seed % 10 === 0) return retirementPlan(seed);
   if (seed % 20 === 9) return rollbackPlan(seed);
   if (isOverloadSeed(seed)) return overloadPlan(seed);

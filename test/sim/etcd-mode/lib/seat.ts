@@ -13,6 +13,7 @@ import {
   type TallyClient,
   tallyError,
 } from "@quorate/testkit";
+import { defaultIdlePace } from "../../../kit/idling.ts";
 import { lieOf } from "./faults/rpc-lies.ts";
 import type { Place } from "./faults/weather.ts";
 import type { World } from "./world.ts";
@@ -166,7 +167,7 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
 
   /** The dependencies that both kinds of process have. */
   protected common(process: SimProcess, { store, chain }: { store: TallyClient; chain: Chain }) {
-    const { keys, witness } = this.world;
+    const { keys, mutant, plan, witness } = this.world;
     const log =
       (level: string) =>
       (message: string, fields: LogFields = {}): void => {
@@ -175,7 +176,9 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
       };
     const quiet = { info: () => {}, debug: () => {}, child: () => logger };
     const logger: Logger = { ...quiet, error: log("error"), warn: log("warn") };
-    const common = { recover: keys.recover, clock: process.clock, logger };
+    // The number of seeds that find each mutant was measured without an idle pace.
+    const idlePace = plan.idles && mutant === null ? defaultIdlePace(process.clock) : undefined;
+    const common = { recover: keys.recover, clock: process.clock, logger, idlePace };
     const file = this.#charterFile;
     return {
       ...common,
