@@ -33,8 +33,10 @@ const NOTE_VOTES = `
   WITH ${NEW_VOTES}
   INSERT INTO history_contradiction (kind, tx_id, node_id, recorded, found, revision)
   SELECT 'vote', n.tx_id, n.node_id, t.proof, n.proof, n.revision
-  FROM new_vote n
-  JOIN vote_history t ON t.tx_id = n.tx_id AND t.node_id = n.node_id
+  FROM new_vote n,
+    -- One lookup for each vote, however many votes the planner expects.
+    LATERAL (SELECT proof, value, revision FROM vote_history
+      WHERE tx_id = n.tx_id AND node_id = n.node_id OFFSET 0) t
   WHERE t.revision <= $4 AND t.value <> n.value
   ORDER BY n.revision
   ON CONFLICT (kind, tx_id, node_id, found_md5) DO NOTHING`;
