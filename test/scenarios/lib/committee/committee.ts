@@ -33,7 +33,9 @@ export const committee: Part = {
         const { profile } = options;
         const running = load.nodes - load.byzantine;
         const dilated = await startDilated(context, { ...load, order, running, slowdown, profile });
-        const result = await withinMemory(play(context, dilated, load)).finally(dilated.stop);
+        const result = await withinMemory(play(context, dilated, load)).finally(() =>
+          dilated.stop(),
+        );
         if (result === null) {
           verdicts.push(
             `${titleOf({ ...load, order })}: stopped at the limit of this machine's memory`,

@@ -37,6 +37,7 @@ function describe(change: Change, nameOf: (peer: string) => string): string {
       return `signature for ${change.batchId.slice(0, 10)} by ${change.signer.slice(0, 10)}`;
     case "config":
     case "ledger":
+    case "part":
       return change.kind;
   }
 }
