@@ -41,7 +41,7 @@ function setUp(provider = (read) => read) {
     poll: () => clock.advance(POLL_MS + 1_000),
     indexed: (txId) => index.get(recordKeyOf(CLUSTER.set.clusterId, txId)),
     stop: () => stopped.abort(),
-    start: async (seconds = 1, idlePace = undefined) => {
+    start: async (seconds = 1, idlePace?) => {
       stopped.abort();
       stopped = new AbortController();
       const sinks = world.indexes.map((one) => new SpentRecords({ index: one, clock }));
