@@ -66,7 +66,7 @@ it.for([
   ["IGNORE", true],
 ] as const)("a backlog of full frames judged %s slows its author: %s", async ([verdict, slows]) => {
   const metrics = memoryMetrics();
-  // With a clock that stands still the budget never refills, so the outcome does not depend on time.
+  // The clock is frozen, so the budget never refills, and the outcome does not depend on time.
   const [{ gossip: b }, a] = await pair({ metrics, clock: { ...realClock, monotonicMs: () => 0 } });
   let judged = 0;
   b.setValidator(() => (++judged, verdict));
