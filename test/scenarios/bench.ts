@@ -192,6 +192,11 @@ const program = new Command("bench")
     "committee, one-node: how many times slower the clocks run; 1 is real time (default: by the load; one-node: 6)",
     wholeNumberFrom(1),
   )
+  .option(
+    "--window <n>",
+    "committee: the setting sender.windowMax (default: the product's)",
+    wholeNumberFrom(1),
+  )
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
   .option(
     "--alone",

@@ -23,6 +23,7 @@ export interface BenchOptions {
   readonly startsOnly?: boolean;
   readonly load?: string;
   readonly slowdown?: number;
+  readonly window?: number;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */

@@ -30,9 +30,10 @@ export const committee: Part = {
       for (const order of orders) {
         const slowdown = options.slowdown ?? chooseSlowdown(load, availableParallelism());
         context.say(`${titleOf({ ...load, order })}: starting, ${slowdown} times slower`);
-        const { profile } = options;
+        const { profile, window } = options;
         const running = load.nodes - load.byzantine;
-        const dilated = await startDilated(context, { ...load, order, running, slowdown, profile });
+        const shape = { ...load, order, running, slowdown, profile, window };
+        const dilated = await startDilated(context, shape);
         const result = await withinMemory(play(context, dilated, load)).finally(() =>
           dilated.stop(),
         );

@@ -19,6 +19,8 @@ export interface DilatedOptions {
   readonly slowdown: number;
   /** A folder for CPU profiles of the first node and the submitter. */
   readonly profile?: string | undefined;
+  /** Replaces the default of `sender.windowMax`. */
+  readonly window?: number | undefined;
   /** Runs the processes from their source, and profiles their allocations too. */
   readonly bySource?: boolean;
 }
@@ -56,7 +58,7 @@ export async function startDilated(
   context: ScenarioContext,
   options: DilatedOptions,
 ): Promise<DilatedCluster> {
-  const { order, nodes: size, running, slowdown, profile } = options;
+  const { order, nodes: size, running, slowdown, profile, window } = options;
   const servers = await startLocalServers({
     directory: join(context.directory, `servers-${Date.now()}`),
     etcdMembers: order === "etcd" ? 1 : 0,
@@ -72,6 +74,7 @@ export async function startDilated(
   if (order === "etcd") void renewLeases(servers, signal);
 
   const originMs = Date.now();
+  const sender = window === undefined ? {} : { QUORATE_SENDER_WINDOW_MAX: String(window) };
   const cluster = await context.cluster({
     servers,
     trustees: size,
@@ -82,7 +85,7 @@ export async function startDilated(
     // The usual start waits by the real clock, so the processes are started below.
     absent: trusteesUpTo(size),
     submitters: 0,
-    placeOf: (name) => ({ env: environmentOf(name, options, originMs) }),
+    placeOf: (name) => ({ env: { ...environmentOf(name, options, originMs), ...sender } }),
   });
   const nodes = cluster.nodes.slice(0, running);
   const apps = [...nodes, ...cluster.submitters];
