@@ -117,6 +117,23 @@ it("a founder reaches etcd with what its box holds", async () => {
   expect(readJson(at("anna/node.json")).submitter.url).toBe(SUBMITTER_URL);
 });
 
+it("a repeat keeps a credential that was replaced by hand, until the file has a new one", async () => {
+  const own = at("ben/etcd.password");
+  const first = textOf("ben/etcd.password");
+  fs.writeFileSync(own, "replaced\n");
+  expect(await join("ben")).toContain(`${own} is kept`);
+  expect(textOf("ben/etcd.password")).toBe("replaced");
+  fs.rmSync(own);
+  await join("ben");
+  expect(textOf("ben/etcd.password")).toBe(first);
+
+  fs.writeFileSync(own, "replaced\n");
+  fs.writeFileSync(at("ours/ben/etcd.password"), "second\n");
+  await done("cluster", "secure-etcd", at("ours"));
+  expect(await join("ben")).toContain(" 0 failed");
+  expect(textOf("ben/etcd.password")).toBe("second");
+});
+
 it("a new address needs no offline secret, and changes no credential", async () => {
   const { members } = readJson(at("ours/cluster.json"));
   const address = `/ip4/127.0.0.1/tcp/${await freePort()}`;

@@ -44,7 +44,7 @@ import { refuseUnsafeThreshold, UNSAFE_THRESHOLD } from "../create/unsafe-thresh
 import { acceptedRules, describeRules } from "./accepted-rules.ts";
 import { type Credentials, openCredentials } from "./box.ts";
 import { signerOfMember, verifyEvmKey } from "./evm-key.ts";
-import { JOINED_FILE, readJoinedFile, refuseOlderContent } from "./joined-file.ts";
+import { JOINED_FILE, readJoinedFile, readKeptFile, refuseOlderContent } from "./joined-file.ts";
 import { beginJournals, findKeyUse, type KeyUse, NEW_KEYS } from "./journals.ts";
 import { type Config, companionFiles, type Joining, nodeConfigOf } from "./node-files.ts";
 import { CLUSTER_FILE, writeClusterFile } from "./publish.ts";
@@ -116,6 +116,8 @@ interface Plan extends Joining {
   readonly isConfigChanged: boolean;
   readonly settings: NodeSettings;
   readonly use: KeyUse;
+  /** The credential files that the last `join` wrote. */
+  readonly issued: readonly PlannedFile[];
 }
 
 async function run(given: JoinOptions, out: Output): Promise<number> {
@@ -125,14 +127,21 @@ async function run(given: JoinOptions, out: Output): Promise<number> {
   const plan = await planJoin(given, configPath);
 
   const written: string[] = [];
-  const write = async ({ path, content }: PlannedFile): Promise<void> => {
+  const write = async ({ path, content }: PlannedFile, isOld = false): Promise<void> => {
     const present = readText(path, { bytesMax: FILE_BYTES_MAX.document });
     if (present.ok && present.value === content) return;
+    // The operator hands a rotated password or certificate over without a new cluster file.
+    if (present.ok && isOld)
+      return out.note(
+        `${path} is kept, because it has changed since your last join. To use the one in the cluster's file, delete it and repeat this`,
+      );
     await replaceFile(path, content);
     written.push(path);
   };
-  for (const file of companionFiles(plan))
-    await write({ ...file, path: join(directory, file.path) });
+  for (const file of companionFiles(plan)) {
+    const isOld = plan.issued.some((issued) => isDeepStrictEqual(issued, file));
+    await write({ ...file, path: join(directory, file.path) }, isOld);
+  }
   await copyHeaders(directory, out.note);
   await beginJournals(plan.settings, plan.use);
   // The configuration comes after the journals, so that no node starts on half of them.
@@ -194,7 +203,22 @@ async function planJoin(given: JoinOptions, configPath: string): Promise<Plan> {
   if (use === "unused" && file.charter.byPeerId.has(peerId))
     refuseUnsafeThreshold(given, committeeOf(file.charter));
   const isConfigChanged = !isDeepStrictEqual(config, existing);
-  return { ...joining, peerId, config, isConfigChanged, settings, use };
+  // Not `earlierFile`, which may be a cluster.json that the new file was saved over.
+  const joined = readKeptFile(join(directory, JOINED_FILE), file.charter);
+  const issued = issuedFiles(joined, member, seed);
+  return { ...joining, peerId, config, isConfigChanged, settings, use, issued };
+}
+
+/** The credential files that a cluster file has for these keys. */
+function issuedFiles(
+  file: ClusterFile | null,
+  { nodeId }: ClusterMember,
+  seed: Uint8Array,
+): readonly PlannedFile[] {
+  const box = file?.members.find((one) => one.nodeId === nodeId)?.box;
+  if (!file || !box) return [];
+  const opened = openCredentials(box, seed, file.charter.fingerprint);
+  return opened.ok ? companionFiles({ file, credentials: opened.value }) : [];
 }
 
 /** Applies `--own-endpoint`. The trust in an earlier endpoint never passes to new ones. */

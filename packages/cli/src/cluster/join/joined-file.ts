@@ -67,7 +67,7 @@ function refuseLostEntries(file: ClusterFile, kept: ClusterFile, keptPath: strin
 }
 
 /** Null if the file is absent or another cluster's. */
-function readKeptFile(path: string, charter: Charter): ClusterFile | null {
+export function readKeptFile(path: string, charter: Charter): ClusterFile | null {
   if (!existsSync(path)) return null;
   const kept = loadClusterFile(path);
   if (!kept.ok)

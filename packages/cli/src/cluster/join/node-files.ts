@@ -147,7 +147,10 @@ const pemOf = (certificates: readonly Uint8Array[]): string =>
   certificates.map((der) => new X509Certificate(der).toString().trim()).join("\n");
 
 /** The files that the configuration names, apart from those of `trustee create`. */
-export function companionFiles({ file, credentials }: Joining): readonly PlannedFile[] {
+export function companionFiles({
+  file,
+  credentials,
+}: Pick<Joining, "file" | "credentials">): readonly PlannedFile[] {
   if (file.servers === null || credentials === null) {
     const charter = charterToJson({ charter: file.charter, signatures: [] });
     return [secretFile("charter.json", JSON.stringify(charter, null, 2))];
