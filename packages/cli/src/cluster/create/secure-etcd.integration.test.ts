@@ -68,10 +68,22 @@ it("a trustee that comes later needs only the files of --also, and can't be root
   expect(await secure("--also", "root")).toContain("choose another name");
 });
 
+it("a revocation changes no other user's password, whatever its file says", async () => {
+  await secure("--also", "gus");
+  const { clusterId } = (await openClusterDirectory(at())).charter;
+  await cp(at("anna/etcd.password"), scratch("anna.password"));
+  await writeFile(at("anna/etcd.password"), "outdated\n");
+  const said = await secure("--revoke", "gus");
+  await cp(scratch("anna.password"), at("anna/etcd.password"));
+  expect(said).toContain("revoked: gus");
+  const anna = { ...(await access()), userName: "anna", passwordFile: at("anna/etcd.password") };
+  expect(await findMemberFaults({ etcd: anna, clusterId }, systemClock())).toEqual([]);
+});
+
 it("a revoked user stays out, whatever its files and later runs say", async () => {
   expect(await secure()).toContain("left as they are: frida (");
   expect(await secure("--revoke", "anna", "frida", "fryda")).toContain("no user fryda to revoke");
-  expect(await secure("--also", "frida")).toMatch(/users: submitter\n+revoked: anna, frida\n/);
+  expect(await secure("--also", "frida")).toMatch(/users: submitter\n+revoked: anna, frida, gus\n/);
   const anna = { ...(await access()), userName: "anna", passwordFile: at("anna/etcd.password") };
   const { clusterId } = (await openClusterDirectory(at())).charter;
   const [fault] = await findMemberFaults({ etcd: anna, clusterId }, systemClock());

@@ -4,7 +4,7 @@ import { EtcdPermissionDeniedError, type IPermission } from "etcd3";
 import type { Attempt } from "../client/endpoint.ts";
 import { EtcdHosts } from "../client/etcd-hosts.ts";
 import { keyBytes, nested, present, put, rangeEnd } from "../client/ops.ts";
-import { isWithoutUsers } from "../client/store-error.ts";
+import { isWithoutUsers, isWrongPassword } from "../client/store-error.ts";
 import { dataKeysOf, type Keys, keysOf } from "../layout/keys.ts";
 
 /** A process's permissions in etcd. Every role may read all of the cluster's keys. */
@@ -64,7 +64,8 @@ const TIMEOUT_MS = 5_000;
 
 /**
  * Creates each process's user and role, and turns on etcd's authentication. Idempotent: an existing
- * user gets the requested password and role.
+ * user gets the requested password and role. A revocation leaves the other existing users alone,
+ * because it is made in a hurry, perhaps from an outdated copy of their passwords.
  */
 export async function secureEtcd(
   parameters: SecureEtcdParameters,
@@ -83,12 +84,14 @@ export async function secureEtcd(
     return task(ask).finally(() => etcd.close());
   };
   const root = { name: ROOT, password: rootPassword };
+  const isRevocation = (parameters.revoke ?? []).length > 0;
   const prepare = async (ask: Ask) => {
     await giveUser(ask, root, ROOT);
     const found = await revokeUsers(ask, parameters);
     for (const role of ["node", "operator"] as const)
       await giveRole(ask, roleName(clusterId, role), permissionsOf(keys, role));
-    for (const user of users.filter(({ name }) => !found.revoked.includes(name)))
+    const skipped = [...found.revoked, ...(isRevocation ? found.present : [])];
+    for (const user of users.filter(({ name }) => !skipped.includes(name)))
       await giveUser(ask, user, user.role === "submitter" ? ROOT : roleName(clusterId, user.role));
     return found;
   };
@@ -102,7 +105,12 @@ export async function secureEtcd(
     });
   });
   const limited = users.find(({ name, role }) => role !== "submitter" && !revoked.includes(name));
-  const rolesHold = limited === undefined || (await withUser(limited, (ask) => areHeld(ask, keys)));
+  if (limited === undefined) return { rolesHold: true, revoked, others };
+  const rolesHold = await withUser(limited, (ask) => areHeld(ask, keys)).catch((error: unknown) => {
+    // With an outdated password the roles can't be tried, and the revocation stands.
+    if (isRevocation && isWrongPassword(error)) return true;
+    throw error;
+  });
   return { rolesHold, revoked, others };
 }
 
@@ -121,7 +129,7 @@ async function revokeUsers(ask: Ask, { clusterId, users, revoke = [] }: SecureEt
   for (const name of revoked.filter((one) => present.includes(one)))
     await ask(({ auth }, call) => auth.userDelete({ name }, call));
   const handled = new Set([ROOT, ...named, ...revoked]);
-  return { revoked, others: present.filter((name) => !handled.has(name)) };
+  return { present, revoked, others: present.filter((name) => !handled.has(name)) };
 }
 
 export interface RemoveUsersParameters extends AbortOptions {
