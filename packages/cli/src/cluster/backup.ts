@@ -58,9 +58,9 @@ const backup = command({
     "quorate backup verify my-backup",
   ],
   notes: `The directory appears once everything in it has been written and read back. It holds what trustees voted
-and the transactions that were signed, but no keys: each trustee's and the submitter's key files,
-and the trustees' vote journals, must be backed up separately. It needs pg_dump, at least as new as
-the server, on PATH or in the directory QUORATE_PG_BIN.`,
+and the transactions that were signed, but no keys: back up each trustee's and the submitter's key
+files separately. It needs pg_dump, at least as new as the server, on PATH or in the directory
+QUORATE_PG_BIN.`,
   run: async ({ directory, config: file, ...given }, out) => {
     const loaded =
       file === undefined ? null : loadSettings({ schema: submitterSchema, file, env: process.env });

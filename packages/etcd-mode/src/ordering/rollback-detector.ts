@@ -30,7 +30,8 @@ const SUBMITTER_MS = 30_000;
 /**
  * Tells a node that etcd has gone back to an older copy of its data, under the same cluster id. The
  * node's own bookmark shows it at the start. A node that was offline while the lost revisions were
- * written learns it from the submitter's beacon. A trustee can forge neither.
+ * written learns it from the submitter's beacon. Where etcd enforces roles, a trustee can
+ * forge neither.
  *
  * Until a submitter runs, such a node sees the same etcd and the same chain after a rollback as
  * after a forgery. It can then only suspect a rollback.

@@ -228,7 +228,7 @@ async function addWhatLacks(
     logger.info("the additions to the schema were applied", { schema, version: ADDITIONS_VERSION });
   } catch (error) {
     logger.warn(
-      "the schema lacks additions, such as vote_proof: start a submitter once as the owner of the tables, while no pg_dump is running",
+      "the schema lacks additions: start a submitter once as the owner of the tables, while no pg_dump is running",
       { schema, version: found, error: toStoreError(error, doing).message },
     );
   }

@@ -84,10 +84,10 @@ interface OpenLog {
 const REPEAT_MS_MAX = 86_400_000;
 
 /**
- * Yields each event log that the consumer would accept now: recorded, not yet paid, and neither
- * held nor paused by a guard. A log is yielded again until its payment is final, which covers a
- * failed transaction, a reorg, a guard's delay and its move to another recorder. This sends no
- * transaction, and keeps the unpaid logs in memory.
+ * Yields each event log that is recorded, not yet paid, past a guard's delay, and not paused. It
+ * does not check a guard's approvals. A log is yielded again until its payment is final, which
+ * covers a failed transaction, a reorg, a guard's delay and its move to another recorder. This
+ * sends no transaction, and keeps the unpaid logs in memory.
  * @throws TypeError for malformed options, and Error if the consumer is for another route
  * @example
  * ```ts
