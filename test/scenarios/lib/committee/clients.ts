@@ -31,11 +31,16 @@ export class Clients {
     this.#dilated = dilated;
   }
 
-  /** Offers `rate` ids a second. @returns those ids */
-  async offer(rate: number, seconds: number): Promise<readonly Offered[]> {
+  /** Offers `rate` ids a second, until the time is over or `mustEnd`. @returns those ids */
+  async offer(
+    rate: number,
+    seconds: number,
+    mustEnd = (): boolean => false,
+  ): Promise<readonly Offered[]> {
     const first = this.offered.length;
     const startMs = this.#dilated.nowMs();
     for (let elapsedMs = GATHER_MS; elapsedMs <= 1_000 * seconds; elapsedMs += GATHER_MS) {
+      if (mustEnd()) break;
       const dueMs = startMs + elapsedMs;
       await this.#dilated.sleep(dueMs - this.#dilated.nowMs());
       const length = first + Math.floor((rate * elapsedMs) / 1_000) - this.offered.length;

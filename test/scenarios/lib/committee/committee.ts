@@ -13,8 +13,8 @@ interface Run extends CommitteeLoad, LoadResult {
   readonly invalid: string | null;
 }
 
-/** A run stops when the machine has less memory available than this. */
-const FREE_BYTES_MIN = 1.5 * 2 ** 30;
+/** A run stops without a result when the machine has less memory available than this. */
+const FREE_BYTES_MIN = 2 ** 30;
 const MEMORY_POLL_MS = 250;
 
 export const committee: Part = {
@@ -87,6 +87,8 @@ const titleOf = ({ name, order }: Pick<Run, "name" | "order">): string =>
   `${name}, ${modeOf(order)} mode`;
 
 function verdictOf(run: Run): string {
+  if (run.measuredSeconds < run.seconds)
+    return `${titleOf(run)}: stopped at the limit of this machine's memory, after ${run.measuredSeconds} measured seconds`;
   const verdict = run.missed.length === 0 ? "all criteria met" : `missed: ${run.missed.join("; ")}`;
   return `${titleOf(run)}: ${verdict}${run.invalid === null ? "" : `. INVALID: ${run.invalid}`}`;
 }

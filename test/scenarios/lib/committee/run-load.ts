@@ -1,3 +1,4 @@
+import { freemem } from "node:os";
 import { recordKey } from "../check/judge.ts";
 import { quantile } from "../load/quantile.ts";
 import { Records } from "../whole/records.ts";
@@ -10,6 +11,8 @@ import { startMeter, type Usage } from "./meter.ts";
 
 /** What one load has shown, in dilated time. A time is Infinity if the event never came. */
 export interface LoadResult extends Usage {
+  /** Less than the load asks for if the machine's memory ran low. */
+  readonly measuredSeconds: number;
   readonly carried: Carried;
   readonly consensusP99Ms: number;
   readonly blockP99Ms: number;
@@ -28,6 +31,10 @@ export interface LoadResult extends Usage {
 const CHAIN_POLL_MS = 100;
 const HISTORY_POLL_MS = 500;
 const UPTIME_POLL_MS = 1_000;
+/** With less available memory a measurement ends early, so that it still shows what was carried. */
+const FREE_BYTES_LOW = 1.5 * 2 ** 30;
+
+const isMemoryLow = (): boolean => freemem() < FREE_BYTES_LOW;
 
 /** Warms a cluster up, measures a load, and waits for its last ids. */
 export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Promise<LoadResult> {
@@ -53,7 +60,8 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
     const endMeter = startMeter(dilated);
     const aborts = Promise.all(evil.map((name) => voteTwice(dilated, clients, name)));
     aborts.catch(() => {});
-    const measured = await clients.offer(load.rate, load.seconds);
+    const measured = await clients.offer(load.rate, load.seconds, isMemoryLow);
+    const measuredSeconds = measured.length / load.rate;
     const endMs = dilated.nowMs();
     const usage = endMeter();
     const refusals = clients.refusals - refusalsBefore;
@@ -61,7 +69,8 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
     dilated.toggleProfiles();
     await endChecks();
 
-    while (clients.offered.some(isOpen) && dilated.nowMs() < endMs + 1_000 * load.drain)
+    const drainEndMs = endMs + 1_000 * load.drain;
+    while (clients.offered.some(isOpen) && dilated.nowMs() < drainEndMs && !isMemoryLow())
       await dilated.sleep(CHAIN_POLL_MS);
     const abortsMs = await aborts;
     const unfinished = clients.offered.filter(isOpen).length;
@@ -76,6 +85,7 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
       BigInt(records.values.get(keyOf(id)) ?? id.value) !== BigInt(id.value);
     return {
       ...usage,
+      measuredSeconds,
       carried,
       consensusP99Ms: p99Of(({ consensusMs }) => consensusMs),
       blockP99Ms: p99Of(blockMsOf),
