@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 
-export const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+export const ROOT = join(import.meta.dirname, "../..");
 /** Everything fetched or computed that can be had again. */
 export const CACHE = join(ROOT, ".cache");
 export const ETCD_CACHE_BIN = join(CACHE, "etcd", "usr", "bin");

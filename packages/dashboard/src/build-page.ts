@@ -44,7 +44,7 @@ function buildRunbooks(): string {
   return readFileSync(pathOf("page/runbooks.html"), "utf8").replace("RUNBOOKS", () => html);
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   mkdirSync(pathOf("dist-assets"), { recursive: true });
   for (const [name, text] of await buildPage()) {
     writeFileSync(pathOf(`dist-assets/${name}`), text);

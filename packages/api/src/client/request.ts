@@ -234,7 +234,8 @@ async function exchange(server: Server, route: Route, call: Call) {
   const { signal, body, prefer, waitMs = 0 } = call;
   const timeout = AbortSignal.timeout(Math.ceil(waitMs + server.timeoutMs));
   try {
-    const raw = { body, prefer, signal: signal === undefined ? timeout : anyOf([signal, timeout]) };
+    const either = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
+    const raw = { body, prefer, signal: either };
     const response = await send(server, pathOf(route, call), raw, route.method);
     return { response, body: isStream(response) ? "" : await response.text() };
   } catch (cause) {
@@ -243,22 +244,6 @@ async function exchange(server: Server, route: Route, call: Call) {
     const message = `no ${server.kind} answers at ${server.url}: ${reasonOf(cause)}${advice}`;
     throw new ApiError("UNREACHABLE", message, { cause });
   }
-}
-
-/**
- * Like `AbortSignal.any`, which Node lacks before 20.3. The fallback keeps its listeners until one
- * of the signals aborts.
- */
-function anyOf(signals: AbortSignal[]): AbortSignal {
-  if (typeof AbortSignal.any === "function") return AbortSignal.any(signals);
-  const controller = new AbortController();
-  const abort = (): void => {
-    for (const signal of signals) signal.removeEventListener("abort", abort);
-    controller.abort(signals.find(({ aborted }) => aborted)?.reason);
-  };
-  for (const signal of signals) signal.addEventListener("abort", abort);
-  if (signals.some(({ aborted }) => aborted)) abort();
-  return controller.signal;
 }
 
 /** A proxy may add a charset to the media type, or change its case. */

@@ -19,10 +19,9 @@ export function bypassProxyForPlainHosts(): void {
   // `fetch` reads the variable for each request, but an agent only when it is created. The other
   // options are those of Node's own agents.
   const options = { keepAlive: true, timeout: 5_000, proxyEnv: env };
-  // Loaded only here, because offline commands load no HTTP client. A Node.js that lacks this
-  // function has no proxy support either.
-  const http = process.getBuiltinModule?.("node:http");
-  const https = process.getBuiltinModule?.("node:https");
-  if (http) http.globalAgent = new http.Agent(options);
-  if (https) https.globalAgent = new https.Agent(options);
+  // Loaded only here, because offline commands load no HTTP client.
+  const http = process.getBuiltinModule("node:http");
+  const https = process.getBuiltinModule("node:https");
+  http.globalAgent = new http.Agent(options);
+  https.globalAgent = new https.Agent(options);
 }
