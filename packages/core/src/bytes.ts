@@ -112,12 +112,12 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 /**
- * `Buffer` and `btoa` are the only runtime globals that core uses. From Node 25 on,
- * `Uint8Array.prototype.toBase64` could replace them.
+ * `Buffer` and `btoa` are the only runtime globals that core uses. For hashes and signatures,
+ * `Buffer` is faster than `Uint8Array.prototype.toBase64` and `Uint8Array.fromBase64`.
  */
 declare const Buffer: {
   alloc(size: number): Uint8Array & {
-    toString(as: "base64" | "hex" | "latin1", from: number, to: number): string;
+    toString(as: "base64" | "latin1", from: number, to: number): string;
     write(text: string, as: "base64"): number;
   };
   compare(a: Uint8Array, b: Uint8Array): number;
@@ -135,22 +135,6 @@ export function toBase64(bytes: Uint8Array, length = bytes.length): string {
   const copy = bytes.length <= scratch.length ? scratch : Buffer.alloc(bytes.length);
   copy.set(bytes);
   return copy.toString("base64", 0, Math.min(length, bytes.length));
-}
-
-/**
- * A reused buffer for `hashToHex`. It can't share `scratch`, whose bytes a caller may still be
- * reading.
- */
-const word = Buffer.alloc(32);
-
-/**
- * Same result as `bytesToHex`, but faster for a 32-byte hash, because it does not build a string
- * per byte.
- */
-export function hashToHex(bytes: Uint8Array): string {
-  if (bytes.length !== word.length) return bytesToHex(bytes);
-  word.set(bytes);
-  return word.toString("hex", 0, word.length);
 }
 
 /** Reads canonical base64; anything else (wrong padding, stray bits) is null. */

@@ -1,4 +1,4 @@
-import { concatBytes, hashToHex, hexToBytes, keccak256, utf8 } from "./bytes.ts";
+import { concatBytes, hexToBytes, keccak256, utf8 } from "./bytes.ts";
 import { type Bytes32, type EvmAddress, parseBytes32 } from "./ids.ts";
 import { assert, unwrap } from "./result.ts";
 
@@ -68,5 +68,5 @@ export function signingDigest(document: Bytes32, { chainId, contract }: SigningD
 }
 
 export function bytes32Of(bytes: Uint8Array): Bytes32 {
-  return unwrap(parseBytes32(`0x${hashToHex(bytes)}`));
+  return unwrap(parseBytes32(`0x${bytes.toHex()}`));
 }
