@@ -79,12 +79,10 @@ export class SenderFile {
   }
 
   #prepared(sql: string): StatementSync {
-    let statement = this.#statements.get(sql);
-    if (statement === undefined) {
-      statement = this.#database.prepare(sql);
+    return this.#statements.getOrInsertComputed(sql, () => {
+      const statement = this.#database.prepare(sql);
       statement.setReadBigInts(true);
-      this.#statements.set(sql, statement);
-    }
-    return statement;
+      return statement;
+    });
   }
 }

@@ -241,8 +241,6 @@ export class RelayState {
   }
 
   #sql(text: string): StatementSync {
-    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
-    this.#statements.set(text, statement);
-    return statement;
+    return this.#statements.getOrInsertComputed(text, () => this.#database.prepare(text));
   }
 }

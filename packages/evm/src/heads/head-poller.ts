@@ -47,10 +47,12 @@ export class HeadPoller {
   #last: PolledHead | null = null;
 
   constructor(url: string, tag: HeadTag, clock: Clock) {
-    const byName = sharedHeads.get(clock) ?? new Map<string, SharedHead>();
-    const name = `${tag} ${url}`;
-    this.#shared = byName.get(name) ?? { newest: null, pending: null, blockTime: new BlockTime() };
-    sharedHeads.set(clock, byName.set(name, this.#shared));
+    const byName = sharedHeads.getOrInsertComputed(clock, () => new Map());
+    this.#shared = byName.getOrInsertComputed(`${tag} ${url}`, () => ({
+      newest: null,
+      pending: null,
+      blockTime: new BlockTime(),
+    }));
     this.#tag = tag;
     this.#clock = clock;
   }

@@ -285,8 +285,6 @@ export function budgetOf(
   { url, label }: { readonly url: string; readonly label: string },
   clock: Clock,
 ): RequestBudget {
-  const byUrl = budgets.get(clock) ?? new Map<string, RequestBudget>();
-  const budget = byUrl.get(url) ?? new RequestBudget(label, clock);
-  budgets.set(clock, byUrl.set(url, budget));
-  return budget;
+  const byUrl = budgets.getOrInsertComputed(clock, () => new Map());
+  return byUrl.getOrInsertComputed(url, () => new RequestBudget(label, clock));
 }

@@ -50,8 +50,7 @@ export function countRpcCalls(
   { clock, metrics }: { readonly clock: Clock; readonly metrics: MetricsFactory },
 ): void {
   const calls = rpcCallCounter(metrics);
-  const byUrl = counters.get(clock) ?? new Map<string, (method: string) => void>();
-  counters.set(clock, byUrl);
+  const byUrl = counters.getOrInsertComputed(clock, () => new Map());
   for (const [chain, section] of Object.entries(sections))
     for (const [index, text] of (section?.rpcUrls ?? []).entries()) {
       const { url } = parseRpcUrl(text);

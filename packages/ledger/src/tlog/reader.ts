@@ -181,10 +181,8 @@ export class LogReader {
    * entries share most of these roots, and each costs up to 127 hashes.
    */
   #rootIn(row: Items, from: number, to: number): Uint8Array {
-    const roots = this.#roots.get(row) ?? new Map<string, Uint8Array>();
-    const root = roots.get(`${from} ${to}`) ?? rootOf(row.slice(from, to));
-    this.#roots.set(row, roots.set(`${from} ${to}`, root));
-    return root;
+    const roots = this.#roots.getOrInsertComputed(row, () => new Map());
+    return roots.getOrInsertComputed(`${from} ${to}`, () => rootOf(row.slice(from, to)));
   }
 
   /** A partial tile is verified against the root, and a full one against its hash in the tile above. */

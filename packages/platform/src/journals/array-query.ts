@@ -8,12 +8,11 @@ export type ArrayQuery = <Row = unknown[]>(sql: string, ...values: SQLInputValue
 export function arrayQueryOf(database: DatabaseSync): ArrayQuery {
   const statements = new Map<string, StatementSync>();
   return <Row>(sql: string, ...values: SQLInputValue[]): Row[] => {
-    let statement = statements.get(sql);
-    if (statement === undefined) {
-      statement = database.prepare(sql);
-      statement.setReturnArrays(true);
-      statements.set(sql, statement);
-    }
+    const statement = statements.getOrInsertComputed(sql, () => {
+      const prepared = database.prepare(sql);
+      prepared.setReturnArrays(true);
+      return prepared;
+    });
     try {
       return statement.all(...values) as Row[];
     } catch (cause) {

@@ -136,8 +136,7 @@ export function createFeedFile(path: string, { cluster }: JournalOwner): FeedFil
 
   const query = (sql: string, ...values: SQLInputValue[]): Row[] =>
     naming(() => {
-      const statement = statements.get(sql) ?? opened().database.prepare(sql);
-      statements.set(sql, statement);
+      const statement = statements.getOrInsertComputed(sql, () => opened().database.prepare(sql));
       return statement.all(...values);
     });
 

@@ -154,8 +154,9 @@ export class OutcomeIndex {
    */
   #query(sql: string, ...values: (string | number)[]): Record<string, unknown>[] {
     try {
-      const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
-      this.#statements.set(sql, statement);
+      const statement = this.#statements.getOrInsertComputed(sql, () =>
+        this.#database.prepare(sql),
+      );
       return statement.all(...values);
     } catch (cause) {
       throw new SqliteFileError(this.#path, FORMAT, cause);

@@ -71,8 +71,7 @@ export function createReviewFile(
    */
   const query = (sql: string, ...values: SQLInputValue[]): Row[] => {
     try {
-      const statement = statements.get(sql) ?? opened().prepare(sql);
-      statements.set(sql, statement);
+      const statement = statements.getOrInsertComputed(sql, () => opened().prepare(sql));
       statement.setReadBigInts(true);
       return statement.all(...values);
     } catch (cause) {

@@ -41,8 +41,7 @@ export function openBlock(
     if (!genuine) return null;
     genuine.forEach((vote, index) => {
       const { txId } = vote.vote;
-      let onId = byId.get(txId);
-      if (onId === undefined) byId.set(txId, (onId = { votes: [], places: [] }));
+      const onId = byId.getOrInsertComputed(txId, () => ({ votes: [], places: [] }));
       onId.votes.push(vote);
       onId.places.push([block.height, at, index]);
     });

@@ -378,9 +378,7 @@ export class ScanState {
   }
 
   #prepare(sql: string): StatementSync {
-    const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
-    this.#statements.set(sql, statement);
-    return statement;
+    return this.#statements.getOrInsertComputed(sql, () => this.#database.prepare(sql));
   }
 
   #all<Row>(sql: string, ...values: readonly (string | number)[]): readonly Row[] {

@@ -239,11 +239,9 @@ export class ClaimBook {
   }
 
   #select(clause: string, ...values: readonly (string | number)[]): readonly OpenClaim[] {
-    let statement = this.#selects.get(clause);
-    if (statement === undefined) {
-      statement = this.#database.prepare(`${SELECT} ${clause}`);
-      this.#selects.set(clause, statement);
-    }
+    const statement = this.#selects.getOrInsertComputed(clause, () =>
+      this.#database.prepare(`${SELECT} ${clause}`),
+    );
     const rows: unknown = statement.all(...values);
     return rows as OpenClaim[];
   }

@@ -260,7 +260,7 @@ export class BatchSender {
       const limit = this.#recorded.size + 1;
       const certified = await submissions.peekCertified(this.#lease, limit, options);
       const ids = new Set(certified.map(({ id }) => id));
-      this.#recorded = new Set([...this.#recorded].filter((id) => ids.has(id)));
+      this.#recorded = this.#recorded.intersection(ids);
       const next = certified.find(({ id }) => !this.#recorded.has(id));
       if (next === undefined) return null;
       this.#isIdle = false;

@@ -259,9 +259,5 @@ export class SlotReconciler {
 /** Memoizes an async function by its argument. */
 function once<A, T>(ask: (argument: A) => Promise<T>): (argument: A) => Promise<T> {
   const answers = new Map<A, Promise<T>>();
-  return (argument) => {
-    const answer = answers.get(argument) ?? ask(argument);
-    answers.set(argument, answer);
-    return answer;
-  };
+  return (argument) => answers.getOrInsertComputed(argument, ask);
 }

@@ -125,8 +125,7 @@ export class TrusteeBoard {
         const { nodeId } = change.vote.vote;
         // After a reconnection the stream may repeat votes that the tally cache already has.
         if (id.recorded.size > 0 && id.recorded.has(nodeId)) continue;
-        let count = counts.get(nodeId);
-        if (count === undefined) counts.set(nodeId, (count = { votes: 0, late: 0 }));
+        const count = counts.getOrInsertComputed(nodeId, () => ({ votes: 0, late: 0 }));
         count.votes++;
         if (id.isLate) count.late++;
       } else if (change.kind === "violation" && change.violation.type === "SILENT_FAILURE") {

@@ -36,8 +36,7 @@ export class Authors {
     const others = counting.filter(({ fingerprint }) => fingerprint !== set.fingerprint);
     const charters = [set, ...others.filter(({ epoch }) => openEpochs().has(epoch))];
     const peers = new Set(charters.flatMap(({ byPeerId }) => [...byPeerId.keys()]));
-    if (peers.size === this.#peers.size && [...peers].every((peer) => this.#peers.has(peer)))
-      return;
+    if (peers.size === this.#peers.size && peers.isSubsetOf(this.#peers)) return;
     this.#peers = peers;
     this.#gossip.setAuthors([...peers]);
   }

@@ -66,9 +66,6 @@ const accounts = new WeakMap<Clock, Map<string, GuardianAccount>>();
 
 /** The one `GuardianAccount` of an address in this process. */
 export function guardianAccountOf(chainId: number, address: string, clock: Clock): GuardianAccount {
-  const byName = accounts.get(clock) ?? new Map<string, GuardianAccount>();
-  const name = `${chainId} ${address}`;
-  const account = byName.get(name) ?? new GuardianAccount(clock);
-  accounts.set(clock, byName.set(name, account));
-  return account;
+  const byName = accounts.getOrInsertComputed(clock, () => new Map());
+  return byName.getOrInsertComputed(`${chainId} ${address}`, () => new GuardianAccount(clock));
 }
