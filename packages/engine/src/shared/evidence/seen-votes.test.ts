@@ -35,7 +35,8 @@ test("the oldest ids are forgotten once all ids together have too many votes", (
   seen.onView(txIds);
   expect(kept()).toEqual(txIds);
   seen.onView([tx("one-more")]);
-  expect(kept()).toEqual(txIds.slice(41));
+  // A hundredth of the 2,501 ids go.
+  expect(kept()).toEqual(txIds.slice(26));
 });
 
 test("a dissent is remembered though a writer has put as many other votes in its place", () => {
