@@ -16,7 +16,7 @@ export function garbageMetrics(factory: MetricsFactory) {
   return {
     lastSuccess: factory.gauge({
       name: "gc_last_success_timestamp_seconds",
-      help: "When garbage collection last succeeded. Only the process of the leading collector exports it.",
+      help: "When garbage collection last succeeded in this process, or 0 if it never has. Take the maximum over all submitters.",
     }),
     runs: factory.counter({
       name: "gc_runs_total",
