@@ -425,16 +425,17 @@ services:
       retries: 3
       start_period: 60s
   grafana:
-    # From 13.2 on, the Prometheus data source is a plugin: check that it loads without Internet access.
-    image: ${GRAFANA_IMAGE:-grafana/grafana:12.4.10}
+    # The Prometheus data source is a plugin that comes with the image.
+    image: ${GRAFANA_IMAGE:-grafana/grafana:13.2.3}
     restart: unless-stopped
     stop_grace_period: 30s
-    mem_limit: 512m
+    # Each data source plugin in the image runs as its own process.
+    mem_limit: 1g
     environment:
       GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/monitoring-password
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
-      # Its network has no route to the plugin catalogue, and the dashboards need no plugin.
+      # Its network has no route to the plugin catalogue, and the dashboards need no further plugin.
       GF_PLUGINS_PREINSTALL_DISABLED: "true"
     secrets: [monitoring-password]
     networks: [inner]

@@ -1,14 +1,11 @@
 packages:
   - packages/*
   - test/deploy/observability
-# Only this install script runs. It places Node 24, which a newcomer's machine may lack.
-onlyBuiltDependencies:
-  - node
-ignoredBuiltDependencies:
-  - protobufjs
-  - esbuild
-  - msgpackr-extract
-  - secp256k1
+# No install script runs.
+allowBuilds:
+  esbuild: false
+  protobufjs: false
+  secp256k1: false
 # Only its prebuilt addon is used: neither its fallback in JavaScript, nor the headers for a build.
 overrides:
   secp256k1>elliptic: "-"
@@ -19,15 +16,15 @@ overrides:
 packageExtensions:
   quorate:
     dependencies:
-      "@biomejs/biome": 2.6.8
+      "@biomejs/biome": 2.6.13
       "@chainsafe/libp2p-gossipsub": npm:@libp2p/gossipsub@17.2.9
       "@chainsafe/libp2p-noise": 17.0.0
       "@chainsafe/libp2p-yamux": 8.0.1
       "@libp2p/crypto": 5.2.2
       "@libp2p/interface": 3.5.0
-      "@libp2p/tcp": 11.0.30
+      "@libp2p/tcp": 11.0.37
       "@multiformats/multiaddr": 13.0.3
-      "@noble/hashes": 2.4.0
+      "@noble/hashes": 2.5.1
       "@openzeppelin/contracts": 5.7.0
       "@quorate/api": workspace:*
       "@quorate/bft-mode": workspace:*
@@ -45,23 +42,22 @@ packageExtensions:
       "@quorate/node": workspace:*
       "@quorate/platform": workspace:*
       "@quorate/testkit": workspace:*
-      "@types/node": 24.19.2
+      "@types/node": 26.6.13
       "@types/pg": 8.23.1
-      axe-core: 4.14.1
+      axe-core: 4.14.2
       commander: 15.1.0
       etcd3: 1.1.2
-      fast-check: 4.10.2
+      fast-check: 5.0.1
       it-length-prefixed: 11.0.1
-      knip: 6.59.0
+      knip: 6.63.0
       libp2p: 3.6.2
-      node: 24.24.0
-      oxlint: 1.94.0
-      oxlint-tsgolint: 7.0.2007
+      oxlint: 1.101.0
+      oxlint-tsgolint: 7.1.2003
       pg: 8.23.1
-      playwright-core: 1.65.1
-      rolldown: 1.2.19
+      playwright-core: 1.66.1
+      rolldown: 1.6.0
       tla-checker: 0.9.0
-      typescript: 7.0.2
-      viem: 2.57.1
-      vitest: 5.1.1
+      typescript: 7.1.2
+      viem: 2.58.15
+      vitest: 5.1.2
       yaml: 2.9.1

@@ -5,7 +5,7 @@
 # Behind a proxy that re-signs TLS, or with a registry of one's own, a CA bundle and an npmrc go in as secrets, which
 # stay in no layer: --secret id=ca,src=BUNDLE.pem --secret id=npmrc,src=FILE
 # Debian 13 has PostgreSQL 17, as docker-compose.yml has: pg_dump must be as new as the server.
-ARG NODE_IMAGE=node:24-trixie-slim
+ARG NODE_IMAGE=node:26-trixie-slim
 
 FROM ${NODE_IMAGE} AS built
 ENV CI=true
@@ -18,7 +18,6 @@ COPY packages packages
 COPY sql sql
 COPY scripts scripts
 COPY deploy/npm-secrets.sh deploy/
-# No install scripts: they would fetch a second Node.
 RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,target=/pnpm-store \
     . deploy/npm-secrets.sh \
  && npm install --global "$(node -p 'require("./package.json").packageManager')" \

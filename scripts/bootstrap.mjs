@@ -2,18 +2,18 @@
 //
 //   node scripts/bootstrap.mjs <command> [args…]      (--help names the commands)
 //
-// Needs Node 20 or newer and nothing else; everything it fetches stays inside
+// Needs Node 26 or newer and nothing else; everything it fetches stays inside
 // the checkout. All it has to say goes to standard error, so that the standard
 // output of the program it starts stays clean.
 
-const NODE_MAJOR_MIN = 20;
+const NODE_MAJOR_MIN = 26;
 
 // Checked before anything is imported: an older Node fails on the modules' syntax.
 const major = Number(process.versions.node.split(".")[0]);
 if (major < NODE_MAJOR_MIN) {
   process.stderr.write(
     `Quorate needs Node ${NODE_MAJOR_MIN} or newer to set itself up; this is Node ${process.versions.node}.\n` +
-      "Install one from your system's packages, with nvm (nvm install 24) or from the Node.js site.\n",
+      `Install one from your system's packages, with nvm (nvm install ${NODE_MAJOR_MIN}) or from the Node.js site.\n`,
   );
   process.exit(1);
 }

@@ -1,4 +1,4 @@
-// Fetches the named programs into .cache/, unless this machine has them. Needs Node 24.
+// Fetches the named programs into .cache/, unless this machine has them.
 //
 //   node --conditions=@quorate/source scripts/fetch.mjs [etcd] [postgres] [anvil] [prometheus]
 

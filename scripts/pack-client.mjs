@@ -29,7 +29,7 @@ try {
     bundleDependencies,
     exports: { types: "./index.d.ts", default: "./index.js" },
     files: ["**/*.js", "**/*.d.ts"],
-    engines: { node: ">=20.3" },
+    engines: { node: ">=26" },
   };
   fs.writeFileSync(join(draft, "package.json"), JSON.stringify(manifest, null, 2));
   const file = run("npm", ["pack", "--silent", "--pack-destination", destination]).trim();

@@ -17,7 +17,7 @@ export function overview(commands) {
    or: node scripts/bootstrap.mjs SCRIPT [PART] [ARGUMENTS]
 
 ${rows.join("")}
-Each script and part takes --help. Needs Node 20 or newer.
+Each script and part takes --help. Needs Node 26 or newer.
 `;
 }
 

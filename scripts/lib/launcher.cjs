@@ -11,8 +11,6 @@ const { crc32 } = require("node:zlib");
 
 /** The start is over by then. The first one has to compile, and often shares its cores with other first ones. */
 const STARTED_MS = { usual: 3_000, first: 15_000 };
-/** A process is busy when it has used this share of a core in this time. */
-const BUSY = { share: 0.05, everyMs: 20_000 };
 const MIB = 2 ** 20;
 /**
  * The young generation's largest size, and up to where garbage may fill the old one. Less costs CPU.
@@ -32,8 +30,9 @@ if (__filename.endsWith("submitter.cjs")) process.once("worker", () => (heap = H
 const GROWTH_PERCENT = { least: 25, most: 100 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
 const BUILTINS = "assert child_process cluster dns fs/promises http2 https perf_hooks worker_threads";
-/** The releases of Node whose V8 is known to have the flags below. V8 prints an error for one that it lacks. */
-const TUNED_UP_TO = { all: 26, memoryReducer: 24 };
+const MAJOR_MIN = 26;
+/** The last release of Node whose V8 is known to have the flags below. V8 prints an error for one that it lacks. */
+const TUNED_UP_TO = 26;
 const major = Number.parseInt(process.versions.node, 10);
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
 const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
@@ -91,7 +90,7 @@ function saveLater(script, seed) {
 function start() {
   const { run, isCached, finishCache } = load();
   explainAddonFailures();
-  if (major > TUNED_UP_TO.all) return void run(exports, require, module, __filename, __dirname);
+  if (major > TUNED_UP_TO) return void run(exports, require, module, __filename, __dirname);
   // A cache, Node's own too, is valid only for the flags that it was made under. So they stay until Node's modules are loaded,
   // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
   if (isCached) {
@@ -161,16 +160,6 @@ function tuneV8(isCached, finishCache) {
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
   // This is three times the default. Thirty times kept the hot path waiting too.
   setFlagsFromString("--invocation-count-for-turbofan=10000");
-  if (major > TUNED_UP_TO.memoryReducer) return;
-  // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
-  // That stalls the process, and processes that share a load do it at the same moment.
-  // Not by `--memory-reducer-gc-count`: V8 aborts when that is lowered between two of its collections.
-  let before = process.cpuUsage();
-  setInterval(() => {
-    const isBusy = process.cpuUsage(before).user / 1_000 > BUSY.share * BUSY.everyMs;
-    before = process.cpuUsage();
-    setFlagsFromString(`--${isBusy ? "no-" : ""}memory-reducer-favors-memory`);
-  }, BUSY.everyMs).unref();
 }
 
 // The main thread tunes V8 for the whole process, and its cache is not valid under the tuned flags.
@@ -180,9 +169,8 @@ function startWorker() {
 }
 
 if (!require("node:worker_threads").isMainThread) startWorker();
-else if (major >= 24) start();
-else if (major >= 20) require("./relaunch.cjs");
+else if (major >= MAJOR_MIN) start();
 else {
-  process.stderr.write(`quorate: Node 20 or later is needed, and this is ${process.version}\n`);
+  process.stderr.write(`quorate: Node ${MAJOR_MIN} or later is needed, and this is ${process.version}. Install it, and run the command again\n`);
   process.exitCode = 1;
 }

@@ -183,7 +183,8 @@ function refuse(reason, help) {
 
 async function runSetup() {
   const startedMs = performance.now();
-  await bundle(await setup(SERVERS), PROGRAMS);
+  await setup(SERVERS);
+  await bundle(PROGRAMS);
   say(`ready, ${elapsed(startedMs)}. Next: npm run demo`);
   return 0;
 }
@@ -195,50 +196,51 @@ async function runPrepare() {
   // npm would link its temporary clone into the global folder, delete the clone, and report success.
   if (gitUrl && npm_config_global === "true" && npm_config_install_links !== "true")
     throw new SetupError("To install from git with --global, add --install-links.");
-  const node = await setup();
+  await setup();
   say("bundling the programs into dist/…");
-  await mustRun(node, [join(ROOT, "scripts", "bundle.mjs")]);
+  await mustRun(process.execPath, [join(ROOT, "scripts", "bundle.mjs")]);
   return 0;
 }
 
 async function runSource(file, args, needs = []) {
-  const node = await setup(needs);
-  return runForUser(node, ["--conditions=@quorate/source", join(ROOT, file), ...args]);
+  await setup(needs);
+  return runForUser(["--conditions=@quorate/source", join(ROOT, file), ...args]);
 }
 
 /** `demo` and `dev up` fetch their servers themselves. */
 async function runCommandLine(args) {
-  const node = await setup();
-  const [program] = await bundle(node, args[0] === "demo" ? PROGRAMS : ["cli"]);
-  return runForUser(node, [program, ...args]);
+  await setup();
+  const [program] = await bundle(args[0] === "demo" ? PROGRAMS : ["cli"]);
+  return runForUser([program, ...args]);
 }
 
 /** Runs a program in the directory where the user typed the command, so that relative paths count from there. */
-function runForUser(node, args) {
+function runForUser(args) {
   // npm has changed to the checkout's root. Under another script, INIT_CWD is that script's.
   const isNpmScript = process.env.npm_lifecycle_event === process.argv[2] && process.cwd() === ROOT;
   const cwd = (isNpmScript && process.env.INIT_CWD) || process.cwd();
-  return runAttached(node, args, { cwd, env: childEnv() });
+  return runAttached(process.execPath, args, { cwd, env: childEnv() });
 }
 
 /** Resolves to the files that run these programs. It is quick when their sources have not changed. */
-async function bundle(node, names) {
+async function bundle(names) {
   const script = join(ROOT, "scripts", "bundle.mjs");
   const slow = setTimeout(() => say("bundling the programs…"), BUNDLING_TOLD_MS);
   const outputs = await Promise.all(
-    names.map((name) => mustRun(node, [script, MAINS[name]])),
+    names.map((name) => mustRun(process.execPath, [script, MAINS[name]])),
   ).finally(() => clearTimeout(slow));
   return outputs.map((output) => output.trim().split("\n").at(-1));
 }
 
 async function playScenarios(args) {
-  await tryPrometheus(await setup());
+  await setup();
+  await tryPrometheus();
   return runSource("test/scenarios/main.ts", args, SERVERS);
 }
 
 /** Without it what looks at alerts is not run, and says so. */
-async function tryPrometheus(node) {
-  await tryToFetch(node, ["prometheus"]);
+async function tryPrometheus() {
+  await tryToFetch(["prometheus"]);
 }
 
 async function runStaticChecks() {
@@ -268,10 +270,9 @@ async function runGated(args) {
 }
 
 async function withServers(test) {
-  let node;
   try {
-    node = await setup(SERVERS);
-    await tryPrometheus(node);
+    await setup(SERVERS);
+    await tryPrometheus();
   } catch (error) {
     // Whoever reads only the last line must not take silence for success.
     say(error instanceof SetupError ? error.message : error.stack);
@@ -280,7 +281,7 @@ async function withServers(test) {
   }
   // Each test process would otherwise strip the types of the same sources, and compile them.
   const env = { ...childEnv(), NODE_COMPILE_CACHE: join(CACHE, "compiled") };
-  return test({ node, env });
+  return test({ env });
 }
 
 function childEnv() {

@@ -2,17 +2,14 @@ import { join } from "node:path";
 
 import { runAttached } from "./exec.mjs";
 import { SetupError, say, step } from "./log.mjs";
-import { findRuntime, installPackages, packagesAreCurrent } from "./packages.mjs";
+import { installPackages, packagesAreCurrent } from "./packages.mjs";
 import { ROOT } from "./paths.mjs";
 import { findPnpm } from "./pnpm.mjs";
 
 const PLATFORMS = ["linux", "darwin"];
 export const SERVERS = ["etcd", "postgres", "anvil"];
 
-/**
- * Makes the checkout runnable, with the programs in `needs`. It is silent and quick when they are there.
- * Resolves to the path of the Node to run the project with.
- */
+/** Makes the checkout runnable, with the programs in `needs`. It is silent and quick when they are there. */
 export async function setup(needs = []) {
   if (!PLATFORMS.includes(process.platform)) {
     throw new SetupError(
@@ -28,14 +25,13 @@ export async function setup(needs = []) {
     });
     await step("installing packages (about a minute at first)", () => installPackages(pnpm));
   }
-  const node = await findRuntime();
-  if (needs.length > 0 && !(await tryToFetch(node, needs)))
+  if (needs.length > 0 && !(await tryToFetch(needs)))
     throw new SetupError(`This command needs ${needs.join(", ")}.`);
-  return node;
 }
 
 /** Fetches those of the programs that are missing. If that fails, it prints why and resolves to false. */
-export async function tryToFetch(node, programs) {
+export async function tryToFetch(programs) {
   const script = join(ROOT, "scripts", "fetch.mjs");
-  return (await runAttached(node, ["--conditions=@quorate/source", script, ...programs])) === 0;
+  const args = ["--conditions=@quorate/source", script, ...programs];
+  return (await runAttached(process.execPath, args)) === 0;
 }

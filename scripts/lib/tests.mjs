@@ -40,28 +40,28 @@ const FAILURE_CHARS_SHOWN = 600;
  * The last line on standard output is `N passed, N failed`. Resolves to 0 only
  * when nothing failed and something ran.
  */
-export function runTests({ node, args, env, all }) {
-  if (args.length > 0) return runPlan(({ vitest }) => vitest("selected", args), { node, env });
-  if (all) return runPlan(runAll, { node, env });
+export function runTests({ args, env, all }) {
+  if (args.length > 0) return runPlan(({ vitest }) => vitest("selected", args), { env });
+  if (all) return runPlan(runAll, { env });
   // Its few workers load each module once, so writing the compile cache costs more than it saves.
   const uncached = { ...env, NODE_DISABLE_COMPILE_CACHE: "1" };
-  return runPlan(runQuick, { node, env: uncached, reporter: PROGRESS_REPORTER });
+  return runPlan(runQuick, { env: uncached, reporter: PROGRESS_REPORTER });
 }
 
 /** `npm run check -- gated`. Resolves to the exit code. */
-export async function runGates({ node, env, names }) {
+export async function runGates({ env, names }) {
   let unrecorded = [];
   const plan = async ({ gate }) => {
     unrecorded = await passGates(names, gate);
   };
-  const code = await runPlan(plan, { node, env });
+  const code = await runPlan(plan, { env });
   if (code !== 0 || unrecorded.length === 0) return code;
   say(`NOT RUN: tests of ${unrecorded.join(", ")} were skipped. Run this under .ci/servers`);
   return NOT_RUN;
 }
 
 /** Gives the plan its steps, and then reports their results and times. Resolves to the exit code. */
-async function runPlan(plan, { node, env, reporter }) {
+async function runPlan(plan, { env, reporter }) {
   const startedMs = performance.now();
   const results = [];
   const step = async (name, work) => {
@@ -71,12 +71,12 @@ async function runPlan(plan, { node, env, reporter }) {
     return result;
   };
   const vitest = (label, extra, run = runAttached) =>
-    step(label, () => runVitest({ node, label, extra, env, run, reporter }));
+    step(label, () => runVitest({ label, extra, env, run, reporter }));
   await plan({
     vitest,
     bundle: () =>
       step("bundling", async () => {
-        env = { ...env, TEST_BUNDLES: await bundlePrograms(node, env) };
+        env = { ...env, TEST_BUNDLES: await bundlePrograms(env) };
         return { passed: 0, failed: 0 };
       }),
     check: (check, run) => step(check.name, () => runCheck(check, env, run)),
@@ -86,10 +86,10 @@ async function runPlan(plan, { node, env, reporter }) {
     },
     gate: (name) => {
       const { test, env: own } = GATES[name];
-      const request = { node, label: name, extra: [test, NOT_SLOW], run: runAttached };
+      const request = { label: name, extra: [test, NOT_SLOW], run: runAttached };
       return step(name, () => runVitest({ ...request, env: { ...env, ...own } }));
     },
-    program: (program) => step(program.name, () => runProgram({ node, env, ...program })),
+    program: (program) => step(program.name, () => runProgram({ env, ...program })),
   });
   const files = results.flatMap((result) => result.files);
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
@@ -143,11 +143,11 @@ async function runAll({ check, bundle, vitest, projects, program, gate }) {
 }
 
 /** Each program's bundle by its entry module, as JSON. One that fails is left to the tests that need it. */
-async function bundlePrograms(node, env) {
+async function bundlePrograms(env) {
   const script = join(ROOT, "scripts", "bundle.mjs");
   const bundles = {};
   const bundle = async (entry) => {
-    const { code, output } = await capture(node, [script, entry], { env });
+    const { code, output } = await capture(process.execPath, [script, entry], { env });
     if (code === 0) bundles[entry] = output.trim().split("\n").at(-1);
   };
   await Promise.all(PROGRAMS.map((file) => bundle(join(ROOT, file))));
@@ -200,9 +200,13 @@ async function runCheck({ name, command, args }, env, run = capture) {
   return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
 }
 
-async function runProgram({ node, env, name, file }) {
+async function runProgram({ env, name, file }) {
   const startedMs = performance.now();
-  const code = await runAttached(node, ["--conditions=@quorate/source", join(ROOT, file)], { env });
+  const code = await runAttached(
+    process.execPath,
+    ["--conditions=@quorate/source", join(ROOT, file)],
+    { env },
+  );
   if (code === NOT_RUN) {
     say(`NOT RUN: ${name}`);
     return { passed: 0, failed: 0 };
@@ -211,7 +215,7 @@ async function runProgram({ node, env, name, file }) {
   return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
 }
 
-async function runVitest({ node, label, extra, env, run, reporter = "default" }) {
+async function runVitest({ label, extra, env, run, reporter = "default" }) {
   const startedMs = performance.now();
   const report = join(CACHE, `vitest-${label}.json`);
   mkdirSync(CACHE, { recursive: true });
@@ -219,7 +223,7 @@ async function runVitest({ node, label, extra, env, run, reporter = "default" })
   rmSync(report, { force: true });
   const vitest = join(ROOT, "node_modules", "vitest", "vitest.mjs");
   const reporters = [`--reporter=${reporter}`, "--reporter=json", `--outputFile.json=${report}`];
-  const code = await run(node, [vitest, "run", ...extra, ...reporters], { env });
+  const code = await run(process.execPath, [vitest, "run", ...extra, ...reporters], { env });
   say(`${code === 0 ? "ok  " : "FAIL"} vitest (${label}) ${elapsed(startedMs)}`);
   let text = null;
   try {

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { access, cp, mkdir, mkdtemp, readFile, rename, writeFile } from "node:fs/promises";
+import { access, cp, mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, delimiter, dirname, join } from "node:path";
 import { CACHE_DIR, fetchIntoCache, succeeds } from "../../packages/dev/src/servers/fetch/cache.ts";
 import { packFromNpm } from "../../packages/dev/src/servers/fetch/npm.ts";
@@ -54,6 +54,12 @@ export async function installLocked(
   const env = { ...process.env, PATH: dirname(process.execPath) + delimiter + process.env["PATH"] };
   const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"];
   await runProgram("npm", ["ci", ...flags], { cwd: draft, env });
-  await rename(draft, project);
+  try {
+    await rename(draft, project);
+  } catch (error) {
+    // Another test file may have installed the same project meanwhile.
+    if (!existsSync(project)) throw error;
+    await rm(draft, { recursive: true });
+  }
   return project;
 }

@@ -94,6 +94,7 @@ test.each([
   ["setting node requires log.level", "log.level"],
   ["export quorate/consumer keyOf requires argument 3", "keyOf"],
   ["package requires peerDependencies viem ^2", "package requires peerDependencies viem ^2"],
+  ["package requires engines node >=99", "engines"],
 ])("the new demand %s needs a step for %s", (line, name) => {
   expect(namesNeeded([...released, line])).toEqual([name]);
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { _SHA256 } from "@noble/hashes/sha2.js";
 import { base58 } from "@scure/base";
 import { describe, expect, it, vi } from "vitest";
@@ -21,19 +21,19 @@ describe("base64", () => {
     expect(fromBase64(encoded)).toEqual(utf8(text));
   });
 
-  it("reads back what it wrote", () => {
-    forAll(100, bytes, (input) => {
+  it("reads back what it wrote", async () => {
+    await forAll(100, bytes, (input) => {
       expect(fromBase64(toBase64(input))).toEqual(input);
     });
   });
 
-  it("has one text for each byte string: what decodes, encodes to the same text", () => {
+  it("has one text for each byte string: what decodes, encodes to the same text", async () => {
     const texts = fc
       .array(fc.constantFrom("A", "B", "Q", "g", "w", "/", "+", "=", "-", "_", " ", "\n"), {
         maxLength: 8,
       })
       .map((chars) => chars.join(""));
-    forAll(2_000, texts, (text) => {
+    await forAll(2_000, texts, (text) => {
       const decoded = fromBase64(text);
       if (decoded !== null) expect(toBase64(decoded)).toBe(text);
     });
@@ -74,8 +74,8 @@ describe("hash", () => {
 });
 
 describe("equalBytes", () => {
-  it("is true for equal content only", () => {
-    forAll(100, bytes, bytes, (a, b) => {
+  it("is true for equal content only", async () => {
+    await forAll(100, bytes, bytes, (a, b) => {
       expect(equalBytes(a, b)).toBe(bytesToHex(a) === bytesToHex(b));
       expect(equalBytes(a, Uint8Array.from(a))).toBe(true);
     });

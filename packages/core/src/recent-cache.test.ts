@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RecentCache } from "./recent-cache.ts";
 import { forAll } from "./testing/fixtures.ts";
 
-test("a cache never answers with an outdated value", () => {
+test("a cache never answers with an outdated value", async () => {
   const step = fc.tuple(fc.constantFrom("set", "delete", "memo"), fc.nat(8), fc.option(fc.nat()));
-  forAll(200, fc.array(step, { minLength: 60 }), (steps) => {
+  await forAll(200, fc.array(step, { minLength: 60 }), (steps) => {
     const cache = new RecentCache(3);
     const stored = new Map();
     const read = (key) => stored.get(key) ?? null;

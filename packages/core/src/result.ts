@@ -1,7 +1,6 @@
 /** The outcome of a parse or a check: a value, or a reason why there is none. Domain outcomes are values, never exceptions. */
 export type Result<T, E> =
-  | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly error: E };
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: E };
 
 export function ok<T>(value: T): { readonly ok: true; readonly value: T } {
   return { ok: true, value };

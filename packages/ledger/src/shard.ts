@@ -97,7 +97,7 @@ export class Shard {
   /** Yields the entries one bundle at a time, each run with the index of its first entry. */
   async *runs(from: number, to = this.head.size) {
     let bundles = AHEAD.bundlesMin;
-    for (let index = from; index < to; ) {
+    for (let index = from; index < to;) {
       this.#readAhead(index, Math.min(to, index + bundles * TILE_WIDTH));
       const run = (await this.bundleFrom(index)).slice(0, to - index);
       yield [index, run] as const;

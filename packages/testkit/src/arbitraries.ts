@@ -1,5 +1,5 @@
 import { LIMITS } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Any valid transaction id. */
 export const txIdTexts = fc.stringMatching(

@@ -22,7 +22,7 @@ export async function installHost(scene: Scene): Promise<void> {
   await must("sh", ["-c", snapshot, ROOT], { cwd: join(context, "source"), signal });
   const secrets = `--mount=type=secret,id=ca --mount=type=secret,id=npmrc . ${REPOSITORY}/deploy/npm-secrets.sh`;
   const dockerfile = [
-    "ARG NODE_IMAGE=node:24-trixie-slim",
+    "ARG NODE_IMAGE=node:26-trixie-slim",
     "FROM ${NODE_IMAGE}",
     "RUN apt-get update && apt-get install -y --no-install-recommends systemd git",
     `COPY source ${REPOSITORY}`,

@@ -1,12 +1,12 @@
-// Installs Quorate as a newcomer does: in an empty folder, with an empty home, without root, and on
-// the machine's own Node. It installs the packed dist/ of this checkout. With INSTALL_BY=git, as in
+// Installs Quorate as a newcomer does: in an empty folder, with an empty home, and without root.
+// It installs the packed dist/ of this checkout. With INSTALL_BY=git, as in
 // its gate, or INSTALL_BY=root, npm builds the package from a copy of the sources, which takes minutes.
 
 import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { VERSION } from "@quorate/platform/settings/version";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -32,10 +32,6 @@ const [source, home, project] = ["source", "my home", "my project"].map((name) =
 );
 const cache = join(home, ".cache/quorate");
 const isRoot = process.getuid() === 0;
-/** Of the machine's Node. PATH also has the checkout's Node 24, and the servers of the other tests. */
-const nodeFolder = process.env["PATH"]
-  .split(delimiter)
-  .find((folder) => !folder.startsWith(ROOT) && existsSync(join(folder, "node")));
 const env = {
   // Only what leads to the registries is inherited.
   ...Object.fromEntries(
@@ -43,7 +39,7 @@ const env = {
   ),
   npm_config_registry: (await run("npm", ["config", "get", "registry"])).stdout.trim(),
   npm_config_audit: "false",
-  PATH: [nodeFolder, "/usr/bin", "/bin"].join(delimiter),
+  PATH: [dirname(process.execPath), "/usr/bin", "/bin"].join(delimiter),
   HOME: home,
   SOURCE: source,
 };
@@ -82,10 +78,8 @@ afterAll(async () => {
 }, SLOW.timeout);
 
 test("the command runs, and neither it nor the installation brings a server", SLOW, async () => {
-  const { stdout, stderr } = await type("npx quorate --version");
+  const { stdout } = await type("npx quorate --version");
   expect(stdout).toBe(`${VERSION}\n`);
-  const major = Number.parseInt((await type("node -p process.versions.node")).stdout, 10);
-  expect(stderr.includes(`into ${cache}/node-24`)).toBe(major < 24);
   expect((await type("npx quorate node --help")).stdout).toContain("Usage: quorate node");
   expect((await type("npx quorate vote || echo $?")).stdout).toBe("2\n");
   const servers = "find . ~ -type f '(' -name etcd -o -name postgres -o -name anvil ')'";

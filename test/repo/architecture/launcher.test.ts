@@ -54,7 +54,7 @@ function flagsSetOn(major: number): string[] {
     preload,
     `Object.defineProperty(process.versions, "node", { value: "${major}.0.0" });
     require("node:v8").setFlagsFromString = console.log;
-    globalThis.setTimeout = globalThis.setInterval = (act) => ({ unref: act });`,
+    globalThis.setTimeout = (act) => ({ unref: act });`,
   );
   const printed = execFileSync(process.execPath, ["-r", preload, program], { encoding: "utf8" });
   return Array.from(printed.matchAll(/--(?:no-)?([a-z-]+)/g), ([, name]) => name);
@@ -64,11 +64,24 @@ test("a V8 flag is set only on the releases of Node that are known to have it", 
   const known = execFileSync(process.execPath, ["--v8-options"], { encoding: "utf8" });
   const here = flagsSetOn(Number.parseInt(process.versions.node, 10));
   expect(here.filter((name) => !known.includes(`  --${name} `))).toEqual([]);
-  expect(flagsSetOn(24)).toContain("memory-reducer-favors-memory");
   expect(flagsSetOn(26)).toContain("invocation-count-for-turbofan");
-  expect(flagsSetOn(26)).not.toContain("memory-reducer-favors-memory");
   expect(flagsSetOn(27)).toEqual([]);
 });
+
+test.each(["scripts/lib/launcher.cjs", "scripts/bootstrap.mjs"])(
+  "%s refuses an older Node than the package requires",
+  (file) => {
+    const { engines } = JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8"));
+    const major = Number(engines.node.replace(">=", ""));
+    const preload = join(install().directory, "preload.cjs");
+    const version = `{ value: "${major - 1}.9.0" }`;
+    writeFileSync(preload, `Object.defineProperty(process.versions, "node", ${version});`);
+    const args = ["-r", preload, join(REPOSITORY, file), "--help"];
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    expect(status).toBe(1);
+    expect(stderr).toContain(`Node ${major} or`);
+  },
+);
 
 test.runIf(process.platform === "linux")("a glibc that is too old for libsodium is named", () => {
   const { directory, program } = install();

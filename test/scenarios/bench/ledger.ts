@@ -38,7 +38,7 @@ const latency: Scenario = {
             certifiedMs.set(`${entry.type} ${txId}`, performance.now());
       };
       const lookFor = async (ms: number): Promise<void> => {
-        for (const untilMs = performance.now() + ms; performance.now() < untilMs; ) await look();
+        for (const untilMs = performance.now() + ms; performance.now() < untilMs;) await look();
       };
       const load = stage.putLoad({ rate, prefix: "load", lingerMs: 100 });
       load.start();

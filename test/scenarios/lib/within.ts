@@ -6,7 +6,7 @@ export async function within(
   holds: () => boolean | Promise<boolean>,
   { pollMs = 250, signal }: { readonly pollMs?: number; readonly signal?: AbortSignal } = {},
 ): Promise<boolean> {
-  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs;) {
     if (await holds()) return true;
     await sleep(pollMs, undefined, { signal });
   }

@@ -1,12 +1,15 @@
-import fc, { type Parameters } from "fast-check";
+import * as fc from "fast-check";
 import { it } from "vitest";
 
 /** Tries a quick law on so many new cases. */
 export function forAll<T extends [unknown, ...unknown[]]>(
   numRuns: number,
-  ...law: [...{ [K in keyof T]: fc.Arbitrary<T[K]> }, (...values: T) => void]
-): void {
-  fc.assert(fc.property<T>(...law), { numRuns });
+  ...law: [
+    ...{ [K in keyof T]: fc.Arbitrary<T[K]> },
+    NoInfer<(...values: [...T, fc.PredicateExecutionContext]) => void>,
+  ]
+): Promise<void> {
+  return fc.assert(fc.property<T>(...law), { numRuns });
 }
 
 /** The test of a slow law, within its budget. */
@@ -17,21 +20,21 @@ export function slowLaw<T>(
   check: (plan: T) => Promise<void>,
 ): void {
   const [title = name] = name.split(":");
-  it(name, () => fc.assert(fc.asyncProperty(plans, check), budget(title, numRuns)), patience());
+  it(name, () => fc.assert(fc.property(plans, check), budget(title, numRuns)), patience());
 }
 
 /**
  * How often a property of the stores is tried, and from which seed. `QUORATE_PROPERTY_RUNS` multiplies the runs,
  * `QUORATE_PROPERTY_SEED` takes another seed; the default is the same each time, so that a red build is red again.
  */
-export function budget<T>(name: string, numRuns: number): Parameters<T> {
+export function budget<T>(name: string, numRuns: number): fc.Parameters<T> {
   const seed = Number(process.env["QUORATE_PROPERTY_SEED"] || "20260115");
   const runs = Math.max(1, Math.round(numRuns * times()));
   // The way to the same histories again, whoever reads the log.
   process.stdout.write(`${name}: ${runs} runs from QUORATE_PROPERTY_SEED=${seed}\n`);
   // A failure is told with the smallest case found so far, rather than lost to the runner's patience.
-  const interruptAfterTimeLimit = 0.8 * patience();
-  return { numRuns: runs, seed, interruptAfterTimeLimit, markInterruptAsFailure: true };
+  const timeLimit = fc.interruptAfterTimeLimit(0.8 * patience(), { failOnInterrupt: true });
+  return { numRuns: runs, seed, plugins: [timeLimit] };
 }
 
 /** The two sizes of a property on a real server. CI plays the first third of the runs. */

@@ -24,7 +24,7 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { clusterOf, NODES_MAX, POLICIES } from "./scenario.ts";
 import { forAll } from "./budget.ts";
@@ -71,9 +71,9 @@ const renewing: Deed = ({ set, recover }) => {
 it.each([
   ["are a certificate only with t different ones", certifying, false],
   ["put a charter in force only with t different ones, and of more than half", renewing, true],
-])("signatures of trustees %s", (_, deed, needsMajority) => {
+])("signatures of trustees %s", async (_, deed, needsMajority) => {
   let good = 0;
-  forAll(2_000, signings, ({ order, by, ...terms }) => {
+  await forAll(2_000, signings, ({ order, by, ...terms }) => {
     const cluster = clusterOf(terms);
     const signers = (order.endsWith("once") ? [...new Set(by)] : by).map((index) =>
       index < NODES_MAX ? nodeAt(cluster, index) : nodeAt(STRANGERS, index - NODES_MAX),
@@ -122,23 +122,29 @@ describe("a charter's JSON", () => {
   const textOf = (charter: Charter): string =>
     JSON.stringify(charterToJson({ charter, signatures: [] }));
 
-  it("reads back to the same charter", () => {
-    forAll(100, charters, (charter) => {
+  it("reads back to the same charter", async () => {
+    await forAll(100, charters, (charter) => {
       expect(unwrap(parseCharterFile(textOf(charter), "it")).charter).toEqual(charter);
     });
   });
 
-  it("is another charter's, or none, with any byte changed", () => {
+  it("is another charter's, or none, with any byte changed", async () => {
     let others = 0;
-    forAll(5_000, charters, fc.nat(), fc.integer({ min: 32, max: 126 }), (charter, at, byte) => {
-      const text = textOf(charter);
-      const place = at % text.length;
-      const changed = `${text.slice(0, place)}${String.fromCharCode(byte)}${text.slice(place + 1)}`;
-      const read = parseCharterFile(changed, "it");
-      if (changed === text || !read.ok) return;
-      expect(read.value.charter.fingerprint, changed).not.toBe(charter.fingerprint);
-      others++;
-    });
+    await forAll(
+      5_000,
+      charters,
+      fc.nat(),
+      fc.integer({ min: 32, max: 126 }),
+      (charter, at, byte) => {
+        const text = textOf(charter);
+        const place = at % text.length;
+        const changed = `${text.slice(0, place)}${String.fromCharCode(byte)}${text.slice(place + 1)}`;
+        const read = parseCharterFile(changed, "it");
+        if (changed === text || !read.ok) return;
+        expect(read.value.charter.fingerprint, changed).not.toBe(charter.fingerprint);
+        others++;
+      },
+    );
     expect(others).toBeGreaterThan(50);
   });
 });

@@ -2,7 +2,7 @@ import { encodeFrame, type PeerId, verifyEvidence } from "@quorate/core";
 import type { Change, GossipMessage } from "@quorate/core/ports";
 import { overriding } from "@quorate/engine";
 import { nodeAt, onlySet, signedFrame, simVerify, tamper, txIdOf } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect } from "vitest";
 import { FaultLoss } from "../../kit/hooks/faults/fault-point.ts";
 import { withFaultPoints } from "../../kit/hooks/faults/faulty-ports.ts";

@@ -1,6 +1,6 @@
 import type { DissentPolicy, TxStatus, ViolationType } from "@quorate/core";
 import { deliveries, type VotingPlan, votingPlans } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";
 import { type Cast, NODES_MAX, POLICIES, Scenario } from "./scenario.ts";
@@ -62,11 +62,11 @@ describe("decide, over random clusters, votes, orders and groupings", () => {
       expect(summary(run(plan, policy, groups))).toMatchObject({ status, value });
     }));
 
-  it("(a) gives two deliveries of the same votes the same bans and violations", () => {
+  it("(a) gives two deliveries of the same votes the same bans and violations", async () => {
     const pairs = worlds
       .filter(([plan]) => plan.nodes.every(({ values }) => values.length < 2))
       .chain((world) => fc.tuple(fc.constant(world), deliveries(castsOf(world[0]))));
-    forAll(700, pairs, ([[plan, policy, groups], others]) => {
+    await forAll(700, pairs, ([[plan, policy, groups], others]) => {
       expect(summary(run(plan, policy, others))).toEqual(summary(run(plan, policy, groups)));
     });
   });

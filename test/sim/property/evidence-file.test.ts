@@ -16,7 +16,7 @@ import {
   verifyEvidenceFile,
 } from "@quorate/core";
 import { onlySet, nodeAt, testCluster, txIdOf, vote, votes } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   atEpoch,
@@ -130,10 +130,10 @@ describe("an evidence file", () => {
       expect(judge(other).ok, other.slice(0, 80)).toBe(false);
   });
 
-  it("gives any bytes an answer", () => {
+  it("gives any bytes an answer", async () => {
     const whole = textOf(INPUTS.MINORITY_VOTE);
     const pieces = fc.constantFrom(...'{ } [ ] : , null 1e999 "__proto__":{}'.split(" "), whole);
-    forAll(100, fc.oneof(fc.uint8Array({ maxLength: 2_000 }), fc.array(pieces)), (made) => {
+    await forAll(100, fc.oneof(fc.uint8Array({ maxLength: 2_000 }), fc.array(pieces)), (made) => {
       const bytes = made instanceof Uint8Array ? made : utf8(made.join(""));
       const result = verifyEvidenceFile(bytes, verify);
       expect(result.ok).toBe(Array.isArray(made) && made.join("") === whole);

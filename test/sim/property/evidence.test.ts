@@ -15,7 +15,7 @@ import {
   testCluster,
   vote,
 } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";
 import { batched, cluster, forgedFrame, placesIn, set, verify } from "./evidence-cases.ts";
@@ -56,12 +56,15 @@ describe("changed evidence", () => {
     ["double voting", doubleVoting, 6],
     ["a minority vote", minority, 12],
     ["a bad signature", invalidSignature, 4],
-  ] as const)("of %s is refused, whichever signed byte was changed", (_, evidence, fields) => {
-    expect(judge(evidence).ok).toBe(true);
-    forAll(250, fc.nat(fields - 1), fc.nat(1_000), fc.nat(7), (field, at, bit) => {
-      expect(judge(flipped(evidence, field, at, bit)).ok).toBe(false);
-    });
-  });
+  ] as const)(
+    "of %s is refused, whichever signed byte was changed",
+    async (_, evidence, fields) => {
+      expect(judge(evidence).ok).toBe(true);
+      await forAll(250, fc.nat(fields - 1), fc.nat(1_000), fc.nat(7), (field, at, bit) => {
+        expect(judge(flipped(evidence, field, at, bit)).ok).toBe(false);
+      });
+    },
+  );
 
   it("is refused when what people read in it is not what was signed", () => {
     for (const change of [

@@ -1,6 +1,6 @@
 import { openFrame, type SignedVote, signFrame, TX_STATUSES, unwrap } from "@quorate/core";
 import { nodeAt, tamper, testCluster, unsignedVote, valueOf } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";
 import { type Cast, five, NODES_MAX, outcomesOf, POLICIES, Scenario, TX } from "./scenario.ts";
@@ -58,7 +58,7 @@ describe.each(Object.entries(FORGERIES))("a vote that is forged by %s", (_, forg
   });
 });
 
-it("while fewer than t lie, no forgery gets an honest trustee accused of anything but silence", () => {
+it("while fewer than t lie, no forgery gets an honest trustee accused of anything but silence", async () => {
   const place = of("absent", "genuine", "genuine", ...Object.keys(FORGERIES));
   const worlds = fc.integer({ min: 2, max: NODES_MAX }).chain((trustees) =>
     fc.integer({ min: Math.floor(trustees / 2) + 1, max: trustees }).chain((threshold) =>
@@ -78,7 +78,7 @@ it("while fewer than t lie, no forgery gets an honest trustee accused of anythin
       }),
     ),
   );
-  forAll(1_000, worlds, ({ terms, honest, places, status, value, late, deadlinePassed }) => {
+  await forAll(1_000, worlds, ({ terms, honest, places, status, value, late, deadlinePassed }) => {
     const castOf = (node: number, lies: boolean): Cast => [node, node >= honest && lies ? LIE : 1];
     // A record as a real commit would have left it, or one with a forged value.
     const record = { ...new Scenario(terms).agree(0).snapshot().record!, value };
@@ -97,7 +97,7 @@ it("while fewer than t lie, no forgery gets an honest trustee accused of anythin
   });
 });
 
-it("what a stored record says of rules and times changes no decision", () => {
+it("what a stored record says of rules and times changes no decision", async () => {
   const casts = (minLength: number) =>
     fc.array(fc.tuple(fc.nat(4), of(1, 1, 2)), { minLength, maxLength: 5 });
   const [policy, ms] = [of(...POLICIES), fc.nat()];
@@ -108,23 +108,31 @@ it("what a stored record says of rules and times changes no decision", () => {
     openedAtMs: ms,
     deadlineAtMs: ms,
   });
-  forAll(300, policy, casts(1), casts(0), lies, fc.boolean(), (policy, before, late, lie, due) => {
-    const s = five({ threshold: 3, policy });
-    s.cast(before);
-    const input = { votes: late.map((cast) => s.vote(cast)), nowMs: 1, deadlinePassed: due };
-    const decided = () => {
-      const { writes, outcomes } = s.decide(input);
-      return {
-        outcomes,
-        status: writes?.status,
-        decision: writes?.decision,
-        value: (writes?.record ?? s.snapshot().record)?.value,
-        convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
-        banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
+  await forAll(
+    300,
+    policy,
+    casts(1),
+    casts(0),
+    lies,
+    fc.boolean(),
+    (policy, before, late, lie, due) => {
+      const s = five({ threshold: 3, policy });
+      s.cast(before);
+      const input = { votes: late.map((cast) => s.vote(cast)), nowMs: 1, deadlinePassed: due };
+      const decided = () => {
+        const { writes, outcomes } = s.decide(input);
+        return {
+          outcomes,
+          status: writes?.status,
+          decision: writes?.decision,
+          value: (writes?.record ?? s.snapshot().record)?.value,
+          convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
+          banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
+        };
       };
-    };
-    const truly = decided();
-    s.forgeRecord(lie);
-    expect(decided()).toEqual(truly);
-  });
+      const truly = decided();
+      s.forgeRecord(lie);
+      expect(decided()).toEqual(truly);
+    },
+  );
 });

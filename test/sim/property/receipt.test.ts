@@ -14,7 +14,7 @@ import {
   verifyReceipt,
 } from "@quorate/core";
 import { onlySet, nodeAt, testCluster, txIdTexts } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";
 
@@ -53,7 +53,7 @@ const receipts: fc.Arbitrary<Receipt> = fc
     ),
   );
 
-const sample = fc.sample(receipts, { numRuns: 1, seed: 7 })[0]!;
+const sample = (await fc.sample(receipts, { numRuns: 1, seed: 7 }))[0]!;
 
 const check = (receipt: Receipt, known: Charters = sets): boolean =>
   verifyReceipt(receipt, known, cluster.verify).ok;
@@ -85,8 +85,8 @@ function changed(receipt: Receipt): readonly Receipt[] {
 }
 
 describe("a receipt", () => {
-  it("is believed as it was signed, and with any field changed has other bytes and is not", () => {
-    forAll(30, receipts, (receipt) => {
+  it("is believed as it was signed, and with any field changed has other bytes and is not", async () => {
+    await forAll(30, receipts, (receipt) => {
       expect(check(receipt)).toBe(true);
       for (const forged of changed(receipt)) {
         expect(check(forged), JSON.stringify(forged)).toBe(false);
@@ -119,16 +119,16 @@ describe("a receipt", () => {
     expect(check(sample, new Map())).toBe(false);
   });
 
-  it("is the same after a way through JSON", () => {
-    forAll(100, receipts, (receipt) => {
+  it("is the same after a way through JSON", async () => {
+    await forAll(100, receipts, (receipt) => {
       const json: unknown = JSON.parse(JSON.stringify(receipt));
       expect(receiptFromJson(json)).toEqual({ ok: true, value: receipt });
     });
   });
 
-  it("is not read with a field missing, of another kind, out of bounds or too many", () => {
+  it("is not read with a field missing, of another kind, out of bounds or too many", async () => {
     const wrong = [undefined, null, "", "\n", {}, [], true, -1, 1.5, 2 ** 60, "x".repeat(10_000)];
-    forAll(10, receipts, (json) => {
+    await forAll(10, receipts, (json) => {
       const reads = (change: object): boolean => receiptFromJson({ ...json, ...change }).ok;
       for (const name of Object.keys(json)) {
         const may = ["txId", "voter", "author", "forwarder"].includes(name) ? [null] : [];

@@ -1,7 +1,7 @@
 import { type Bytes32, parseEvmAddress, unwrap } from "@quorate/core";
 import type { Sender, SenderLease, Slot } from "@quorate/core/ports";
 import { type SubmissionStoreWorld, submissionRows, txIdOf } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const {
   attempt,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { onTestFinished, test } from "vitest";
 import {
   emptyTables,
@@ -17,7 +17,7 @@ for (const { runs, tags } of sizesOf(20))
     const server = await startTestServer();
     onTestFinished(() => server.stop());
     const { pool } = await server.world();
-    const property = fc.asyncProperty(submissionCommands, async (commands) => {
+    const property = fc.property(submissionCommands, async (commands) => {
       await emptyTables(pool);
       await runSubmissions(commands, submissionDatabase(pool));
     });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "vitest";
 import { budget, patience } from "./budget.ts";
 import { submissionCommands } from "./submission-commands.ts";
@@ -7,6 +7,6 @@ import { runSubmissions } from "./submission-run.ts";
 test("the submission store in memory keeps its state machines over random commands", {
   timeout: patience(),
 }, async () => {
-  const property = fc.asyncProperty(submissionCommands, (commands) => runSubmissions(commands));
+  const property = fc.property(submissionCommands, (commands) => runSubmissions(commands));
   await fc.assert(property, budget("submission model, memory", 300));
 });

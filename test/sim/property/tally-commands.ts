@@ -1,5 +1,5 @@
 import { TX_STATUSES } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Small on purpose: few transactions, trustees and values meet often. */
 export const TALLY_TXS = ["tx-a", "tx-b", "tx-c"] as const;

@@ -1,6 +1,6 @@
 import { countVotes, isSettled, TX_STATUSES, type TxSnapshot, withClaim } from "@quorate/core";
 import { nodeAt, txIdOf, valueOf } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { it, expect } from "vitest";
 import { forAll } from "./budget.ts";
 import { type Cast, NODES_MAX, POLICIES, Scenario, TX } from "./scenario.ts";
@@ -47,7 +47,7 @@ function replay(history: History, check?: Check): Scenario {
   return s;
 }
 
-const always = (runs: number, check: Check) => (): void =>
+const always = (runs: number, check: Check) => (): Promise<void> =>
   forAll(runs, histories, (history) => void replay(history, check));
 
 it(
@@ -102,7 +102,7 @@ it(
   }),
 );
 
-it("it heals or keeps whatever somebody forged, and never throws over it", () => {
+it("it heals or keeps whatever somebody forged, and never throws over it", async () => {
   const forgeries = fc.record({
     status: of(null, ...TX_STATUSES),
     value: of(null, ...[1, 2, 66].map(valueOf)),
@@ -112,19 +112,27 @@ it("it heals or keeps whatever somebody forged, and never throws over it", () =>
     deadlinePassed: fc.boolean(),
   });
   const foreign = new Scenario({ trustees: NODES_MAX, threshold: NODES_MAX }).vote([8, 2]);
-  forAll(700, histories, forgeries, (history, { status, value, late, deadlinePassed, ...how }) => {
-    const s = replay(history);
-    const real = s.snapshot();
-    s.forge({ status, record: how.keepsRecord && real.record ? { ...real.record, value } : null });
-    // A vote under the key of a node that is no trustee of this set.
-    if (how.hasStranger && history.trustees < NODES_MAX)
-      s.forge({ votes: new Map(real.votes).set(foreign.vote.nodeId, foreign) });
-    const votes = late.filter((node) => node < history.trustees).map((node) => s.vote([node, 1]));
-    const { writes } = s.decide({ votes, nowMs: 1_000, deadlinePassed });
-    const stands = withClaim(s.snapshot()).status;
-    if (isSettled(stands)) expect(writes?.status ?? stands).toBe(stands);
-    if (writes?.status !== "THRESHOLD_REACHED") return;
-    const counts = countVotes([...real.votes.values(), ...writes.newVotes]);
-    expect(Math.max(0, ...counts.values())).toBeGreaterThanOrEqual(history.threshold);
-  });
+  await forAll(
+    700,
+    histories,
+    forgeries,
+    (history, { status, value, late, deadlinePassed, ...how }) => {
+      const s = replay(history);
+      const real = s.snapshot();
+      s.forge({
+        status,
+        record: how.keepsRecord && real.record ? { ...real.record, value } : null,
+      });
+      // A vote under the key of a node that is no trustee of this set.
+      if (how.hasStranger && history.trustees < NODES_MAX)
+        s.forge({ votes: new Map(real.votes).set(foreign.vote.nodeId, foreign) });
+      const votes = late.filter((node) => node < history.trustees).map((node) => s.vote([node, 1]));
+      const { writes } = s.decide({ votes, nowMs: 1_000, deadlinePassed });
+      const stands = withClaim(s.snapshot()).status;
+      if (isSettled(stands)) expect(writes?.status ?? stands).toBe(stands);
+      if (writes?.status !== "THRESHOLD_REACHED") return;
+      const counts = countVotes([...real.votes.values(), ...writes.newVotes]);
+      expect(Math.max(0, ...counts.values())).toBeGreaterThanOrEqual(history.threshold);
+    },
+  );
 });

@@ -5,7 +5,7 @@ import type { ChangeSet } from "@quorate/core/ports";
 import { type EtcdCluster, startEtcd } from "@quorate/dev/servers";
 import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
 import * as kit from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { budget, patience, sizesOf } from "./budget.ts";
 import { unordered } from "./canonical.ts";
@@ -115,8 +115,5 @@ for (const { runs, tags } of sizesOf(40))
     `in ${runs} runs of random commands etcd answers, holds and shows watchers what the tally in memory does`,
     { tags, timeout: patience() },
     () =>
-      fc.assert(
-        fc.asyncProperty(tallyCommands, lateSteps, compare),
-        budget("tally model, etcd", runs),
-      ),
+      fc.assert(fc.property(tallyCommands, lateSteps, compare), budget("tally model, etcd", runs)),
   );

@@ -27,7 +27,7 @@ import {
   vote,
   votes,
 } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { forAll } from "./budget.ts";
 
@@ -81,10 +81,10 @@ describe("verifyFrame and verifyVote", () => {
     }
   });
 
-  it("agree on every bad frame: any changed byte spoils both, or changes nothing that is believed", () => {
+  it("agree on every bad frame: any changed byte spoils both, or changes nothing that is believed", async () => {
     const specs = ["a", "b", "c"].map((txId, value) => ({ txId, value }));
     const frame = encodeFrame(signedFrame(cluster, 0, specs));
-    forAll(400, fc.nat(frame.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
+    await forAll(400, fc.nat(frame.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
       const decoded = decodeFrame(tamper(frame, at, mask));
       if (!decoded.ok) return;
       expect(verifyFrame(decoded.value, set, verify).ok).toBe(false);
@@ -175,9 +175,9 @@ describe("a vote's JSON", () => {
     expect(voteFromJson(bad).ok).toBe(false);
   });
 
-  it("does not verify once any byte of its proof was changed", () => {
+  it("does not verify once any byte of its proof was changed", async () => {
     const fields = fc.constantFrom("leaf", "signature", "path") as fc.Arbitrary<keyof VoteJson>;
-    forAll(200, fields, fc.nat(1_000), fc.nat(7), (field, at, bit) => {
+    await forAll(200, fields, fc.nat(1_000), fc.nat(7), (field, at, bit) => {
       const bytes = Buffer.from(String(json[field]), "base64");
       const changed = tamper(bytes, at % bytes.length, 1 << bit);
       const read = voteFromJson({ ...json, [field]: Buffer.from(changed).toString("base64") });

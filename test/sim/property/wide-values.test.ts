@@ -31,7 +31,7 @@ import {
   testCluster,
   vote,
 } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { writeVote } from "../../kit/signed-bytes.ts";
 
@@ -48,8 +48,8 @@ describe("a value", () => {
     expect(parseValueInput(undefined, 256).error.message).toMatch(/but got nothing$/);
   });
 
-  test("is read alike in each spelling, and only where it fits", () => {
-    forAllValues((value) => {
+  test("is read alike in each spelling, and only where it fits", async () => {
+    await forAllValues((value) => {
       for (const text of [
         `${value}`,
         `0x${value.toString(16).toUpperCase()}`,
@@ -88,9 +88,9 @@ describe("a value", () => {
     ]);
   });
 
-  test("has one encoding in a vote", () => {
+  test("has one encoding in a vote", async () => {
     const base = vote(wide, 0, "tx", 0).vote;
-    forAllValues((value) => {
+    await forAllValues((value) => {
       const cast = { ...base, value };
       const raw = { ...cast, epoch: 1n, issuedAtMs: BigInt(base.issuedAtMs) };
       const asWord = writeVote(raw, undefined, 32);

@@ -130,7 +130,7 @@ class Play {
   async #liveHonestly(forMs: number): Promise<void> {
     const { guard } = this.#chains;
     let pausedMs = 0;
-    for (const untilMs = this.#ms + forMs; this.#ms < untilMs || guard.isPaused; ) {
+    for (const untilMs = this.#ms + forMs; this.#ms < untilMs || guard.isPaused;) {
       await this.#tick(false);
       for (const by of this.#pausers.splice(0)) {
         this.events.add("false alarm");

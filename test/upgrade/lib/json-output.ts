@@ -4,8 +4,8 @@
 import { globSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import * as ast from "typescript/unstable/ast";
-import { API, type Checker, SymbolFlags, type Type, TypeFlags } from "typescript/unstable/sync";
+import * as ast from "typescript/ast";
+import { API, type Checker, SymbolFlags, type Type, TypeFlags } from "typescript/sync";
 
 /** The fields of each command's `--json`, as lines of the surface. */
 export function jsonOutputOf(root: string): string[] {

@@ -186,7 +186,7 @@ export async function checkOut(commit: string, directory: string, paths = SOURCE
 async function install(cwd: string): Promise<void> {
   const { findPnpm, installEnv } = createRequire(`${cwd}/`)("./scripts/lib/pnpm.mjs");
   const pnpm = await findPnpm();
-  // The install scripts fetch only Node and Anvil, and this checkout's are used.
+  // The install scripts fetch only Node and Anvil. The running Node and this checkout's Anvil are used.
   const args = ["install", "--frozen-lockfile", "--prefer-offline", "--ignore-scripts"];
   await run(pnpm.command, [...pnpm.prefix, ...args], { cwd, env: installEnv });
 }

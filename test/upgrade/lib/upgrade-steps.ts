@@ -27,6 +27,7 @@ const NAMES: readonly (readonly [RegExp, string])[] = [
   [/^metric \w+ (\w+).*/, "$1"],
   [/^(?:alert|query|export \S+|package file|solidity|contract) (\S+).*/, "$1"],
   [/^package exports \.(\S+) is .*/, "quorate$1"],
+  [/^package requires engines .*/, "engines"],
   [/^sql grant .*/, "sql/grants.sql"],
   [/^sql (\S+).*/, "$1"],
 ];

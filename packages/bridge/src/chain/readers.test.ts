@@ -46,7 +46,7 @@ const READERS = {
     const client = createClient({ transport: http(url, { retryCount: 0 }) });
     const reader = new ReceiptReader(client, CONTRACT, TOPIC);
     const keys = [];
-    for (let from = 0; from <= HEAD; ) {
+    for (let from = 0; from <= HEAD;) {
       const { to, logs } = await reader.read(from, HEAD);
       keys.push(...logs.map((one) => keyOf(one.log)));
       from = to + 1;

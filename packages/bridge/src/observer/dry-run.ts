@@ -65,7 +65,7 @@ export async function* dryRun(
   };
   const final = Math.min(await retrying(() => source.finalBlock(signal)), endBlock);
   if (fromBlock > final) yield { block: final, final, findings: [] };
-  for (let next = fromBlock; next <= final; ) {
+  for (let next = fromBlock; next <= final;) {
     const { block, logs } = await retrying(() => source.read(next, final, signal));
     const findings: Finding[] = [];
     for (const event of withIds(route, logs))

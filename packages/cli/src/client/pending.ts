@@ -60,7 +60,7 @@ export async function listPending(
   limit = Number.POSITIVE_INFINITY,
 ): Promise<Omit<PendingPage, "next">> {
   const found: PendingEntry[] = [];
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const query = { after, limit: Math.min(PAGE, limit - found.length) };
     const { nodeId, total, pending, next } = await readPatiently(() => client.pending(query));
     found.push(...pending);

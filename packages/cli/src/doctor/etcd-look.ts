@@ -145,7 +145,7 @@ async function clustersIn(endpoint: string): Promise<readonly string[]> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const url = `${endpoint.replace(/\/+$/, "")}/v3/kv/range`;
   const found: string[] = [];
-  for (let from = ROOT; found.length < CLUSTERS_SHOWN_MAX; ) {
+  for (let from = ROOT; found.length < CLUSTERS_SHOWN_MAX;) {
     const range = { key: btoa(from), range_end: btoa("/quorate0"), limit: 1, keys_only: true };
     const answer = await askJson<{ kvs: { key: string }[] }>(url, signal, range);
     if (answer === null) throw new Error(`${hostOf(endpoint)} does not answer`);

@@ -34,7 +34,10 @@ import { checkPostgresUrl } from "./versions/postgres-url.ts";
 /** A user is waiting, so an endpoint that takes longer than this is treated as offline. */
 export const RPC_TIMEOUT_MS = 5_000;
 
-export const poolOf = (postgres: SubmitterSettings["postgres"], schema?: string) =>
+export const poolOf = (
+  postgres: SubmitterSettings["postgres"],
+  schema?: string,
+): ReturnType<typeof createPool> =>
   createPool({
     url: postgres.url,
     security: securityOf(postgres),

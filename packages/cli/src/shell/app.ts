@@ -16,20 +16,17 @@ const APPS: Readonly<Record<string, AppName>> = {
 export function appInvocation([name = "", ...args]: readonly string[]) {
   if (name === "submitter" && args[0] === "doctor") return null;
   const app = Object.hasOwn(APPS, name) ? APPS[name] : undefined;
-  return app === undefined ? null : () => runOwnProgram([...appCommand(app), ...args]);
+  if (app === undefined) return null;
+  // The program stops if this process is killed.
+  return () => runAttached([...appCommand(app), ...args], attachedEnvironment());
 }
-
-/** Runs one of Quorate's programs, which stops if this process is killed. */
-export const runOwnProgram = (args: readonly string[], node?: string): Promise<number> =>
-  runAttached(args, node, attachedEnvironment());
 
 /** Runs a Node program as a child on this terminal. @returns the exit code that a shell would report */
 export async function runAttached(
   args: readonly string[],
-  node: string = process.execPath,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<number> {
-  const child = spawn(node, args, { stdio: "inherit", env });
+  const child = spawn(process.execPath, args, { stdio: "inherit", env });
   const forward = (name: NodeJS.Signals): void => {
     // At a terminal, Ctrl-C already reaches the child. Forwarding it would look like a second
     // Ctrl-C.

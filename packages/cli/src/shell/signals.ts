@@ -3,7 +3,7 @@ import { EXIT } from "./failure.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /**
- * Signals within this many ms of the first count as the same signal. npm and the launcher forward
+ * Signals within this many ms of the first count as the same signal. npm and a parent command forward
  * signals, so one signal to the process group can arrive several times.
  */
 const ECHO_MS = 500;

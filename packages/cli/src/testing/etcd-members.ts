@@ -10,7 +10,7 @@ export function useEtcdMembers(at: (...path: readonly string[]) => string) {
   let port = 0;
   beforeAll(async () => {
     // A member needs three ports in a row.
-    for (let last = -1; last !== port + 2; ) {
+    for (let last = -1; last !== port + 2;) {
       port = await freePort();
       await freePort();
       last = await freePort();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bumpFees, highestOffer } from "./fees.ts";
 import { forAll } from "../testing/fixtures.ts";
@@ -11,8 +11,8 @@ const offer = fc.tuple(wei, wei).map(([a, b]) => ({
 }));
 
 describe("a replacement's fees", () => {
-  it("are at least 12.5 % more on both fields, within the cap, and valid", () => {
-    forAll(100, offer, offer, wei, (previous, market, capWei) => {
+  it("are at least 12.5 % more on both fields, within the cap, and valid", async () => {
+    await forAll(100, offer, offer, wei, (previous, market, capWei) => {
       const next = bumpFees(previous, market, capWei);
       if (next === null) return;
       for (const field of ["maxFeePerGasWei", "maxPriorityFeePerGasWei"] as const)
@@ -22,8 +22,8 @@ describe("a replacement's fees", () => {
     });
   });
 
-  it("are refused only when the cap is below 12.5 % more", () => {
-    forAll(100, offer, offer, wei, (previous, market, capWei) => {
+  it("are refused only when the cap is below 12.5 % more", async () => {
+    await forAll(100, offer, offer, wei, (previous, market, capWei) => {
       const room = capWei * 1_000n >= previous.maxFeePerGasWei * 1_125n;
       expect(bumpFees(previous, market, capWei) !== null).toBe(room);
     });

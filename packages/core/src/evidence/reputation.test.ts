@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import {
@@ -45,23 +45,30 @@ const silence = (atMs: number): ReputationEvent => ({
 });
 
 describe("reputation, whatever happens", () => {
-  test("the score is always from 0 to 1", () => {
-    forAll(100, histories, times, (list, nowMs) => {
+  test("the score is always from 0 to 1", async () => {
+    await forAll(100, histories, times, (list, nowMs) => {
       const score = scoreAt(fold(list), nowMs);
       expect(score).toBeGreaterThanOrEqual(0);
       expect(score).toBeLessThanOrEqual(1);
     });
   });
 
-  test("a proof is for ever: no time and no conduct brings the score back", () => {
-    forAll(100, histories, violationOf(proofs), histories, times, (before, proof, after, ms) => {
-      expect(scoreAt(fold([...before, proof, ...after]), ms + 10_000 * DAY_MS)).toBe(0);
-    });
+  test("a proof is for ever: no time and no conduct brings the score back", async () => {
+    await forAll(
+      100,
+      histories,
+      violationOf(proofs),
+      histories,
+      times,
+      (before, proof, after, ms) => {
+        expect(scoreAt(fold([...before, proof, ...after]), ms + 10_000 * DAY_MS)).toBe(0);
+      },
+    );
   });
 
-  test("no violation ever raises a score, at its time or later", () => {
+  test("no violation ever raises a score, at its time or later", async () => {
     const bad = fc.oneof(violationOf(opinions), violationOf(proofs));
-    forAll(100, histories, bad, fc.nat(400 * DAY_MS), (list, event, laterMs) => {
+    await forAll(100, histories, bad, fc.nat(400 * DAY_MS), (list, event, laterMs) => {
       const state = fold(list);
       const atMs = event.kind === "violation" ? event.atMs : T0_MS;
       const fromMs = Math.max(state.penaltyAtMs, atMs) + laterMs;
@@ -70,33 +77,38 @@ describe("reputation, whatever happens", () => {
     });
   });
 
-  test("an opinion leaves a mark: of a score above 0 it takes something", () => {
-    forAll(100, fc.array(opinionEvents, { maxLength: 20 }), violationOf(opinions), (list, e) => {
-      const state = fold(list);
-      const atMs = Math.max(state.penaltyAtMs, e.kind === "violation" ? e.atMs : 0);
-      fc.pre(scoreAt(state, atMs) > 1e-6);
-      expect(scoreAt(reputationAfter(state, e), atMs)).toBeLessThan(scoreAt(state, atMs));
-    });
+  test("an opinion leaves a mark: of a score above 0 it takes something", async () => {
+    await forAll(
+      100,
+      fc.array(opinionEvents, { maxLength: 20 }),
+      violationOf(opinions),
+      (list, e) => {
+        const state = fold(list);
+        const atMs = Math.max(state.penaltyAtMs, e.kind === "violation" ? e.atMs : 0);
+        fc.pre(scoreAt(state, atMs) > 1e-6);
+        expect(scoreAt(reputationAfter(state, e), atMs)).toBeLessThan(scoreAt(state, atMs));
+      },
+    );
   });
 
-  test("with time alone a score only rises, and a long time makes it whole", () => {
-    forAll(100, fc.array(opinionEvents), times, fc.nat(400 * DAY_MS), (list, ms, laterMs) => {
+  test("with time alone a score only rises, and a long time makes it whole", async () => {
+    await forAll(100, fc.array(opinionEvents), times, fc.nat(400 * DAY_MS), (list, ms, laterMs) => {
       const state = fold(list);
       expect(scoreAt(state, ms + laterMs)).toBeGreaterThanOrEqual(scoreAt(state, ms));
       expect(scoreAt(state, ms + 4_000 * DAY_MS)).toBeCloseTo(1, 6);
     });
   });
 
-  test("good conduct never lowers a score", () => {
-    forAll(100, histories, times, (list, ms) => {
+  test("good conduct never lowers a score", async () => {
+    await forAll(100, histories, times, (list, ms) => {
       const state = fold(list);
       const after = reputationAfter(state, { kind: "good-conduct" });
       expect(scoreAt(after, ms)).toBeGreaterThanOrEqual(scoreAt(state, ms));
     });
   });
 
-  test("batches, each from what is stored of the one before, give the same state as one by one", () => {
-    forAll(100, histories, fc.array(fc.nat(60)), (list, cuts) => {
+  test("batches, each from what is stored of the one before, give the same state as one by one", async () => {
+    await forAll(100, histories, fc.array(fc.nat(60)), (list, cuts) => {
       const bounds = [...new Set(cuts)].sort((a, b) => a - b);
       let stored = SPOTLESS;
       let from = 0;

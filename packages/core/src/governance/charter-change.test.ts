@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Charter, peerIdOf, publicKeyOf } from "../charter/charter.ts";
 import {
@@ -80,9 +80,9 @@ describe("any change", () => {
     .integer({ min: 1, max: 12 })
     .chain((n) => fc.integer({ min: 1, max: n }).map((t) => charterOf(n, t)));
 
-  it("leaves the set it was made from as it was, and counts the epoch up by one", () => {
+  it("leaves the set it was made from as it was, and counts the epoch up by one", async () => {
     const [whos, thresholds] = [fc.integer({ min: 1, max: 13 }), fc.integer({ min: -1, max: 15 })];
-    forAll(100, sets, whos, thresholds, (set, who, t) => {
+    await forAll(100, sets, whos, thresholds, (set, who, t) => {
       const before = names(set).join();
       const epochBefore = set.epoch;
       const changes = [
@@ -107,8 +107,8 @@ describe("any change", () => {
     });
   });
 
-  it("is undone by its opposite", () => {
-    forAll(100, sets, (set) => {
+  it("is undone by its opposite", async () => {
+    await forAll(100, sets, (set) => {
       const added = unwrap(addTrustee(set, trustee(99), TERMS));
       const back = unwrap(removeTrustee(added, trustee(99).nodeId, TERMS));
       expect([back.epoch, back.threshold]).toEqual([set.epoch + 2, set.threshold]);
@@ -118,8 +118,8 @@ describe("any change", () => {
 });
 
 describe("the key inside a peer id", () => {
-  it("is the one that the peer id was made of", () => {
-    forAll(100, fc.uint8Array({ minLength: 32, maxLength: 32 }), (key) => {
+  it("is the one that the peer id was made of", async () => {
+    await forAll(100, fc.uint8Array({ minLength: 32, maxLength: 32 }), (key) => {
       expect(publicKeyOf(peerIdOf(key))).toEqual(key);
     });
   });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   type NodeId,
@@ -282,8 +282,8 @@ const events = fc.oneof(
   { weight: 1, arbitrary: fc.record({ record: fc.record({ attempt: attempts, value: values }) }) },
 );
 
-test("whatever happens, each vote is justified, and the first record stays the result", () => {
-  forAll(500, fc.array(events, { maxLength: 40, size: "max" }), (history) => {
+test("whatever happens, each vote is justified, and the first record stays the result", async () => {
+  await forAll(500, fc.array(events, { maxLength: 40, size: "max" }), (history) => {
     const own = new Map<number, Value>();
     /** The attempts that were aborted for good, and whether all their votes had the node's value. */
     const agreed = new Map<number, boolean>();

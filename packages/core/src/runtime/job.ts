@@ -82,7 +82,7 @@ export class Job implements Running {
    */
   async run(options: Options): Promise<void> {
     const { signal } = options;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       this.#hasNews = false;
       const error = await this.#try(options);
       if (signal.aborted) return;

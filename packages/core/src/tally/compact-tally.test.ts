@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { forAll } from "../testing/fixtures.ts";
 import { signed, words } from "../testing/votes.ts";
@@ -8,9 +8,9 @@ import { countVotes } from "./tally.ts";
 const VOTES = words("1=7 2=7 3=7 4=7 1=7 2=8 3=8 4=9").map((text) => signed(text));
 const named = (entries) => [...entries].map(([nodeId, vote]) => [nodeId, VOTES.indexOf(vote)]);
 
-test("a tally reads like a copied map, however it and its ancestors are continued", () => {
+test("a tally reads like a copied map, however it and its ancestors are continued", async () => {
   const steps = fc.array(fc.tuple(fc.nat(3), fc.constantFrom(...VOTES)), { size: "medium" });
-  forAll(40, steps, (added) => {
+  await forAll(40, steps, (added) => {
     const made = [{ tally: Tally.EMPTY, map: new Map() }];
     for (const [back, vote] of added) {
       const { tally, map } = made.at(-1 - back) ?? made[0];

@@ -73,11 +73,7 @@ export type DecideStep = "count" | "threshold" | "byzantine" | "aggregate";
  * ARCHIVED: the id was decided long ago, and can no longer change.
  */
 export type RefusedByRules =
-  | "EQUIVOCATION"
-  | "BANNED"
-  | "WRONG_EPOCH"
-  | "UNKNOWN_TRUSTEE"
-  | "ARCHIVED";
+  "EQUIVOCATION" | "BANNED" | "WRONG_EPOCH" | "UNKNOWN_TRUSTEE" | "ARCHIVED";
 
 /**
  * The outcome of one vote. DUPLICATE means that the same value from the same trustee is already

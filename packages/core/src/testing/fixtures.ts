@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Charter,
   type CharterTerms,
@@ -13,9 +13,12 @@ import { unwrap } from "../result.ts";
 /** Tries a law on so many generated cases. */
 export function forAll<T extends [unknown, ...unknown[]]>(
   numRuns: number,
-  ...law: [...{ [K in keyof T]: fc.Arbitrary<T[K]> }, (...values: T) => void]
-): void {
-  fc.assert(fc.property<T>(...law), { numRuns });
+  ...law: [
+    ...{ [K in keyof T]: fc.Arbitrary<T[K]> },
+    NoInfer<(...values: [...T, fc.PredicateExecutionContext]) => void>,
+  ]
+): Promise<void> {
+  return fc.assert(fc.property<T>(...law), { numRuns });
 }
 
 export const addressOf = (number: number) =>

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert";
 import { setImmediate } from "node:timers/promises";
 import { queryObjects } from "node:v8";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { concatBytes, equalBytes, hash, toBase64 } from "../bytes.ts";
 import { parseTxId, parseValue } from "../ids.ts";
@@ -45,8 +45,8 @@ const someVotes = fc
 const byIndex = (votes: readonly SignedVote[]) =>
   votes.toSorted((a, b) => a.proof.index - b.proof.index);
 
-test("any votes of a frame make one part, which gives each its proof back", () => {
-  forAll(100, someVotes, (votes) => {
+test("any votes of a frame make one part, which gives each its proof back", async () => {
+  await forAll(100, someVotes, (votes) => {
     const parts = framePartsOf(votes, verify);
     expect(parts.map(votesOfPart)).toEqual([byIndex(votes)]);
     // A copy is verified anew.
@@ -72,8 +72,8 @@ const FORGERIES: readonly ((signed: SignedVote) => SignedVote)[] = [
   ({ vote, proof }) => ({ vote, proof: { ...proof, path: proof.path.replace(/^../, "AA") } }),
 ];
 
-test("beside forged votes, the genuine parts hold just the votes that verify alone", () => {
-  forAll(
+test("beside forged votes, the genuine parts hold just the votes that verify alone", async () => {
+  await forAll(
     200,
     someVotes,
     fc.constantFrom(...FORGERIES),
@@ -92,14 +92,14 @@ test("beside forged votes, the genuine parts hold just the votes that verify alo
   );
 });
 
-test("votes that verify by frame are as they verify alone, whatever is forged beside them", () => {
+test("votes that verify by frame are as they verify alone, whatever is forged beside them", async () => {
   const forgeries = fc.constantFrom(
     ...FORGERIES,
     ({ vote, proof }) => ({ vote, proof: { ...proof, leaf: toBase64(hash()) } }),
     ({ vote, proof }) => ({ vote, proof: { ...proof, signature: new Uint8Array(64) } }),
     ({ vote, proof }) => ({ vote: { ...vote, txId: "other" }, proof }),
   );
-  forAll(150, someVotes, forgeries, fc.nat(), (votes, forge, at) => {
+  await forAll(150, someVotes, forgeries, fc.nat(), (votes, forge, at) => {
     const mixed = votes.with(at % votes.length, forge(votes[at % votes.length]));
     for (const [stored, value] of verifyByFrame(mixed, charters, verify))
       expect(verifyVote(stored, set, verify)).toEqual({ ok: true, value });
@@ -113,8 +113,8 @@ test("the votes of an opened part verify together only if its signature is genui
   expect(sizes).toEqual([5, 0]);
 });
 
-test("an opened vote has the verdict of its plain copy, also beside another's proof", () => {
-  forAll(100, someVotes, fc.nat(), fc.nat(), fc.boolean(), (votes, a, b, isForged) => {
+test("an opened vote has the verdict of its plain copy, also beside another's proof", async () => {
+  await forAll(100, someVotes, fc.nat(), fc.nat(), fc.boolean(), (votes, a, b, isForged) => {
     const [part] = framePartsOf(votes, verify);
     const said = isForged ? part.votes.with(0, { ...part.votes[0], value: 999n }) : part.votes;
     const opened = votesOfPart({ ...part, votes: said });

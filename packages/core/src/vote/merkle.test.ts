@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesToHex, concatBytes, hash, utf8 } from "../bytes.ts";
 import { leafHash, merkleTree, rootFromPath } from "./merkle.ts";
@@ -39,25 +39,33 @@ describe("Merkle tree", () => {
     expect(merkleRoot([a, b, c, a, b])).toEqual(node(node(node(a, b), node(c, a)), b));
   });
 
-  it("leads nowhere near the root with another index, another size, leaf or sibling", () => {
+  it("leads nowhere near the root with another index, another size, leaf or sibling", async () => {
     const sizes = fc.integer({ min: 2, max: 256 });
-    forAll(60, sizes, fc.nat(), fc.nat(), fc.nat(31), fc.nat(7), (size, a, b, byte, level) => {
-      const [index, otherIndex] = [a % size, b % size];
-      const { leaves, root, paths } = treeOf(size);
-      const leaf = leaves[index] ?? new Uint8Array();
-      const path = paths[index] ?? [];
-      if (otherIndex !== index) expect(rootHex(leaf, otherIndex, size, path)).not.toBe(root);
-      expect(rootHex(utf8("another leaf"), index, size, path)).not.toBe(root);
-      expect(rootHex(leaf, index, size, path.slice(1))).toBeNull();
-      expect(rootHex(leaf, index, size, [...path, new Uint8Array(32)])).toBeNull();
-      const at = level % path.length;
-      const altered = path.map((sibling, i) =>
-        i === at ? sibling.map((b, j) => (j === byte ? b ^ 1 : b)) : sibling,
-      );
-      expect(rootHex(leaf, index, size, altered)).not.toBe(root);
-      const short = path.map((sibling, i) => (i === at ? sibling.slice(1) : sibling));
-      expect(rootHex(leaf, index, size, short)).toBeNull();
-    });
+    await forAll(
+      60,
+      sizes,
+      fc.nat(),
+      fc.nat(),
+      fc.nat(31),
+      fc.nat(7),
+      (size, a, b, byte, level) => {
+        const [index, otherIndex] = [a % size, b % size];
+        const { leaves, root, paths } = treeOf(size);
+        const leaf = leaves[index] ?? new Uint8Array();
+        const path = paths[index] ?? [];
+        if (otherIndex !== index) expect(rootHex(leaf, otherIndex, size, path)).not.toBe(root);
+        expect(rootHex(utf8("another leaf"), index, size, path)).not.toBe(root);
+        expect(rootHex(leaf, index, size, path.slice(1))).toBeNull();
+        expect(rootHex(leaf, index, size, [...path, new Uint8Array(32)])).toBeNull();
+        const at = level % path.length;
+        const altered = path.map((sibling, i) =>
+          i === at ? sibling.map((b, j) => (j === byte ? b ^ 1 : b)) : sibling,
+        );
+        expect(rootHex(leaf, index, size, altered)).not.toBe(root);
+        const short = path.map((sibling, i) => (i === at ? sibling.slice(1) : sibling));
+        expect(rootHex(leaf, index, size, short)).toBeNull();
+      },
+    );
   });
 
   it.each([

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesToHex, concatBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
 import { parseBytes32, parseEpoch, parseNodeId, parseTxId, parseValue } from "../ids.ts";
@@ -81,14 +81,14 @@ describe("a vote's canonical bytes [R1]", () => {
     expect(hex(one)).not.toBe(hex(other));
   });
 
-  it("decode to the vote that they were made from", () => {
-    forAll(100, votes, (vote) => {
+  it("decode to the vote that they were made from", async () => {
+    await forAll(100, votes, (vote) => {
       expect(decodeVote(encodeVote(vote))).toEqual({ ok: true, value: vote });
     });
   });
 
-  it("are the only ones: a changed, cut or longer leaf is no vote or another vote", () => {
-    forAll(1_000, votes, fc.nat(400), masks, (vote, at, mask) => {
+  it("are the only ones: a changed, cut or longer leaf is no vote or another vote", async () => {
+    await forAll(1_000, votes, fc.nat(400), masks, (vote, at, mask) => {
       const leaf = encodeVote(vote);
       const changed = decodeVote(flip(leaf, at % leaf.length, mask));
       if (changed.ok) expect(changed.value).not.toEqual(vote);
@@ -97,9 +97,9 @@ describe("a vote's canonical bytes [R1]", () => {
     });
   });
 
-  it("are the only ones: whatever decodes, encodes to the same bytes", () => {
+  it("are the only ones: whatever decodes, encodes to the same bytes", async () => {
     const edits = fc.array(fc.tuple(fc.nat(400), masks), { maxLength: 3 });
-    forAll(1_000, votes, edits, (vote, flips) => {
+    await forAll(1_000, votes, edits, (vote, flips) => {
       let leaf = encodeVote(vote);
       for (const [at, mask] of flips) leaf = flip(leaf, at % leaf.length, mask);
       const decoded = decodeVote(leaf);
@@ -218,8 +218,8 @@ describe("a frame", () => {
     expect(decodeFrame(huge.slice(1)).ok).toBe(false);
   });
 
-  it("never throws on noise, and holds every byte of what it accepts", () => {
-    forAll(1_000, fc.uint8Array({ maxLength: 300 }), fc.boolean(), (noise, versioned) => {
+  it("never throws on noise, and holds every byte of what it accepts", async () => {
+    await forAll(1_000, fc.uint8Array({ maxLength: 300 }), fc.boolean(), (noise, versioned) => {
       if (versioned && noise.length > 0) noise[0] = 1;
       const decoded = decodeFrame(noise);
       if (decoded.ok) expect(encodeFrame(decoded.value)).toEqual(noise);

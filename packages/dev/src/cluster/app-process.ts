@@ -78,7 +78,7 @@ export async function awaitReady(
     if (now.reasons !== silenceOf(url)) progress.noteAnswer(name, now);
     return now.ready;
   };
-  for (let timeoutMs = READY_TIMEOUT_MS; ; ) {
+  for (let timeoutMs = READY_TIMEOUT_MS; ;) {
     try {
       return await waitReady(running, isReady, {
         name,

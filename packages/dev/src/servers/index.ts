@@ -3,8 +3,6 @@ export { stopAll, stopEach } from "./child-registry.ts";
 export { isEtcdHealthy } from "./etcd/etcd-status.ts";
 export { type EtcdCluster, type EtcdMember, startEtcd } from "./etcd/start-etcd.ts";
 export { CACHE_DIR, fetchIntoCache } from "./fetch/cache.ts";
-export { ensureFromNpm } from "./fetch/npm.ts";
-export { NODE_RUNTIME } from "./fetch/pinned.ts";
 export { ensureServers } from "./fetch/servers.ts";
 export { freePort, listenProblem } from "./free-port.ts";
 export { locateAnvil, locateEtcd, postgresClientEnvironment, serverVersions } from "./locate.ts";

@@ -79,7 +79,7 @@ export async function restoreEtcdMember(restore: EtcdRestore & AbortOptions): Pr
   const env = { PATH: process.env["PATH"], HOME: process.env["HOME"], ETCDCTL_API: "3" };
   await promisify(execFile)(tool, args, { env, signal }).catch((cause: ExecFileException) => {
     signal?.throwIfAborted();
-    const output = `${cause.stdout}${cause.stderr}`.trim().slice(-OUTPUT_CHARS_MAX);
+    const output = [cause.stdout, cause.stderr].join("").trim().slice(-OUTPUT_CHARS_MAX);
     const message =
       typeof cause.code === "string"
         ? `${tool} can't be run: ${cause.message}`

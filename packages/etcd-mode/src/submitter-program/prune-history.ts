@@ -45,7 +45,7 @@ export function pruningJobs(
     const setting = `retention.${period}`;
     const work = async (options: Options): Promise<void> => {
       let pruned = 0;
-      for (let count: number = limit; count === limit; ) {
+      for (let count: number = limit; count === limit;) {
         await clock.sleep(PAUSE_MS, options);
         count = await pruning[method]({ olderThanMs, limit }, options);
         pruned += count;

@@ -1,6 +1,6 @@
 import type { Chain } from "@quorate/core/ports";
 import { realClock, SimClock } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
@@ -209,7 +209,7 @@ describe("the price that is paid", () => {
 
   test("is at most twice the base fee and the least tip that the chain takes", async () => {
     await fc.assert(
-      fc.asyncProperty(chain, async ({ baseFeeWei, leastTipWei, names, above, understates }) => {
+      fc.property(chain, async ({ baseFeeWei, leastTipWei, names, above, understates }) => {
         const tips = [0n, ...above].map((more) =>
           understates ? leastTipWei / 7n : leastTipWei + more,
         );

@@ -15,7 +15,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import { dnsLabels, testCluster, txIdTexts, u64s } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { encodeAbiParameters, hashStruct, hashTypedData, keccak256, stringToHex } from "viem";
 import { expect, test } from "vitest";
 
@@ -43,10 +43,10 @@ const domains = fc.record({
 const structHashOf = ({ primaryType, message }: TypedDocument): string =>
   hashStruct({ types: DOCUMENT_TYPES, primaryType, data: message });
 
-test("a record's key is the hash of the ABI encoding of (domain, cluster, transaction)", () => {
+test("a record's key is the hash of the ABI encoding of (domain, cluster, transaction)", async () => {
   const domain = keccak256(stringToHex("quorate/record/v1"));
   const types = [{ type: "bytes32" }, { type: "string" }, { type: "string" }] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(clusterIds, txIds, (clusterId, txId) => {
       const preimage = encodeAbiParameters(types, [domain, clusterId, txId]);
       expect(recordKeyOf(clusterId, txId)).toBe(keccak256(preimage));
@@ -59,7 +59,7 @@ test("a record's key is the hash of the ABI encoding of (domain, cluster, transa
   );
 });
 
-test("a charter's fingerprint is its struct's hash", () => {
+test("a charter's fingerprint is its struct's hash", async () => {
   const clusters = fc.integer({ min: 1, max: 7 }).chain((trustees) =>
     fc.record({
       trustees: fc.constant(trustees),
@@ -67,7 +67,7 @@ test("a charter's fingerprint is its struct's hash", () => {
       seed: fc.nat(),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(clusters, words, seconds, seconds, (shape, previous, validUntilSeconds, n) => {
       const epoch = unwrap(parseEpoch((n % 1_000_000) + 1));
       const { set } = testCluster(shape);
@@ -78,13 +78,13 @@ test("a charter's fingerprint is its struct's hash", () => {
   );
 });
 
-test("a batch is named by its struct's hash, and a signature is over viem's digest", () => {
+test("a batch is named by its struct's hash, and a signature is over viem's digest", async () => {
   const items = fc.uniqueArray(fc.record({ txId: txIds, value: values }), {
     selector: ({ txId }) => txId,
     minLength: 1,
     maxLength: 20,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(clusterIds, words, items, domains, (clusterId, charter, results, domain) => {
       const keys = results.map(({ txId }) => recordKeyOf(clusterId, txId));
       const pairs: readonly (readonly [Batch, TypedDocument])[] = [

@@ -6,14 +6,14 @@ import { parseHex } from "../rpc/hex.ts";
 import { KEY, mirrored, ORDER } from "../testing/test-world.ts";
 import { createCertificateSigner, recoverSigner } from "./certificate-signer.ts";
 import { createLocalSigner, KeyError } from "./local-signer.ts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const words = fc.uint8Array({ minLength: 32, maxLength: 32 });
 const keys = fc.bigInt({ min: 1n, max: ORDER - 1n }).map((n) => n.toString(16).padStart(64, "0"));
 
 test("any key signs any digest as viem does, and is recovered from it", async () => {
   await fc.assert(
-    fc.asyncProperty(keys, words, async (key, digest) => {
+    fc.property(keys, words, async (key, digest) => {
       const signer = createCertificateSigner({ privateKey: key });
       const signature = signer.sign(digest);
       const privateKey = parseHex(`0x${key}`) ?? "0x";
@@ -27,7 +27,7 @@ test("any key signs any digest as viem does, and is recovered from it", async ()
   );
 });
 
-test("what is no signature is nobody's, and never throws", () => {
+test("what is no signature is nobody's, and never throws", async () => {
   const signer = createCertificateSigner({ privateKey: KEY });
   const digest = hexToBytes("07".repeat(32));
   const signature = signer.sign(digest);
@@ -43,7 +43,7 @@ test("what is no signature is nobody's, and never throws", () => {
     "0xzz",
   ];
   for (const one of broken) expect(recoverSigner(digest, one)).toBeNull();
-  fc.assert(
+  await fc.assert(
     fc.property(words, words, words, (r, s, other) => {
       const recovered = recoverSigner(other, `0x${plainHex(r)}${plainHex(s)}1c`);
       expect(recovered).not.toBe(signer.address);

@@ -1,5 +1,5 @@
 import { hexToBytes } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ORDER } from "../testing/test-world.ts";
 import { curve, loadNativeCurve, PORTABLE_CURVE } from "./curve.ts";
@@ -32,8 +32,8 @@ describe.runIf(hasAddon)("libsecp256k1", () => {
   });
 
   // A hash is never above the order. For such a digest the two would choose different nonces.
-  test("signs the same bytes as the portable curve", () => {
-    fc.assert(
+  test("signs the same bytes as the portable curve", async () => {
+    await fc.assert(
       fc.property(wordsIn(0n, ORDER - 1n), wordsIn(1n, ORDER - 1n), (digest, key) => {
         const signature = native.sign(digest, key);
         expect(signature).toEqual(PORTABLE_CURVE.sign(digest, key));
@@ -45,9 +45,9 @@ describe.runIf(hasAddon)("libsecp256k1", () => {
     );
   });
 
-  test("recovers the same keys, and refuses the same signatures", () => {
+  test("recovers the same keys, and refuses the same signatures", async () => {
     const seen = new Set();
-    fc.assert(
+    await fc.assert(
       fc.property(
         anyWords,
         anyWords,

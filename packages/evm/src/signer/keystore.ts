@@ -102,7 +102,6 @@ function deriveKey(keystore: z.infer<typeof keystoreSchema>, password: string): 
   if (n < 2 ** (16 * r))
     return toHex(scryptSync(password, salt, KEY_BYTES, { N: n, r, p, maxmem: 2 ** 32 }));
   setFlagsFromString("--maglev --turbofan");
-  // Don't use `toKeyAsync`: in ox 0.14 it ignores the file's r and p.
   return Keystore.toKey(keystore, { password });
 }
 

@@ -1,6 +1,6 @@
 import { tmpdir } from "node:os";
 import { AssertionError } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytesToHex, keccak256, parseTransaction, recoverTransactionAddress } from "viem";
 import { describe, expect, test } from "vitest";
 import {
@@ -45,7 +45,7 @@ describe("a local signer", () => {
     const account = toAccount(KEY);
     const amounts = fc.bigInt({ min: 0n, max: 2n ** 64n });
     await fc.assert(
-      fc.asyncProperty(fc.nat(), amounts, fc.uint8Array(), async (nonce, gas, bytes) => {
+      fc.property(fc.nat(), amounts, fc.uint8Array(), async (nonce, gas, bytes) => {
         const data = bytesToHex(bytes);
         const { raw } = await signer.sign({
           ...transaction,

@@ -38,7 +38,7 @@ test.each([
 
 test("a keystore opens whose password includes its file's byte order mark", async () => {
   const password = "\uFEFFword";
-  const keystore = Keystore.encrypt(KEY, ...Keystore.pbkdf2({ password, iterations: 2 }));
+  const keystore = Keystore.encrypt(KEY, ...Keystore.pbkdf2({ password, iterations: 1_000 }));
   const { signer } = await openSigner(
     await local(JSON.stringify(keystore), password),
     dependencies,
@@ -48,8 +48,8 @@ test("a keystore opens whose password includes its file's byte order mark", asyn
 
 test.each([
   ["r = 1 and a large n, as eth-account wrote", "plain", "plain", 2 ** 16],
-  ["a password that ethers has normalised", "room n\u00ba 4", "room no 4", 2],
-  ["a password that geth has not normalised", "room n\u00ba 4", "room n\u00ba 4", 2],
+  ["a password that ethers has normalised", "room n\u00ba 4", "room no 4", 2 ** 10],
+  ["a password that geth has not normalised", "room n\u00ba 4", "room n\u00ba 4", 2 ** 10],
 ])("a keystore opens with %s", async (_what, typed, password, n) => {
   const keystore = Keystore.encrypt(KEY, ...Keystore.scrypt({ password, n, r: 1, p: 1 }));
   const { signer } = await openSigner(await local(JSON.stringify(keystore), typed), dependencies);

@@ -45,7 +45,7 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
       folders.add(dirname(path));
       await create().catch(async () => {
         const made = makeDirectory(dirname(path));
-        for (let up = path; up !== dirname(made ?? path); ) folders.add((up = dirname(up)));
+        for (let up = path; up !== dirname(made ?? path);) folders.add((up = dirname(up)));
         await create();
       });
       await rename(`${path}.new`, path);

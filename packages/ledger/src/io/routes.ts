@@ -150,7 +150,7 @@ function addLive(app: FastifyInstance, reader: LedgerReader): void {
     for (const listener of listeners) listener.abort();
   });
   const follow = async (start: LivePosition, send: Send, signal: AbortSignal) => {
-    for (let position = start; !signal.aborted; ) {
+    for (let position = start; !signal.aborted;) {
       const { session } = position;
       const { checkpoint, events, next, isLast } = await reader.livePage(position);
       if (events.length > 0) await send({ type: "checkpoint", checkpoint });

@@ -65,7 +65,7 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
   let hasServedCheckpoint = false;
   const read = async (path: string, signal: AbortSignal): Promise<Uint8Array | null> => {
     let isKnownUp = false;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const answer = await request(name, path, access, signal);
       refuseIfClosed(name, path, access, answer);
       const kind = kindOf(path, answer, hasServedCheckpoint && !isKnownUp);

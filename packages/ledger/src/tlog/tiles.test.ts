@@ -1,5 +1,5 @@
 import { err, unwrap, utf8 } from "@quorate/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { LogReader, tilesFor } from "./reader.ts";
 import { entriesOf, flipped, logOf } from "./testing/fixtures.ts";
@@ -53,7 +53,7 @@ describe("a writer", () => {
     ]);
   });
 
-  it("writes each file once and the same, in any steps and with a restart after each", () => {
+  it("writes each file once and the same, in any steps and with a restart after each", async () => {
     const step = fc.oneof(fc.nat(300), fc.constantFrom(0, 1, 255, 256, 512));
     const property = fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
       const files = new Map<string, Uint8Array>();
@@ -71,7 +71,7 @@ describe("a writer", () => {
       for (const [path, bytes] of atOnce.files)
         expect(Buffer.compare(files.get(path)!, bytes), path).toBe(0);
     });
-    fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 40 });
   });
 
   it("goes on over the end of a tile of level 1", () => {

@@ -27,7 +27,7 @@ export async function emptyAcceptQueue(
   server.on("connection", count);
   const untilMs = clock.monotonicMs() + WAIT_MS_MAX;
   try {
-    for (let quiet = 0; quiet < QUIET_TURNS && clock.monotonicMs() < untilMs; ) {
+    for (let quiet = 0; quiet < QUIET_TURNS && clock.monotonicMs() < untilMs;) {
       const before = takenIn;
       await clock.sleep(QUIET_MS);
       quiet = takenIn === before ? quiet + 1 : 0;

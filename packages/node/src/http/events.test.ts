@@ -20,7 +20,7 @@ it("a revision is told as what is committed: the transaction as it is now, and e
   const view = new TallyView();
   const news = (): readonly object[] => {
     const events: object[] = [];
-    for (let next: ChangeSet | null; (next = shared.changesAfter(view.revision)) !== null; )
+    for (let next: ChangeSet | null; (next = shared.changesAfter(view.revision)) !== null;)
       events.push(...eventsOf(next, view.apply(next), { view, set, standingOf }));
     return events;
   };

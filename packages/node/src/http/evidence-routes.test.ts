@@ -162,7 +162,7 @@ it("pages on into the retired silences, and lists the tally while the submitter 
   submitter.url = `http://127.0.0.1:${server.address().port}`;
   for (const limit of [1, 2, 100]) {
     const pages = [await json(`/v1/evidence?limit=${limit}`)];
-    for (let after; (after = pages.at(-1).next) !== null; )
+    for (let after; (after = pages.at(-1).next) !== null;)
       pages.push(await json(`/v1/evidence?limit=${limit}&after=${encodeURIComponent(after)}`));
     const listed = pages.flatMap(({ evidence }) => evidence.map(({ txId }) => txId));
     expect(listed, `by ${limit}`).toEqual(["kept", "old-1", "old-2"]);

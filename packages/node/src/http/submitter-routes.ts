@@ -31,7 +31,7 @@ import type { IdSource } from "@quorate/engine";
 import { httpGet, type OpsServer, serve } from "@quorate/platform/http";
 import { certificateRefusal, type ServerTrust } from "@quorate/platform/http/trust";
 
-const { routes } = SUBMITTER_API;
+const routes: typeof SUBMITTER_API.routes = SUBMITTER_API.routes;
 
 /**
  * The timeout for a request to the submitter, in ms. It is short because the web page waits for the

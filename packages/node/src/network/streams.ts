@@ -65,7 +65,7 @@ export function frameSplitter(bytesMax: number): (chunk: Uint8Array) => Iterable
   let frame: Uint8Array | null = null;
   let [length, scale, filled] = [0, 1, 0];
   return function* (chunk) {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (frame === null) {
         const byte = chunk[at++] ?? 0;
         length += (byte & 127) * scale;

@@ -98,7 +98,7 @@ export class SpentTable {
   }
 
   verifyAll(): void {
-    for (let first = 0; first < this.#summedBelow; ) {
+    for (let first = 0; first < this.#summedBelow;) {
       const last = Math.min(this.#endOfStep(first), this.#summedBelow - 1);
       this.#verify(this.#rowsOf(first, last), first, last);
       first = last + 1;

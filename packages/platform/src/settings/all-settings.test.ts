@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { scratchFile } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { z } from "zod";
 import { envNameOf } from "./environment.ts";
@@ -136,10 +136,10 @@ describe.each(PROGRAMS)("$name", (program) => {
     expect(read(program, file, ["--set", `${path}=`], { [envNameOf(path)]: "" })).toEqual(before);
   });
 
-  test("repeats no secret, whichever setting it was given to and however", () => {
+  test("repeats no secret, whichever setting it was given to and however", async () => {
     const [good = {}] = program.files;
     const secrets = fc.stringMatching(/^[A-Za-z0-9]{12,20}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(
         secrets,
         fc.constantFrom(...FORMS),

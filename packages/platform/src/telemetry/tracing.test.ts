@@ -157,9 +157,9 @@ test("spans reach the collector with who made them, where they belong and when t
       kind: 5,
       startTimeUnixNano: "1699999999900125000",
       endTimeUnixNano: "1699999999900625000",
-      status: { code: 0 },
     },
   ]);
+  expect(resource.scopeSpans[0].spans[1].status).toEqual({});
   vi.unstubAllEnvs();
 });
 

@@ -379,7 +379,7 @@ export class MemoryChain implements Chain {
   }
 
   watchHeads: Chain["watchHeads"] = async (onHead, { signal }) => {
-    for (let last: Hex | null = null; signal?.aborted !== true && !this.#stopped; ) {
+    for (let last: Hex | null = null; signal?.aborted !== true && !this.#stopped;) {
       const { tip } = this;
       await (tip.hash === last ? this.#heads.next(signal) : onHead(tip));
       last = tip.hash;

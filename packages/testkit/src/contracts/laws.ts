@@ -34,7 +34,7 @@ export async function pagesOf<Page extends { readonly next: string | null }>(
   read: (after: string | null) => Promise<Page>,
 ): Promise<readonly Page[]> {
   const pages = [await read(null)];
-  for (let next; (next = pages.at(-1)?.next ?? null) !== null; ) {
+  for (let next; (next = pages.at(-1)?.next ?? null) !== null;) {
     expect(pages.length, "the list has an end").toBeLessThan(100);
     pages.push(await read(next));
   }

@@ -55,7 +55,7 @@ export function simTallyClient(
   /** A lease is lost when the server says so, or when nothing was heard of it for its whole life. */
   async function keepLease(leaseId: number, ttlSeconds: number, signal: AbortSignal) {
     const ttlMs = ttlSeconds * 1_000;
-    for (let keptAtMs = clock.monotonicMs(); !signal.aborted; ) {
+    for (let keptAtMs = clock.monotonicMs(); !signal.aborted;) {
       await pause(link, ttlMs / 3, signal);
       if (signal.aborted) return;
       const askedAtMs = clock.monotonicMs();
@@ -91,7 +91,7 @@ export function simTallyClient(
     bookmark: async () => bookmarks.text,
     watch: (after, onChanges, options) =>
       lasting(options, async (signal) => {
-        for (let last = after; !signal.aborted; ) {
+        for (let last = after; !signal.aborted;) {
           let set = bookmarks.changesAfter(last);
           await (set ? link.arrival("watch", { signal }) : shared.publications.next(signal));
           // Whatever has come up meanwhile is in the same answer.
@@ -198,7 +198,7 @@ export function simChainClient(link: SimLink, chain: Chain, options: SimChainCli
     // By polling, as the real client does it.
     watchHeads: async (onHead, { signal: caller }) => {
       const signal = caller === undefined ? over.signal : AbortSignal.any([caller, over.signal]);
-      for (let last: string | null = null; !signal.aborted; ) {
+      for (let last: string | null = null; !signal.aborted;) {
         const head = await headBy("head", signal).catch(() => null);
         if (signal.aborted) return;
         if (head !== null && head.hash !== last) {

@@ -299,7 +299,7 @@ export class MemoryTallyStore implements Port {
 
   watch(...[after, onChanges, options]: Parameters<Port["watch"]>): Promise<void> {
     return this.#streams.lasting(options, async (signal) => {
-      for (let last = after; !signal.aborted; ) {
+      for (let last = after; !signal.aborted;) {
         const set = this.#bookmarks.changesAfter(last);
         if (set === null) {
           await this.#shared.publications.next(signal);

@@ -33,8 +33,6 @@ export async function loadGrafana(): Promise<RenderTiles> {
   const { JSDOM } = load("jsdom") as { JSDOM: new (html: string, options: object) => Dom };
   const { window } = new JSDOM("", { url: "http://localhost" });
   Object.assign(globalThis, { window, document: window.document });
-  // One of its dependencies would print an advertisement to standard output.
-  process.env["I18NEXT_NO_SUPPORT_NOTICE"] = "1";
   const grafana = load("@grafana/data") as GrafanaData;
   const theme = grafana.createTheme();
   const nameOf = (colour: string): string =>

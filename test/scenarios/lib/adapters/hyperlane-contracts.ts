@@ -19,7 +19,7 @@ export async function deployHyperlane(chain: Chain, name: string, ...args): Prom
     `${name}__factory.js`,
   );
   const [file] = await Array.fromAsync(glob(pattern));
-  const text = await readFile(file, "utf8");
+  const text: string = await readFile(file, "utf8");
   const constants = text.slice(
     text.indexOf("const _abi"),
     text.search(/^(const isSuperArgs|export class)/m),

@@ -26,7 +26,7 @@ export function superviseRollbacks(stage: Stage): Settled {
   let restarts = 0;
 
   async function supervise(app: LocalApp): Promise<void> {
-    for (let logged = 0; ; ) {
+    for (let logged = 0; ;) {
       await waitUntil(() => signal.aborted || cluster.deaths.includes(app), {
         timeoutMs: 3_600_000,
         what: `the end of ${app.name}`,

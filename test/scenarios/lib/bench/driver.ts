@@ -113,7 +113,7 @@ export class Driver {
 
   /** Hands votes to a node until it has taken or refused each. The same vote twice counts once. */
   async #cast(node: Target, votes: readonly string[]): Promise<void> {
-    for (let open = votes; !this.#stopped && !this.#abandoned.has(node.name); ) {
+    for (let open = votes; !this.#stopped && !this.#abandoned.has(node.name);) {
       if (node.open++ >= CONNECTIONS_MAX) await new Promise<void>((go) => node.waiting.push(go));
       if (this.#stopped) return;
       const answer = await (open.length === 1

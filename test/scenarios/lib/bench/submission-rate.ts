@@ -69,7 +69,7 @@ async function latencies(
 ) {
   const startedMs = performance.now();
   const total = perSecond * seconds;
-  for (let sent = 0; sent < total; ) {
+  for (let sent = 0; sent < total;) {
     const dueNow = Math.floor(((performance.now() - startedMs) / 1_000) * perSecond);
     const due = Math.min(total, dueNow) - sent;
     if (due > 0) await trustees.decide(namesOf("offered", sent, due));

@@ -65,7 +65,7 @@ export async function readPrefixes<Name extends string>(
 /** @param at its revision 0 stands for the present one, and the first answer replaces it */
 async function readPages(endpoint: string, prefix: string, at: { revision: string }) {
   const found = new Map<string, string>();
-  for (let range = rangeOf(prefix); ; ) {
+  for (let range = rangeOf(prefix); ;) {
     const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
     const request = { ...range, ...at, limit: PAGE_KEYS };
     const answer = await post(`${endpoint}/v3/kv/range`, request, signal);

@@ -127,7 +127,7 @@ export class Surge {
     let asking = 0;
     const unheard = new Set(this.#ballots);
     const client = async (ballot: Ballot): Promise<void> => {
-      for (let left = [...live]; left.length > 0 && !this.#signal.aborted; ) {
+      for (let left = [...live]; left.length > 0 && !this.#signal.aborted;) {
         asking++;
         const { again, pauseMs } = await this.#ask(ballot, left);
         unheard.delete(ballot);

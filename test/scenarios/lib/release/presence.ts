@@ -31,7 +31,7 @@ export async function expectAllOnline(drill: OldCluster, forMs: number): Promise
   const { stage, until } = drill;
   await until("all trustees online", async () => (await shownOffline(drill)).length === 0);
   const untrue = new Set<string>();
-  for (const endMs = performance.now() + forMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + forMs; performance.now() < endMs;) {
     await stage.rest(POLL_MS);
     for (const text of await shownOffline(drill)) untrue.add(text);
   }

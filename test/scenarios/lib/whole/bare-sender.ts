@@ -33,7 +33,7 @@ export async function measureBareSender(context: ScenarioContext, nodes: number)
   const { contract, transactions } = await prepare(anvil, nodes);
   const records = new Records(anvil.rpcUrl, contract);
   const blocks: { atMs: number; count: number }[] = [];
-  for (let sent = 0; records.count < transactions.length * BATCH; ) {
+  for (let sent = 0; records.count < transactions.length * BATCH;) {
     while (sent < Math.min(transactions.length, records.count / BATCH + PENDING_MAX))
       await jsonRpc(anvil.rpcUrl, "eth_sendRawTransaction", [transactions[sent++]]);
     await sleep(50, undefined, { signal });

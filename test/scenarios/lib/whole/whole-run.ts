@@ -170,7 +170,7 @@ export async function drain(witnesses: Witnesses, surge: Surge, load: Promise<vo
 
 /** Reads the chain for so long. */
 export async function follow({ records, signal }: Witnesses, seconds: number): Promise<void> {
-  for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs;) {
     await sleep(POLL_MS, undefined, { signal });
     await records.refresh();
   }

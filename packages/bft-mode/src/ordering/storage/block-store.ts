@@ -74,7 +74,7 @@ export class BlockStore implements BlockLog {
 
   from(height: number): string[] {
     const found: string[] = [];
-    for (let chars = 0; found.length < FINALS_MAX; ) {
+    for (let chars = 0; found.length < FINALS_MAX;) {
       const at = height + found.length;
       const [json] = this.#db.column<string>("SELECT json FROM block WHERE height = ?", at);
       if (json === undefined || (chars > 0 && chars + json.length > SERVED_CHARS_MAX)) break;

@@ -13,13 +13,7 @@ import type { ReadOptions } from "./views.ts";
  * - `replaced`: the bridge has accepted other content under its nonce.
  */
 export type DeliveryState =
-  | "pending"
-  | "delivered"
-  | "unknown"
-  | "blocked"
-  | "suspended"
-  | "discarded"
-  | "replaced";
+  "pending" | "delivered" | "unknown" | "blocked" | "suspended" | "discarded" | "replaced";
 
 export interface Delivery {
   readonly state: DeliveryState;

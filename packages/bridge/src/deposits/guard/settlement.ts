@@ -25,8 +25,7 @@ export type SettlementRefusal =
   | { readonly kind: "settled" };
 
 export type SettlementVerdict =
-  | { readonly kind: "allowed"; readonly log: ObservedLog }
-  | SettlementRefusal;
+  { readonly kind: "allowed"; readonly log: ObservedLog } | SettlementRefusal;
 
 /**
  * Picks the deposit to settle from a source transaction. The owner then pays it by hand, so it must

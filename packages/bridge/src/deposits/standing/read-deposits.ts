@@ -47,7 +47,7 @@ export async function* readDeposits(
   };
   const final = await patiently(() => source.finalBlock(signal));
   const last = Math.min(final, range.endBlock ?? final);
-  for (let from = range.from; from <= last; ) {
+  for (let from = range.from; from <= last;) {
     const { block, logs } = await patiently(() => source.read(from, last, signal));
     const kept = withIds(range.route, logs).filter((log) => isKept(log, source.filter));
     yield { through: block, last, logs: kept };

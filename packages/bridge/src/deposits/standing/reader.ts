@@ -53,8 +53,7 @@ export interface Approvals {
 
 /** `unknown` means that the endpoints have failed, or that the consumer's function is not known. */
 export type SimulatedPayment =
-  | { readonly kind: "passes" | "unknown" }
-  | { readonly kind: "refused"; readonly reason: string };
+  { readonly kind: "passes" | "unknown" } | { readonly kind: "refused"; readonly reason: string };
 
 export interface ReaderParameters extends AbortOptions {
   /** The consumer's chain, with the caller's quorum. */

@@ -59,7 +59,7 @@ function serveSubmitter(state = "FINALIZED"): Promise<string> {
 
 async function idsInPages(source: string, limit: number): Promise<string[]> {
   const ids: string[] = [];
-  for (let after = []; ; ) {
+  for (let after = []; ;) {
     const page = JSON.parse(await done("export", source, "--json", `--limit=${limit}`, ...after));
     expect(page.results.length).toBeLessThanOrEqual(limit);
     ids.push(...page.results.map(({ id }) => id));

@@ -87,7 +87,7 @@ async function overwrite(path: string, content: Buffer): Promise<void> {
   const write = async (bytes: Buffer): Promise<void> => {
     const padded = Buffer.alloc(Math.max(old.length, content.length), " ");
     bytes.copy(padded);
-    for (let at = 0; at < padded.length; )
+    for (let at = 0; at < padded.length;)
       at += (await file.write(padded, at, padded.length - at, at)).bytesWritten;
     await file.sync();
   };

@@ -87,7 +87,7 @@ function chainOf(
   if (leaf === undefined) return [];
   const links = [{ name: `the certificate of ${owner}`, certificate: leaf, isAuthority: false }];
   let unused = [...presented.slice(1), ...trusted];
-  for (let child = leaf; ; ) {
+  for (let child = leaf; ;) {
     const issuers = unused.filter((one) => child.checkIssued(one) && child.verify(one.publicKey));
     // Take the issuer that expires last: a renewed CA keeps its key, and may be listed beside its
     // old certificate.

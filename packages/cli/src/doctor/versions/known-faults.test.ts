@@ -56,15 +56,13 @@ test("doctor names the members with holes, also where they demand a certificate"
 
 test("doctor warns of an outdated Node, and names the release to take", () => {
   const warning = (wanted) => [{ level: "warn", advice: expect.stringContaining(wanted) }];
-  for (const version of ["24.9.0", "24.21.0"])
-    expect(checkNodeVersion(version)).toMatchObject(warning("Node 24."));
-  for (const version of ["25.9.0", "26.2.0"])
+  for (const version of ["26.2.0", "26.15.0"])
     expect(checkNodeVersion(version)).toMatchObject(warning("Node 26."));
-  for (const version of [undefined, "24.100.0", "26.100.0", "28.0.0"])
+  for (const version of [undefined, "26.100.0", "28.0.0"])
     expect(checkNodeVersion(version)).toEqual([]);
 });
 
-test("doctor warns of an SQLite that can lose commits, and the pinned Node has none", () => {
+test("doctor warns of an SQLite that can lose commits, and the tested Node has none", () => {
   for (const version of ["3.50.4", "3.51.2"])
     expect(checkSqliteVersion(version)).toMatchObject([{ level: "warn" }]);
   for (const version of ["3.51.3", "3.51.10", undefined])

@@ -1,6 +1,5 @@
 import { json } from "node:stream/consumers";
 import { hostOf } from "@quorate/core";
-import { NODE_RUNTIME } from "@quorate/dev/servers";
 import type { NodeSettings } from "@quorate/platform/settings";
 import { check, type DoctorCheck, probe } from "../check.ts";
 import { getFromMember } from "../etcd/http.ts";
@@ -13,8 +12,7 @@ const ETCD_MENDED = ["3.5.36", "3.6.14", "3.7.5"] as const;
 /** For each minor version, the first release that enforces roles at all (CVE-2026-33343). */
 const ROLES_MENDED = ["3.4.42", "3.5.28", "3.6.9"] as const;
 export const ETCD_UPGRADE = `upgrade to ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
-/** The tested release of each supported major version of Node, in ascending order. */
-const NODE_TESTED = [NODE_RUNTIME.version, "26.15.1"];
+const NODE_TESTED = "26.15.1";
 const SQLITE_MENDED = "3.51.3";
 const TIMEOUT_MS = 3_000;
 
@@ -77,11 +75,9 @@ async function askVersion(url: string, etcd: NodeSettings["etcd"], signal: Abort
 
 /** Warns about a Node that is older than the tested one, and so may lack security fixes. */
 export function checkNodeVersion(version = process.versions.node): DoctorCheck[] {
-  const major = Number.parseInt(version, 10);
-  const tested = NODE_TESTED.find((one) => Number.parseInt(one, 10) >= major);
-  if (tested === undefined || !isBefore(version, tested)) return [];
+  if (!isBefore(version, NODE_TESTED)) return [];
   const detail = `this is Node ${version}, which may lack security fixes for TLS and HTTP`;
-  const advice = `run Quorate's processes and commands on Node ${tested} or later`;
+  const advice = `run Quorate's processes and commands on Node ${NODE_TESTED} or later`;
   return [check("Node.js version", "warn", detail, advice)];
 }
 
@@ -92,6 +88,6 @@ export function checkNodeVersion(version = process.versions.node): DoctorCheck[]
 export function checkSqliteVersion(version = process.versions["sqlite"] ?? ""): DoctorCheck[] {
   if (!isBefore(version, SQLITE_MENDED)) return [];
   const detail = `this Node has SQLite ${version}, which can lose a commit when two processes write at once`;
-  const advice = `run node and commands on the newest Node 24, with SQLite ${SQLITE_MENDED} or later`;
+  const advice = `run node and commands on a build of Node with SQLite ${SQLITE_MENDED} or later`;
   return [check("sqlite version", "warn", detail, advice)];
 }

@@ -1,13 +1,12 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ensureFromNpm } from "./npm.ts";
-import { NODE_RUNTIME } from "./pinned.ts";
 import { ensureServers } from "./servers.ts";
 
 /** A registry on this machine with one program, for the real npm to ask. */
@@ -74,9 +73,4 @@ test("a wrong choice of a server is reported, and no other is fetched", async ()
   onTestFinished(() => void vi.unstubAllEnvs());
   const onProgress = (line: string) => expect.fail(line);
   await expect(ensureServers(["etcd"], { onProgress })).rejects.toThrow("QUORATE_ETCD is /nowhere");
-});
-
-test("an installation fetches the Node that the checkout pins", async () => {
-  const workspace = await readFile(new URL("../../../../../pnpm-workspace.yaml", import.meta.url));
-  expect(String(workspace)).toContain(` node: ${NODE_RUNTIME.version}\n`);
 });

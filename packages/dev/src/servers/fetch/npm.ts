@@ -31,7 +31,7 @@ export function cachedBinary({ name, version }: NpmProgram, cacheDir: string = C
 
 /**
  * Resolves to a program's path in the cache, after fetching it if needed. The user's npm downloads
- * it, so that its registry, proxy and certificates apply. This runs on Node 20 too.
+ * it, so that its registry, proxy and certificates apply.
  */
 export async function ensureFromNpm(
   program: NpmProgram,

@@ -12,7 +12,7 @@ import {
 } from "@quorate/core";
 import type { ChangeSet, PurgeLevel, VersionedSnapshot } from "@quorate/core/ports";
 import { nodeAt, testCluster, vote } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import { doubleOffence, names, tx } from "../../testing/fixtures.ts";
 import { Tally } from "../../testing/tally.ts";
@@ -115,7 +115,7 @@ function plain(snapshot: TxSnapshot): object {
 }
 
 test("the fold of the stream is what the store reads, for any history", async () => {
-  const property = fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (history) => {
+  const property = fc.property(fc.array(steps, { maxLength: 40 }), async (history) => {
     const [tally, view] = [new History(cluster), new TallyView()];
     for (const step of history) await tally.do(step);
     for (const set of tally.news()) view.apply(set);
@@ -144,7 +144,7 @@ test("whatever a view holds was the store's state at the version it names, or no
   const actions = fc.array(action, { maxLength: 60 });
   const bounds = { entriesMax: fc.constantFrom(2, 100), votesMax: fc.constantFrom(3, 100) };
   const runs = fc.record({ actions, ...bounds, joinsLate: fc.boolean() });
-  const property = fc.asyncProperty(runs, async ({ actions, entriesMax, votesMax, joinsLate }) => {
+  const property = fc.property(runs, async ({ actions, entriesMax, votesMax, joinsLate }) => {
     const [tally, view] = [new History(cluster), new TallyView({ entriesMax, votesMax })];
     if (joinsLate) {
       await tally.cast("a", 0);

@@ -104,7 +104,7 @@ async function* idsBetween(
   const shards = await shardsOf(files, head, { ...options, fromYear: after?.year });
   for (const shard of shards.toReversed()) {
     const start = shard.head.year === after?.year ? after.size : 0;
-    for (let end = shard.head.size; end > start; ) {
+    for (let end = shard.head.size; end > start;) {
       const from = Math.max(start, end - 1 - ((end - 1) % TILE_WIDTH));
       const entries = await shard.bundleFrom(from);
       yield entries.flatMap((bytes, i) =>

@@ -177,7 +177,7 @@ export class ReceiptBook implements RefusalSink {
     const { clock, logger, problems } = this.#deps;
     const { flushMs, retryMsMax, windowMs } = RECEIPT_BOUNDS;
     let windowEndsMs = clock.monotonicMs() + windowMs;
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       try {
         await clock.sleep(backoffMs(failures, flushMs, retryMsMax), { signal });
         if (clock.monotonicMs() >= windowEndsMs && this.#hasRoom()) {

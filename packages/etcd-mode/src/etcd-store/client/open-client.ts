@@ -4,7 +4,7 @@ import { Etcd3, type IOptions } from "etcd3";
 
 /**
  * The TLS server name that is sent to a member which is given by its IP address. gRPC always sends
- * a name, and TLS forbids an address there, which Node 26 enforces. No host can have this name.
+ * a name, and TLS forbids an address there, which Node enforces. No host can have this name.
  */
 const PLACEHOLDER_NAME = "etcd.invalid";
 

@@ -61,7 +61,7 @@ function* readEvents(bytes: Buffer): Generator<WatchEvent, void, void> {
 
 function readEvent(reader: protobuf.Reader): WatchEvent {
   const event: WatchEvent = { isDelete: false, key: "", value: EMPTY, revision: 0, version: 0 };
-  for (const end = endOfField(reader); reader.pos < end; ) {
+  for (const end = endOfField(reader); reader.pos < end;) {
     const tag = reader.uint32();
     if (tag === TAG.type) event.isDelete = reader.uint32() === 1;
     else if (tag === TAG.kv) readKeyValue(reader, event);
@@ -71,7 +71,7 @@ function readEvent(reader: protobuf.Reader): WatchEvent {
 }
 
 function readKeyValue(reader: protobuf.Reader, event: WatchEvent): void {
-  for (const end = endOfField(reader); reader.pos < end; ) {
+  for (const end = endOfField(reader); reader.pos < end;) {
     const tag = reader.uint32();
     if (tag === TAG.key) event.key = reader.string();
     else if (tag === TAG.revision) event.revision = readNumber(reader);

@@ -160,7 +160,7 @@ describe("what nobody can read", () => {
     for (const key of junk) await raw.put(key).value("{}");
     for (const limit of [1, 2, 5]) {
       const found: string[] = [];
-      for (let after: string | null = null; ; ) {
+      for (let after: string | null = null; ;) {
         const page = await store.listViolations({ after, limit });
         found.push(...page.violations.map(({ txId }) => txId));
         after = page.next;

@@ -43,7 +43,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
    */
   take(nowMs: number, max: number, accept: (item: Item) => boolean): Item[] {
     const batch: Item[] = [];
-    for (let item; batch.length < max && (item = this.#urgent.shift()); )
+    for (let item; batch.length < max && (item = this.#urgent.shift());)
       if (accept(item)) batch.push(item);
     for (const [rank, queue] of this.#ranks.entries()) {
       const delayMs = rank === 0 ? 0 : this.backupDelayMs;

@@ -1,6 +1,6 @@
 import { emptySnapshot, isArchived, LIMITS, parseNodeId, unwrap } from "@quorate/core";
 import { deliveries, nodeAt, prng, type TallyFault, vote } from "@quorate/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import {
   CLUSTER,
@@ -111,7 +111,7 @@ describe("counting", () => {
     const all = ["a", "b", "c"];
     const every = deliveries(all.flatMap((id) => votesOf(id, "77777")));
     const thrice = fc.tuple(every, every, every);
-    const runs = fc.asyncProperty(thrice, fc.integer(), async (groups, seed) => {
+    const runs = fc.property(thrice, fc.integer(), async (groups, seed) => {
       await open({ running: 3, pipeline: { staggerMs: 2 } });
       const random = prng(seed);
       for (const node of world.nodes)

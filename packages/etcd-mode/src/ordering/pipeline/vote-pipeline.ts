@@ -311,7 +311,7 @@ export class VotePipeline implements VoteRecorder {
     const lagMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
     this.#queue.backupDelayMs = Math.min(lagMs, this.#config.set.rules.deadlineMs / 3);
     this.#queue.backupsLeft = this.#pace.backupRoom - this.#underWay.backups;
-    for (const underWay = this.#underWay; ; ) {
+    for (const underWay = this.#underWay; ;) {
       const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents.size);
       const room = Math.min(this.#options.batchMax, free);
       // Each batch in flight calls `#flush` again when it ends.

@@ -184,7 +184,7 @@ export class Collection {
     const { retention } = this.#deps;
     const { submissionsMs, voteHistoryMs, voteHistory } = this.#options.retention;
     const limit = ROWS_MAX;
-    for (let moved = limit; moved === limit; ) {
+    for (let moved = limit; moved === limit;) {
       const query = { confirmedForMs: this.#grown(submissionsMs), limit };
       moved = await retention.archiveSubmissions(query, this.#abort);
       this.done.archivedSubmissions += moved;
@@ -196,7 +196,7 @@ export class Collection {
   }
 
   async #retireVotes(ageMs: number, to: "delete" | "archive"): Promise<void> {
-    for (let gone = ROWS_MAX; gone === ROWS_MAX; ) {
+    for (let gone = ROWS_MAX; gone === ROWS_MAX;) {
       const query = { recordedForMs: this.#grown(ageMs), limit: ROWS_MAX, to };
       gone = await this.#deps.retention.retireVotes(query, this.#abort);
       this.done.retiredVotes += gone;

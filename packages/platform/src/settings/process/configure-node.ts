@@ -1,5 +1,3 @@
-// The launcher's relaunch runs this module on Node 20, so it must use only features of that release.
-
 import inspector from "node:inspector";
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { isMainThread } from "node:worker_threads";
@@ -35,8 +33,8 @@ export function configureNode(): void {
 
 /**
  * On SIGUSR1, which log rotation often sends, Node.js opens a debugger that any local user can
- * control. A listener replaces that handler on every release, while Node 20 refuses to start with
- * `--disable-sigusr1`.
+ * control. A listener replaces that handler. The flag `--disable-sigusr1` would depend on how the
+ * program is started.
  */
 function disableDebugSignal(): void {
   process.on("SIGUSR1", () => {});

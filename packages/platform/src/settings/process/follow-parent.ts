@@ -1,5 +1,3 @@
-// The launcher's relaunch runs this module on Node 20, so it must use only features of that release.
-
 /** Not a setting, so it lacks the prefix of Quorate's variables. */
 const PARENT_VARIABLE = "ATTACHED_TO_PID";
 const POLL_MS = 1_000;
