@@ -25,8 +25,8 @@ export function jsonOutputOf(root: string): string[] {
   const compiler = new API({ cwd: root });
   try {
     const { program, checker } = compiler
-      .updateSnapshot({ openProject: config })
-      .getProject(config);
+      .createSnapshot({ openProjects: [config] })
+      .getConfiguredProject(config);
     // That file prints whatever it is given.
     const callers = files.filter((file) => !file.endsWith("/terminal.ts"));
     const source = new Source(callers.map((file) => program.getSourceFile(file)));
