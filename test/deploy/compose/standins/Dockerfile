@@ -42,6 +42,7 @@ ENTRYPOINT ["prometheus-alertmanager"]
 
 # Node as the project runs on it, and npm from its package.
 FROM ${BASE} AS node
+RUN apt-get update && apt-get install -y --no-install-recommends libatomic1
 COPY node /usr/local/bin/
 ADD npm.tgz /usr/local/lib/node_modules/
 RUN mv /usr/local/lib/node_modules/package /usr/local/lib/node_modules/npm \
