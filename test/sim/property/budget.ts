@@ -20,7 +20,7 @@ export function slowLaw<T>(
   check: (plan: T) => Promise<void>,
 ): void {
   const [title = name] = name.split(":");
-  it(name, () => fc.assert(fc.property(plans, check), budget(title, numRuns)), patience());
+  it(name, () => fc.assert(fc.property(plans, check), budget(title, numRuns)), timeoutMs());
 }
 
 /**
@@ -32,8 +32,8 @@ export function budget<T>(name: string, numRuns: number): fc.Parameters<T> {
   const runs = Math.max(1, Math.round(numRuns * times()));
   // The way to the same histories again, whoever reads the log.
   process.stdout.write(`${name}: ${runs} runs from QUORATE_PROPERTY_SEED=${seed}\n`);
-  // A failure is told with the smallest case found so far, rather than lost to the runner's patience.
-  const timeLimit = fc.interruptAfterTimeLimit(0.8 * patience(), { failOnInterrupt: true });
+  // A failure is told with the smallest case found so far, rather than lost to the test's timeout.
+  const timeLimit = fc.interruptAfterTimeLimit(0.8 * timeoutMs(), { failOnInterrupt: true });
   return { numRuns: runs, seed, plugins: [timeLimit] };
 }
 
@@ -44,7 +44,7 @@ export const sizesOf = (runs: number) => [
 ];
 
 /** Ample for a machine that is busy with other things; more when more runs are asked for. In ms. */
-export function patience(): number {
+export function timeoutMs(): number {
   return 150_000 * Math.max(1, times());
 }
 

@@ -5,14 +5,14 @@ import {
   startTestServer,
   submissionDatabase,
 } from "../../../packages/etcd-mode/src/postgres-store/testing/database.ts";
-import { budget, patience, sizesOf } from "./budget.ts";
+import { budget, timeoutMs, sizesOf } from "./budget.ts";
 import { submissionCommands } from "./submission-commands.ts";
 import { runSubmissions } from "./submission-run.ts";
 
 for (const { runs, tags } of sizesOf(20))
   test(`PostgreSQL answers and holds what the store in memory does, in ${runs} runs of random commands`, {
     tags,
-    timeout: patience(),
+    timeout: timeoutMs(),
   }, async () => {
     const server = await startTestServer();
     onTestFinished(() => server.stop());

@@ -7,7 +7,7 @@ import { createEtcdTallyStore } from "@quorate/etcd-mode/etcd-store";
 import * as kit from "@quorate/testkit";
 import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { budget, patience, sizesOf } from "./budget.ts";
+import { budget, timeoutMs, sizesOf } from "./budget.ts";
 import { unordered } from "./canonical.ts";
 import { lateSteps, TALLY_TRUSTEES, type TallyCommand, tallyCommands } from "./tally-commands.ts";
 import { TallyDriver } from "./tally-driver.ts";
@@ -113,7 +113,7 @@ async function compare(commands: readonly TallyCommand[], late: readonly number[
 for (const { runs, tags } of sizesOf(40))
   test(
     `in ${runs} runs of random commands etcd answers, holds and shows watchers what the tally in memory does`,
-    { tags, timeout: patience() },
+    { tags, timeout: timeoutMs() },
     () =>
       fc.assert(fc.property(tallyCommands, lateSteps, compare), budget("tally model, etcd", runs)),
   );
