@@ -86,9 +86,9 @@ export async function playVotes(harness: Harness): Promise<void> {
   await dialog.locator("[data-voter=trustee-3]").getByText("awaited").waitFor();
   await inspect("1-open");
   await voteAll("tx-live", "42");
-  // All run on this machine: no clock is off, and this node's own is compared with nobody's.
+  // The nodes share one clock, but a measurement errs by up to half a round trip, in either direction.
   const clock = page.locator("[data-trustee=trustee-2] [data-label=Clock]");
-  await clock.getByText(/same|0\.\d\d s behind/).waitFor();
+  await clock.getByText(/^(same|0\.\d\d s (ahead|behind))$/).waitFor();
   await row.getByText("confirmed").waitFor();
   await dialog.getByText("trustee-3 voted 42").waitFor();
   await dialog.getByText(/in block \d+/).waitFor();
