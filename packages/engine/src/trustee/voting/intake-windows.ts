@@ -1,5 +1,6 @@
 import { LIMITS, type Rules, type TxId, type TxStatus } from "@quorate/core";
 import type { ChangeSet } from "@quorate/core/ports";
+import { RecentMinimum } from "../../shared/util/recent-minimum.ts";
 import type { NodeUses } from "../uses.ts";
 import type { DeadlineMonitor } from "./deadline-monitor.ts";
 import { UndecidedWindow } from "./undecided-window.ts";
@@ -52,6 +53,7 @@ export class IntakeWindows {
   readonly #unrecorded = new Map<TxId, number>();
   readonly #undecided = new UndecidedWindow();
   readonly #unsigned = new UnsignedWindow();
+  readonly #fastestRecordingMs = new RecentMinimum(LIMITS.recordingAllowance.spanMs);
   #lastSlowVoteMs = Number.NEGATIVE_INFINITY;
   #lastSubmitterCheckMs = Number.NEGATIVE_INFINITY;
   #isCheckingSubmitter = false;
@@ -115,10 +117,11 @@ export class IntakeWindows {
   }
 
   /** Call when this node's vote on the id is recorded, or has failed. */
-  noteCastEnded(txId: TxId): void {
+  noteCastEnded(txId: TxId, isRecorded: boolean): void {
     const nowMs = this.#deps.clock.monotonicMs();
     const waitedMs = nowMs - (this.#unrecorded.get(txId) ?? nowMs);
     if (waitedMs > SLOW_VOTE_MS) this.#lastSlowVoteMs = nowMs;
+    if (isRecorded) this.#fastestRecordingMs.add(waitedMs, nowMs);
     this.#unrecorded.delete(txId);
   }
 
@@ -197,7 +200,9 @@ export class IntakeWindows {
   }
 
   #firstCapacity(nowMs: number): number {
-    return this.#undecided.capacity(2 * this.#unrecordedMin(nowMs), nowMs);
+    const { queueMs, maxMs } = LIMITS.recordingAllowance;
+    const allowanceMs = Math.min(maxMs, (this.#fastestRecordingMs.at(nowMs) ?? 0) + queueMs);
+    return this.#undecided.capacity(2 * this.#unrecordedMin(nowMs), 2 * allowanceMs, nowMs);
   }
 
   /** How many own votes may wait to be recorded, whatever throughput was measured. */
@@ -217,7 +222,7 @@ export class IntakeWindows {
     if (this.#unrecordedMin(nowMs) < calm) return size;
     const [oldestCastMs = nowMs] = this.#unrecorded.values();
     const waitedMs = nowMs - oldestCastMs;
-    if (waitedMs > LIMITS.undecidedWindow.holdsMs / 2) return size;
+    if (waitedMs > LIMITS.recordingAllowance.maxMs) return size;
     return Math.max(0, size - (calm * waitedMs) / CALM_GROWTH_MS);
   }
 

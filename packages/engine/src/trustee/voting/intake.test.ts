@@ -11,6 +11,7 @@ const SECOND = LIMITS.unsignedWindow.max;
 function stage({ settleMs = 0, deadlineMs = 30_000, ...more } = {}) {
   const clock = new SimClock();
   const statuses = new Map();
+  const recorded = new Set();
   const world = { cast: [], outcome: "RECORDED", undelivered: 0 };
   const intake = new Intake("self", {
     clock,
@@ -18,7 +19,7 @@ function stage({ settleMs = 0, deadlineMs = 30_000, ...more } = {}) {
     view: {
       status: (txId) => statuses.get(txId) ?? null,
       record: () => ({ epoch: 1 }),
-      votes: () => new Map(),
+      votes: (txId) => new Set(recorded.has(txId) ? ["self"] : []),
     },
     sets: () => new Map([[1, { rules: { settleMs, deadlineMs } }]]),
     journal: { get: () => undefined },
@@ -37,6 +38,7 @@ function stage({ settleMs = 0, deadlineMs = 30_000, ...more } = {}) {
   return Object.assign(world, {
     clock,
     intake,
+    recorded,
     open: (txIds) => become("COLLECTING", txIds),
     decide: (txIds) => become("THRESHOLD_REACHED", txIds),
     abort: (txIds) => become("ABORTED_BYZANTINE", txIds),
@@ -105,19 +107,56 @@ describe("ids that lack votes", () => {
   test("may be more in a cluster that decides many", () => {
     const { intake, open, decide, hasRoom } = stage({ settleMs: 60_000 });
     decide(names(1_200, "done"));
-    open(names(2_999));
+    open(names(1_199));
     expect([hasRoom(), intake.hasRoom(4)]).toEqual([true, false]);
   });
+});
 
-  test("are fewer after ids that have used much of their deadline", async () => {
-    const { clock, open, decide, hasRoom } = stage({ settleMs: 60_000 });
-    open(names(1_200, "done"));
-    await clock.advance(2_501);
-    decide(names(1_200, "done"));
-    open(names(1_199));
-    expect(hasRoom()).toBe(true);
-    open(["last"]);
-    expect(hasRoom()).toBe(false);
+describe("a node with parked votes", () => {
+  /** Records 500 votes a second in order, each at least `distanceMs` after it was cast. */
+  function saturated(distanceMs: number) {
+    const queue = { distanceMs, freeAtMs: 0, waitsMs: [] };
+    const cast = async (txId) => {
+      const nowMs = world.clock.monotonicMs();
+      queue.freeAtMs = Math.max(queue.freeAtMs, nowMs) + 2;
+      const waitMs = queue.freeAtMs - nowMs + queue.distanceMs;
+      await world.clock.sleep(waitMs);
+      queue.waitsMs.push(waitMs);
+      world.recorded.add(txId);
+      world.decide([txId]);
+      world.intake.noteSigned([txId]);
+      return { kind: "RECORDED" };
+    };
+    const world = stage({ publisher: { cast } });
+    let requests = 0;
+    /** @returns how long the last ten seconds' votes took to be recorded */
+    const run = async (seconds: number) => {
+      for (let second = 0; second < seconds; second += 10) {
+        queue.waitsMs = [];
+        world.park(names(10_000 - world.intake.parkedVotes, `of-${requests++}`));
+        await world.clock.advance(10_000);
+      }
+      return queue.waitsMs;
+    };
+    return { queue, run };
+  }
+
+  test.each([100, 1_200])("keeps its rate and a short queue at a distance of %i ms", async (ms) => {
+    const waitsMs = await saturated(ms).run(30);
+    expect(waitsMs.length).toBeGreaterThan(0.95 * 5_000);
+    expect(Math.max(...waitsMs)).toBeLessThan(ms + 1_250);
+  });
+
+  test("regains its rate after the distance has grown", async () => {
+    const { queue, run } = saturated(100);
+    await run(10);
+    queue.distanceMs = 1_200;
+    expect((await run(50)).length).toBeGreaterThan(0.95 * 5_000);
+  });
+
+  test("keeps its queue bounded when no vote finds it empty", async () => {
+    const waitsMs = await saturated(100).run(150);
+    expect(Math.max(...waitsMs)).toBeLessThan(2_750);
   });
 });
 
@@ -129,6 +168,7 @@ describe("while recording takes 2 s", () => {
       await world.clock.sleep(1_500);
       world.open([txId]);
       await world.clock.sleep(500);
+      world.recorded.add(txId);
       world.decide([txId]);
       world.clock.schedule(3_000, () => world.intake.noteSigned([txId]));
       return { kind: "RECORDED" };

@@ -1,9 +1,6 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import { RecentCount } from "../../shared/util/recent-count.ts";
 
-/** An id is decided promptly if it has used at most this share of its deadline. */
-const PROMPT_SHARE = 1 / 12;
-
 /**
  * Window 1 of `IntakeWindows`: ids whose deadline runs and that still lack votes.
  *
@@ -29,20 +26,13 @@ export class UndecidedWindow {
    */
   readonly #overtaken: { readonly dueMs: number; readonly beforeMs: number }[] = [];
   readonly #decided = new RecentCount(LIMITS.undecidedWindow.spanMs);
-  /**
-   * The room that recent decisions have earned. Only a prompt one earns more than its own place. A
-   * slow trustee's votes arrive in bursts, and each burst would otherwise lead to a larger one.
-   */
-  readonly #earned = new RecentCount(LIMITS.undecidedWindow.spanMs);
   /** The length of the most recently started deadline. */
   #deadlineMs = 0;
 
-  /**
-   * How many ids the window may hold: as many as were decided in the last few seconds, and at least
-   * `least`.
-   */
-  capacity(least: number, nowMs: number): number {
-    return Math.min(LIMITS.undecidedWindow.max, Math.max(least, this.#earned.at(nowMs)));
+  /** How many ids the window may hold: as many as are decided in `holdsMs`, and at least `min`. */
+  capacity(min: number, holdsMs: number, nowMs: number): number {
+    const decided = (this.decisionsPerSecond(nowMs) * holdsMs) / 1_000;
+    return Math.min(LIMITS.undecidedWindow.max, Math.max(min, decided));
   }
 
   decisionsPerSecond(nowMs: number): number {
@@ -80,19 +70,14 @@ export class UndecidedWindow {
    */
   noteDecided(txIds: readonly TxId[], nowMs: number): void {
     if (txIds.length === 0) return;
-    const { spanMs, holdsMs } = LIMITS.undecidedWindow;
     let latestMs = Number.NEGATIVE_INFINITY;
-    let earned = 0;
     for (const txId of txIds) {
-      const sinceMs = this.#sinceMs.get(txId) ?? nowMs;
-      latestMs = Math.max(latestMs, sinceMs);
-      earned += nowMs - sinceMs <= PROMPT_SHARE * this.#deadlineMs ? holdsMs / spanMs : 1;
+      latestMs = Math.max(latestMs, this.#sinceMs.get(txId) ?? nowMs);
       this.forget(txId);
     }
     this.#overtaken.push({ dueMs: nowMs + LIMITS.undecidedWindow.graceMs, beforeMs: latestMs });
     this.#advance(nowMs);
     this.#decided.add(txIds.length, nowMs);
-    this.#earned.add(earned, nowMs);
   }
 
   forget(txId: TxId): void {
