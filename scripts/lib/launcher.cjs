@@ -17,7 +17,7 @@ const MIB = 2 ** 20;
  * A busy service then stays under 400 MiB resident, an audit under 300, and 100,000 votes from a file under 200.
  */
 const HEAPS = {
-  service: { youngBytes: 64 * MIB, oldBytes: 130 * MIB },
+  service: { youngBytes: 64 * MIB, oldBytes: 170 * MIB },
   // A submitter whose history thread has a heap of its own.
   threaded: { youngBytes: 32 * MIB, oldBytes: 100 * MIB },
   command: { youngBytes: 32 * MIB, oldBytes: 48 * MIB },
@@ -158,8 +158,10 @@ function tuneV8(isCached, finishCache) {
   finishCache();
   if (isCached) setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
-  // This is three times the default. Thirty times kept the hot path waiting too.
-  setFlagsFromString("--invocation-count-for-turbofan=10000");
+  // So it waits 13 times as long, and the cheaper Maglev half as long. Thirty times kept the hot path waiting too.
+  setFlagsFromString("--invocation-count-for-turbofan=40000 --invocation-count-for-maglev=200");
+  // A full collection drops the shapes of short-lived objects, and with them the code that was compiled for them.
+  setFlagsFromString("--retain-maps-for-n-gc=10");
 }
 
 // The main thread tunes V8 for the whole process, and its cache is not valid under the tuned flags.
