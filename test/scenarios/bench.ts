@@ -202,7 +202,10 @@ const program = new Command("bench")
     "--alone",
     "whole, trickle, idle-bridge: only this checkout; whole also omits delay and bare sender",
   )
-  .option("--release <version>", "trickle, idle-bridge: only this release, built from git history")
+  .option(
+    "--release <version>",
+    "overload, trickle, idle-bridge: only this release, built from git history",
+  )
   .option("--plain", "overload: clients do not ask for parking")
   .option("--questions", "overload: clients give values for questions in place of votes")
   .option(

@@ -4,9 +4,10 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type LocalApp, type LocalServers, startLocalServers } from "@quorate/dev/cluster";
+import { enlargeBlocks } from "../bench/block-gas.ts";
 import { thresholdOf } from "../bench/part.ts";
 import { type Cluster, preloading, trusteesUpTo } from "../cluster/cluster.ts";
-import { jsonRpc, quantity } from "../json-rpc.ts";
+import { jsonRpc } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { within } from "../within.ts";
 
@@ -47,11 +48,6 @@ export interface DilatedCluster {
 const READY_MS_MAX = 180_000;
 /** In real time. It is below the shortest lease that the product asks for. */
 const RENEW_MS = 1_500;
-/**
- * The usual 30 M gas are full at 1,000 results. When a batch does not fit into a block, Anvil drops
- * a smaller one behind it, and delivery waits until that one is sent again.
- */
-const BLOCK_GAS = 120_000_000n;
 
 /** Starts servers, and a cluster with the ledger and default settings. */
 export async function startDilated(
@@ -70,7 +66,7 @@ export async function startDilated(
   context.atEnd(() => started.disposeAsync());
   started.defer(() => servers.stop());
   await jsonRpc(servers.anvil.rpcUrl, "anvil_setBlockTimestampInterval", [1]);
-  await jsonRpc(servers.anvil.rpcUrl, "evm_setBlockGasLimit", [quantity(BLOCK_GAS)]);
+  await enlargeBlocks(servers.anvil);
   if (order === "etcd") void renewLeases(servers, signal);
 
   const originMs = Date.now();

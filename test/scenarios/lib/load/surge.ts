@@ -3,14 +3,14 @@ import type { Ballot } from "./open-load.ts";
 import { keepAliveAgent, post, requestTo } from "./post.ts";
 
 export const SURGE_VALUE = "7";
-const BATCH = 250;
+export const BATCH = 250;
 /** Batches under way that keep a cluster busy. */
 const CLOSED_LOOP_BATCHES = 4;
 /** A steady client sends what it has gathered this often. */
 const PACE_MS = 100;
 const POLL_MS = 50;
-/** Under `press`, the size of a request, and how many ids may lack an answer before the source holds back. */
-const PRESS = { batch: 10, unansweredMax: 6_000 };
+/** Under `press`, the source holds back while this many ids lack an answer. */
+const UNANSWERED_MAX = 6_000;
 const REQUEST_TIMEOUT_MS = 60_000;
 
 interface Result {
@@ -101,17 +101,21 @@ export class Surge {
     await this.answered();
   }
 
-  /** An open loop of small requests, at any rate. Nothing is withdrawn. @param mustWait holds it back */
-  async press(perSecond: number, ms: number, mustWait = () => false): Promise<void> {
+  /**
+   * An open loop at any rate. Nothing is withdrawn.
+   * @param options.batch the size of a request
+   * @param options.mustWait holds it back
+   */
+  async press(perSecond: number, ms: number, { batch = 10, mustWait = () => false } = {}) {
     const startedMs = performance.now();
     let unanswered = 0;
-    for (let dueMs = 0; dueMs < ms; dueMs += (1_000 * PRESS.batch) / perSecond) {
+    for (let dueMs = 0; dueMs < ms; dueMs += (1_000 * batch) / perSecond) {
       const leftMs = startedMs + dueMs - performance.now();
       if (leftMs > 0) await sleep(leftMs, undefined, { signal: this.#signal });
-      if (unanswered >= PRESS.unansweredMax || mustWait()) continue;
-      unanswered += PRESS.batch;
-      const offer = this.#offer(true, PRESS.batch, startedMs + dueMs);
-      this.#batches.push(offer.then(() => (unanswered -= PRESS.batch)));
+      if (unanswered >= UNANSWERED_MAX || mustWait()) continue;
+      unanswered += batch;
+      const offer = this.#offer(true, batch, startedMs + dueMs);
+      this.#batches.push(offer.then(() => (unanswered -= batch)));
     }
     await this.answered();
   }

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { startLocalServers } from "@quorate/dev/cluster";
-import { CURRENT } from "../../../upgrade/lib/releases.ts";
+import { buildRelease, CURRENT, releaseOf } from "../../../upgrade/lib/releases.ts";
 import { type BenchOptions, type Part, rounded, table } from "../bench/part.ts";
 import { sum } from "../bench/usage.ts";
 import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import { quantile } from "../load/quantile.ts";
-import { Surge } from "../load/surge.ts";
+import { BATCH, Surge } from "../load/surge.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Meters } from "./meters.ts";
 import { Records } from "./records.ts";
@@ -15,13 +15,15 @@ import { drain, follow, startCluster, waitsOf } from "./whole-run.ts";
 const TIMES = [0.5, 1, 2, 3, 5];
 /** A node stores questions at any rate, so their source holds back while this many lack a result. */
 const QUESTIONS_AHEAD_MAX = 6_000;
+/** Each load is sent in requests of the closed loop's size, and in small ones, which cost more. */
+const REQUEST_SIZES = [BATCH, 10];
 const BAR_CHARS = 40;
 const RESULTS = "results a second";
 
 export const overload: Part = {
   name: "overload",
   question: "How many results a second reach the contract when more ids are offered than that?",
-  rowsMax: 12,
+  rowsMax: 24,
   minutesMax: 60,
   measure: async (context, options) => {
     const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
@@ -38,6 +40,7 @@ export const overload: Part = {
           "",
         ]),
         `Clients ${clientsOf(options)}. The deadline is the default.`,
+        `A load "by 10" has requests of 10 votes. The closed loop's have ${BATCH}.`,
         "CPU is that of the nodes, the submitter and their servers, until a load's last result.",
       ],
       problems: runs.flatMap(({ problems }) => problems),
@@ -54,7 +57,7 @@ function plotOf(rows): string[] {
   const most = Math.max(1, ...rows.map((row) => row[RESULTS]));
   const barOf = (rate: number) => "█".repeat(Math.round((BAR_CHARS * rate) / most));
   return rows.map(
-    (row) => `${row.load.padStart(11)} ${barOf(row[RESULTS])} ${rounded(row[RESULTS])}`,
+    (row) => `${row.load.padStart(18)} ${barOf(row[RESULTS])} ${rounded(row[RESULTS])}`,
   );
 }
 
@@ -67,7 +70,11 @@ async function run(context: ScenarioContext, order: "etcd" | "trustees", options
   const etcdMembers = order === "etcd" ? 1 : 0;
   const servers = await startLocalServers({ directory, etcdMembers, signal });
   context.atEnd(() => servers.stop());
-  const plan = { order, release: CURRENT, delayMs: 0, nodes, warm, seconds, profile };
+  const release =
+    options.release === undefined
+      ? CURRENT
+      : await buildRelease(releaseOf(options.release), context.say);
+  const plan = { order, release, delayMs: 0, nodes, warm, seconds, profile };
   const meters = new Meters(directory);
   const cluster = await startCluster(context, plan, servers, meters, order);
   const endWatch = watchPeakMemory(cluster);
@@ -110,15 +117,22 @@ async function run(context: ScenarioContext, order: "etcd" | "trustees", options
     return { load, ...rates, ...costs, ...ends };
   }
 
-  const press = (perSecond: number) => () => surge.press(perSecond, loadMs, mustWait);
   const rows = [];
+  const saturate = () => surge.saturate(loadMs, mustWait);
+  const press = async (load: string, perSecond: number): Promise<void> => {
+    for (const batch of REQUEST_SIZES) {
+      const offer = () => surge.press(perSecond, loadMs, { batch, mustWait });
+      rows.push(await measure(`${load}, by ${batch}`, offer));
+    }
+  };
+  // The first load's CPU would include the compilation of the code.
+  await drain(instruments, surge, surge.saturate(warm * 1_000, mustWait));
   if (rate === undefined) {
-    // The first load's CPU would include the compilation of the code.
-    await drain(instruments, surge, surge.saturate(warm * 1_000, mustWait));
-    rows.push(await measure("closed loop", () => surge.saturate(loadMs, mustWait)));
-    for (const one of times)
-      rows.push(await measure(`${one} times`, press(one * rows[0][RESULTS])));
-  } else rows.push(await measure(`${rate} a second`, press(rate)));
+    rows.push(await measure("closed loop", saturate));
+    for (const one of times) await press(`${one} times`, one * rows[0][RESULTS]);
+    // The machine's speed drifts, and the stores have grown since the first measurement.
+    rows.push(await measure("closed loop, again", saturate));
+  } else await press(`${rate} a second`, rate);
   const peakMiB = Math.max(...endWatch().map((app) => app.peakMiB));
   for (const app of cluster.deaths) problems.push(`${app.name} died: ${await app.logTail()}`);
   await cluster.stop();

@@ -4,6 +4,7 @@ import { createNodeClient } from "@quorate/api";
 import { DEFAULT_RULES } from "@quorate/core";
 import { type LocalServers, startLocalServers } from "@quorate/dev/cluster";
 import type { Release } from "../../../upgrade/lib/releases.ts";
+import { enlargeBlocks } from "../bench/block-gas.ts";
 import { thresholdOf } from "../bench/part.ts";
 import { delayedPlaces } from "../bench/relay.ts";
 import { recordKey } from "../check/judge.ts";
@@ -105,6 +106,7 @@ export async function startCluster(
   run: string,
 ): Promise<Cluster> {
   const { startCluster: startOfRelease } = await release.load("dev/src/cluster/index.ts");
+  await enlargeBlocks(servers.anvil);
   const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
   const envOf = (name: string) => {
     const env = { ...meters.env };
