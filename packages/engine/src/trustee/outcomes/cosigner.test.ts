@@ -295,6 +295,26 @@ describe("results", () => {
   });
 });
 
+test("a slow key signs up to eight batches at once", async () => {
+  const { certifier } = nodeAt(CLUSTER, 0);
+  const sign = async (...args) => {
+    await tally.clock.sleep(1_000);
+    return await certifier.sign(...args);
+  };
+  const ids = [..."abcdefghij"];
+  for (const id of ids) {
+    await tally.decide(id);
+    await tally.store.ask(results(id));
+  }
+  await start(0, { signer: { address: certifier.address, sign } });
+  const countSigned = async (afterMs: number) => {
+    await tally.pass(afterMs);
+    return [...tally.shared.batches.values()].filter(({ signatures }) => signatures.size > 0)
+      .length;
+  };
+  expect([await countSigned(1_500), await countSigned(1_000)]).toEqual([8, 10]);
+});
+
 describe("a batch", () => {
   const idOf = (batch: Batch) => batchIdOf(batch, CLUSTER.set.clusterId);
 
@@ -413,6 +433,19 @@ describe("one outcome a transaction, for ever", () => {
     await show(tally, 3, 4);
     expect(await tally.signersOf(results("a"))).toEqual([0, 1, 2]);
     expect(await other.signersOf(aborts("a"))).toEqual([3, 4]);
+  });
+
+  test("of two batches that wait together, only one gets an outcome for their id", async () => {
+    await tally.vote("a", DISSENT);
+    await other.decide("a");
+    // The store shows the id as aborted to the first batch, and as claimed to the second.
+    const shown = [tally.store, other.store];
+    const store = overriding(tally.store, { read: (txId) => shown.shift().read(txId) });
+    const view = Object.assign(new TallyView(), { snapshot: () => null });
+    for (const batch of [aborts("a"), results("a")]) await tally.store.ask(batch);
+    await start(0, { store, view });
+    expect(await tally.signersOf(aborts("a"), 100)).toEqual([0]);
+    expect(await tally.signersOf(results("a"))).toEqual([]);
   });
 
   test("nothing is signed that is not on disk, and neither when it is asked for again", async () => {

@@ -19,6 +19,7 @@ import {
   type TxId,
   txIdsOf,
   type TxSnapshot,
+  type TypedDocument,
   type Value,
   votedUnder,
   withClaim,
@@ -135,6 +136,19 @@ type Call = { readonly signal: AbortSignal };
 /** The journal entries that signing a batch adds, or why the batch can't be signed now. */
 type Judgement = Result<readonly OutcomeEntry[], string>;
 
+/** A verified batch whose outcomes bind this trustee. It may be signed once `synced` resolves. */
+interface Commitment {
+  readonly document: TypedDocument;
+  /** The ids that got a new journal entry. */
+  readonly news: readonly TxId[];
+  readonly synced: Promise<void>;
+}
+
+/**
+ * Maximum batches that wait at once for the disk, the key or the store. On a busy node each of those
+ * waits lasts a turn of the event loop, so one batch at a time would limit the cluster's rate.
+ */
+const ANSWERS_MAX = 8;
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 10_000;
 
@@ -167,8 +181,8 @@ export class Cosigner implements BatchListener {
    */
   readonly #verified = growingLru<TxId, true>(LIMITS.viewTransactionsMax);
   /**
-   * One job signs the batches in sequence, because each signature restricts what the next batch may
-   * contain.
+   * One job verifies the batches in sequence, because each one's outcomes restrict what the next
+   * may contain.
    */
   readonly #job: Job;
 
@@ -308,30 +322,27 @@ export class Cosigner implements BatchListener {
   }
 
   async #signDue(options: Call): Promise<void> {
-    const { inbox, clock, logger, metrics, problems } = this.#deps;
+    const { inbox, clock, metrics, problems } = this.#deps;
     if (!this.#hasAll && this.#asked.size < LIMITS.askedBatchesMax) {
       // `#take` ignores batches that are already known.
       for (const asked of await inbox.asked(options)) this.#take(asked);
       this.#hasAll = this.#asked.size < LIMITS.askedBatchesMax;
     }
+    const answers: Promise<void>[] = [];
     for (const asked of this.#waiting()) {
+      if (answers.length >= ANSWERS_MAX) await answers.shift();
+      if (options.signal.aborted) break;
       if (asked.dueMs > clock.monotonicMs()) continue;
-      const { id, batch } = asked;
       // Set the retry time before signing, so that a change during the attempt can make the batch
       // due again.
       asked.dueMs = clock.monotonicMs() + backoffMs(asked.attempts++, WAIT_MS_MIN, WAIT_MS_MAX);
-      try {
-        const why = await this.#sign(asked, options);
-        asked.answered = why === null;
-        asked.failure = undefined;
-        if (why === null) metrics.cosigned.inc({ kind: batch.kind }, asked.txIds.size);
-        else logger.debug("a batch can't be signed yet", { batch: id, why });
-      } catch (error) {
-        if (options.signal.aborted) return;
-        asked.failure = error;
-        logger.warn("signing a batch failed; retrying", { batch: id, error });
-      }
+      const committing = this.#commitTo(asked, options);
+      answers.push(this.#answer(asked, committing, options));
+      // The next batch is judged against this one's journal entries. `#answer` reports a failure.
+      await Promise.allSettled([committing]);
     }
+    await Promise.all(answers);
+    if (options.signal.aborted) return;
     const waiting = this.#waiting();
     metrics.cosigningWaits.set({}, waiting.length);
     problems.advise("signing a batch", waiting.find(({ failure }) => failure)?.failure ?? null);
@@ -394,18 +405,45 @@ export class Cosigner implements BatchListener {
     return ok(await chain.recordsOf(txIds, number, agreed));
   }
 
-  /** @returns why the batch can't be signed now, or null if it was signed */
-  async #sign({ id, batch }: Asked, options: Call): Promise<string | null> {
-    const { charters, chain, signer, journal, inbox } = this.#deps;
+  /** Signs a batch once its outcomes are on disk, and sends the signature. Never rejects. */
+  async #answer(
+    asked: Asked,
+    committing: Promise<Result<Commitment, string>>,
+    options: Call,
+  ): Promise<void> {
+    const { chain, signer, inbox, logger, metrics } = this.#deps;
+    const { id, batch } = asked;
+    try {
+      const committed = await committing;
+      if (committed.ok) {
+        const { document, news, synced } = committed.value;
+        await synced;
+        const signature = await signDocument(signer, document, chain.domain, options);
+        await inbox.answer(id, signer.address, signature, options);
+        if (batch.kind === "results") this.#deps.onSigned?.(news);
+        metrics.cosigned.inc({ kind: batch.kind }, asked.txIds.size);
+      } else logger.debug("a batch can't be signed yet", { batch: id, why: committed.error });
+      asked.answered = committed.ok;
+      asked.failure = undefined;
+    } catch (error) {
+      if (options.signal.aborted) return;
+      asked.failure = error;
+      logger.warn("signing a batch failed; retrying", { batch: id, error });
+    }
+  }
+
+  /** Verifies a batch and enters its outcomes in the journal, or says why it can't be signed now. */
+  async #commitTo({ id, batch }: Asked, options: Call): Promise<Result<Commitment, string>> {
+    const { charters, signer, journal } = this.#deps;
     const old = txIdsOf(batch).find((txId) => this.#deps.isOld?.(txId));
-    if (old !== undefined) return `${old} was used before the migration`;
+    if (old !== undefined) return err(`${old} was used before the migration`);
     const counting = charters.counting();
     const charter = counting.find(({ fingerprint }) => fingerprint === batch.charter);
-    if (charter === undefined) return `charter ${batch.charter} is not valid`;
+    if (charter === undefined) return err(`charter ${batch.charter} is not valid`);
     if (!charter.signers.includes(signer.address))
-      return `this trustee is not a member of charter ${charter.epoch}`;
+      return err(`this trustee is not a member of charter ${charter.epoch}`);
     const document = batchDocument(batch, charter);
-    if (document.id !== id) return "the batch is stored under another batch's id";
+    if (document.id !== id) return err("the batch is stored under another batch's id");
     // Accept only votes under charters that include this trustee. Otherwise a newcomer, whose
     // journal has no earlier aborts, could sign a result that its predecessors aborted.
     const own = counting.filter(({ signers }) => signers.includes(signer.address));
@@ -413,19 +451,15 @@ export class Cosigner implements BatchListener {
       batch.kind === "results"
         ? await this.#judgeResults(batch.items, charter, own, options)
         : await this.#judgeAborts(batch.txIds, options);
-    if (!judged.ok) return judged.error;
+    if (!judged.ok) return judged;
     // An abort may have been certified while the batch was checked. That takes precedence over
     // these new entries.
     const aborted = judged.value.filter(({ txId }) => journal.get(txId)?.kind === "abort");
-    if (batch.kind === "results" && aborted.length > 0) return "it is aborted meanwhile";
+    if (batch.kind === "results" && aborted.length > 0) return err("it is aborted meanwhile");
     // Call `put` even with no new entries, because an earlier write may still be unsynced, or may
     // have failed.
-    await journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
-    const signature = await signDocument(signer, document, chain.domain, options);
-    await inbox.answer(id, signer.address, signature, options);
-    const news = judged.value.map(({ txId }) => txId);
-    if (batch.kind === "results") this.#deps.onSigned?.(news);
-    return null;
+    const synced = journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
+    return ok({ document, news: judged.value.map(({ txId }) => txId), synced });
   }
 
   async #judgeResults(
