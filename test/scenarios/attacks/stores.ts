@@ -159,7 +159,7 @@ export const scenarios = [
       {
         rule: "nor does it when the others have signed one meanwhile",
         module: "engine/src/trustee/outcomes/cosigner.ts",
-        text: `if (batch.kind === "results" && aborted.length > 0) return "it is aborted meanwhile";`,
+        text: `if (batch.kind === "results" && aborted.length > 0) return err("it is aborted meanwhile");`,
         instead: "",
       },
     ],

@@ -295,24 +295,38 @@ describe("results", () => {
   });
 });
 
-test("a slow key signs up to eight batches at once", async () => {
-  const { certifier } = nodeAt(CLUSTER, 0);
-  const sign = async (...args) => {
-    await tally.clock.sleep(1_000);
-    return await certifier.sign(...args);
-  };
-  const ids = [..."abcdefghij"];
-  for (const id of ids) {
-    await tally.decide(id);
-    await tally.store.ask(results(id));
+describe("of ten batches", () => {
+  /** @returns how many are signed after 1.5 s, and after 2.5 s */
+  async function countSigned(options) {
+    for (const id of "abcdefghij") {
+      await tally.decide(id);
+      await tally.store.ask(results(id));
+    }
+    await start(0, options);
+    const countAfter = async (ms: number) => {
+      await tally.pass(ms);
+      return [...tally.shared.batches.values()].filter((one) => one.signatures.size > 0).length;
+    };
+    return [await countAfter(1_500), await countAfter(1_000)];
   }
-  await start(0, { signer: { address: certifier.address, sign } });
-  const countSigned = async (afterMs: number) => {
-    await tally.pass(afterMs);
-    return [...tally.shared.batches.values()].filter(({ signatures }) => signatures.size > 0)
-      .length;
-  };
-  expect([await countSigned(1_500), await countSigned(1_000)]).toEqual([8, 10]);
+
+  const slowly =
+    (call) =>
+    async (...args) => {
+      await tally.clock.sleep(1_000);
+      return await call(...args);
+    };
+
+  test("eight wait for a slow store at once", async () => {
+    const answer = slowly((...args) => tally.store.answer(...args));
+    expect(await countSigned({ inbox: overriding(tally.store, { answer }) })).toEqual([8, 10]);
+  });
+
+  test("one at a time goes to a slow key", async () => {
+    const { certifier } = nodeAt(CLUSTER, 0);
+    const sign = slowly((...args) => certifier.sign(...args));
+    expect(await countSigned({ signer: { address: certifier.address, sign } })).toEqual([1, 2]);
+  });
 });
 
 describe("a batch", () => {

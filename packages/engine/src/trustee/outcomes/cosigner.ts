@@ -139,8 +139,8 @@ type Judgement = Result<readonly OutcomeEntry[], string>;
 /** A verified batch whose outcomes bind this trustee. It may be signed once `synced` resolves. */
 interface Commitment {
   readonly document: TypedDocument;
-  /** The ids that got a new journal entry. */
-  readonly news: readonly TxId[];
+  /** The ids that the journal lacked, or had under an older charter. */
+  readonly newTxIds: readonly TxId[];
   readonly synced: Promise<void>;
 }
 
@@ -185,6 +185,7 @@ export class Cosigner implements BatchListener {
    * may contain.
    */
   readonly #job: Job;
+  #lastSigning: Promise<unknown> = Promise.resolve();
 
   constructor(options: CosignerOptions, dependencies: CosignerDependencies) {
     this.#options = options;
@@ -416,11 +417,15 @@ export class Cosigner implements BatchListener {
     try {
       const committed = await committing;
       if (committed.ok) {
-        const { document, news, synced } = committed.value;
+        const { document, newTxIds, synced } = committed.value;
         await synced;
-        const signature = await signDocument(signer, document, chain.domain, options);
-        await inbox.answer(id, signer.address, signature, options);
-        if (batch.kind === "results") this.#deps.onSigned?.(news);
+        // One request at a time, because a slow remote signer would let the later ones time out.
+        const signing = this.#lastSigning.then(() =>
+          signDocument(signer, document, chain.domain, options),
+        );
+        this.#lastSigning = signing.catch(() => {});
+        await inbox.answer(id, signer.address, await signing, options);
+        if (batch.kind === "results") this.#deps.onSigned?.(newTxIds);
         metrics.cosigned.inc({ kind: batch.kind }, asked.txIds.size);
       } else logger.debug("a batch can't be signed yet", { batch: id, why: committed.error });
       asked.answered = committed.ok;
@@ -459,7 +464,7 @@ export class Cosigner implements BatchListener {
     // Call `put` even with no new entries, because an earlier write may still be unsynced, or may
     // have failed.
     const synced = journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
-    return ok({ document, news: judged.value.map(({ txId }) => txId), synced });
+    return ok({ document, newTxIds: judged.value.map(({ txId }) => txId), synced });
   }
 
   async #judgeResults(
