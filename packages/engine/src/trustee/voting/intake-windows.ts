@@ -7,6 +7,8 @@ import { UndecidedWindow } from "./undecided-window.ts";
 import { UnsignedWindow } from "./unsigned-window.ts";
 
 export interface WindowDependencies extends NodeUses<"clock" | "view" | "sets"> {
+  /** The rules of the current charter. */
+  readonly rules: () => Rules;
   readonly deadlines: Pick<DeadlineMonitor, "isOpen">;
   /**
    * Checks whether a submitter process is running. Absent if the ordering mode can't tell, or has
@@ -200,9 +202,16 @@ export class IntakeWindows {
   }
 
   #firstCapacity(nowMs: number): number {
-    const { queueMs, maxMs } = LIMITS.recordingAllowance;
-    const allowanceMs = Math.min(maxMs, (this.#fastestRecordingMs.at(nowMs) ?? 0) + queueMs);
-    return this.#undecided.capacity(2 * this.#unrecordedMin(nowMs), 2 * allowanceMs, nowMs);
+    // Unrecorded votes may fill only half of the window.
+    const holdsMs = 2 * this.#recordingAllowanceMs(nowMs);
+    return this.#undecided.capacity(2 * this.#unrecordedMin(nowMs), holdsMs, nowMs);
+  }
+
+  #recordingAllowanceMs(nowMs: number): number {
+    const { queueMs, maxMs, deadlineShare } = LIMITS.recordingAllowance;
+    const wantedMs = (this.#fastestRecordingMs.at(nowMs) ?? 0) + queueMs;
+    const byDeadlineMs = Math.max(queueMs, deadlineShare * this.#deps.rules().deadlineMs);
+    return Math.min(wantedMs, byDeadlineMs, maxMs);
   }
 
   /** How many own votes may wait to be recorded, whatever throughput was measured. */

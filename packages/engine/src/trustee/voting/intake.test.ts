@@ -114,7 +114,7 @@ describe("ids that lack votes", () => {
 
 describe("a node with parked votes", () => {
   /** Records 500 votes a second in order, each at least `distanceMs` after it was cast. */
-  function saturated(distanceMs: number) {
+  function saturated(distanceMs: number, rules = {}) {
     const queue = { distanceMs, freeAtMs: 0, waitsMs: [] };
     const cast = async (txId) => {
       const nowMs = world.clock.monotonicMs();
@@ -127,7 +127,7 @@ describe("a node with parked votes", () => {
       world.intake.noteSigned([txId]);
       return { kind: "RECORDED" };
     };
-    const world = stage({ publisher: { cast } });
+    const world = stage({ publisher: { cast }, ...rules });
     let requests = 0;
     /** @returns how long the last ten seconds' votes took to be recorded */
     const run = async (seconds: number) => {
@@ -154,9 +154,12 @@ describe("a node with parked votes", () => {
     expect((await run(50)).length).toBeGreaterThan(0.95 * 5_000);
   });
 
-  test("keeps its queue bounded when no vote finds it empty", async () => {
-    const waitsMs = await saturated(100).run(150);
-    expect(Math.max(...waitsMs)).toBeLessThan(2_750);
+  test.each([
+    [60_000, 2_750],
+    [6_000, 1_250],
+  ])("bounds a queue that never empties, under a deadline of %i ms", async (deadlineMs, maxMs) => {
+    const waitsMs = await saturated(100, { deadlineMs }).run(150);
+    expect(Math.max(...waitsMs)).toBeLessThan(maxMs);
   });
 });
 
