@@ -14,10 +14,10 @@ const STARTED_MS = { usual: 3_000, first: 15_000 };
 const MIB = 2 ** 20;
 /**
  * The young generation's largest size, and up to where garbage may fill the old one. Less costs CPU.
- * A busy service then stays under 400 MiB resident, an audit under 300, and 100,000 votes from a file under 200.
+ * A busy service then stays under 450 MiB resident, an audit under 300, and 100,000 votes from a file under 200.
  */
 const HEAPS = {
-  service: { youngBytes: 64 * MIB, oldBytes: 170 * MIB },
+  service: { youngBytes: 64 * MIB, oldBytes: 150 * MIB },
   // A submitter whose history thread has a heap of its own.
   threaded: { youngBytes: 32 * MIB, oldBytes: 100 * MIB },
   command: { youngBytes: 32 * MIB, oldBytes: 48 * MIB },
