@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { readFile, writeFile } from "node:fs/promises";
 import { LIMITS } from "@quorate/core";
 import type { LocalNode } from "@quorate/dev/cluster";
 import { alone } from "../lib/attack/alone.ts";
@@ -165,8 +166,9 @@ export const scenarios = [
     name: "topic-flood",
     summary:
       "a trustee subscribes to 20,000 topics, then to as many in one RPC, and publishes on others: only the cluster's topic exists, nothing is kept, nobody is banned",
+    collects: true,
     act: async (stage, evil) => {
-      const before = await Promise.all(stage.honest.map(heldMiB));
+      const before = await Promise.all(stage.honest.map((node) => heldMiB(stage, node)));
       // Long names, so that keeping them shows: the 20,000 are 20 MB, and their entries some 10 more.
       const topics = Array.from({ length: 20_000 }, (_, i) => `planted/${i}/${"x".repeat(1_000)}`);
       let sent = Infinity;
@@ -174,7 +176,7 @@ export const scenarios = [
         sent = Math.min(sent, evil.peer.write(subscribing(topics.slice(i, i + PER_RPC))));
       stage.expect(sent === 4, `the subscriptions reached ${sent} nodes only`);
       await stage.allJudged(evil);
-      const after = await Promise.all(stage.honest.map(heldMiB));
+      const after = await Promise.all(stage.honest.map((node) => heldMiB(stage, node)));
       const grown = Math.max(...after.map((size, i) => size - before[i]!));
       stage.figures["memory grown, MiB"] = Number(grown.toFixed(1));
       stage.expect(grown <= 16, `a node holds ${grown} MiB more than before, more than 16`);
@@ -194,8 +196,12 @@ const quotaFills = (stage: Stage, prefix: string): Promise<void> =>
     timeoutMs: (2_000 * QUOTA) / LIMITS.authorLoneOpenings.perSecond,
   });
 
-/** Memory that a node holds on to: old and large objects, for garbage mostly dies before it gets there. */
-async function heldMiB(node: LocalNode): Promise<number> {
-  const used = (space: string) => metricOf(node, "nodejs_heap_space_size_used_bytes", { space });
-  return ((await used("old")) + (await used("large_object"))) / MEBIBYTE;
+/** The heap that a node keeps after a full collection. It needs an attack that `collects`. */
+async function heldMiB(stage: Stage, node: LocalNode): Promise<number> {
+  const file = `${node.configFile}.heap`;
+  await writeFile(file, "");
+  process.kill(node.pid, "SIGUSR2");
+  const readBytes = async (): Promise<number> => Number(await readFile(file, "utf8"));
+  await stage.comes(async () => (await readBytes()) > 0, `a collection at ${node.name}`);
+  return (await readBytes()) / MEBIBYTE;
 }

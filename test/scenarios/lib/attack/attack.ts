@@ -1,5 +1,6 @@
+import { join } from "node:path";
 import type { Rules } from "@quorate/core";
-import { TWO_MAY_FAIL } from "../cluster/cluster.ts";
+import { preloading, TWO_MAY_FAIL } from "../cluster/cluster.ts";
 import { onStage } from "../on-stage.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Joined, Stage } from "./stage.ts";
@@ -19,10 +20,14 @@ interface Attack<Given extends unknown[]> extends Pick<Scenario, "name" | "summa
   readonly refusedBy?: readonly string[];
   /** It measures throughput: no step is recorded, for that is work for the nodes too. */
   readonly measures?: boolean;
+  /** Its nodes report on SIGUSR2 how much heap they keep. */
+  readonly collects?: boolean;
   /** A second trustee's node is stopped while votes must be recorded. */
   readonly twoFail?: boolean;
   readonly act: (stage: Stage, ...given: Given) => Promise<void>;
 }
+
+const COLLECTING = preloading(join(import.meta.dirname, "preload-collect.ts"), {});
 
 /**
  * A rehearsed attack, after which honest votes must still be decided. `stage.caught` names who is to be banned; any other
@@ -32,6 +37,7 @@ export const attack = ({
   protocol,
   refusedBy,
   measures,
+  collects,
   twoFail,
   act,
   ...own
@@ -44,6 +50,7 @@ export const attack = ({
       ...underAttack(protocol),
       ...(twoFail && TWO_MAY_FAIL),
       ...(measures && { stepsDirectory: null }),
+      ...(collects && { placeOf: () => ({ env: COLLECTING }) }),
     };
     return await onStage(context, options, async (stage) => {
       await act(stage);
