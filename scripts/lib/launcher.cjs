@@ -95,7 +95,7 @@ function start() {
   // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
   if (isCached) {
     for (const name of BUILTINS.split(" ")) require(`node:${name}`);
-    // The count is Maglev's default. With the default, what runs now would wait eight times as long for Maglev later.
+    // The count is Maglev's default. With Turbofan's, what runs now would wait eight times as long for Maglev later.
     setFlagsFromString("--no-maglev --no-turbofan --invocation-count-for-turbofan=400");
   }
   limitHeap(finishCache);
