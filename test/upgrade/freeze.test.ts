@@ -144,8 +144,9 @@ test("only the last release's product has that release's version", () => {
 test("the list, the changelog, the README and every package agree on versions and commits", () => {
   const read = (file) => readFileSync(join(CURRENT.root, file), "utf8");
   const isDev = CURRENT.version.endsWith("-dev");
-  const upcoming = isDev ? "Not released yet" : "";
-  const sections = read("CHANGELOG.md").matchAll(/^## (.+)\n\n(Commit \w+|Not released yet|)/gm);
+  // `release version` removes the remark only as a paragraph of its own.
+  const upcoming = isDev ? "Not released yet." : "";
+  const sections = read("CHANGELOG.md").matchAll(/^## (.+)\n\n(Commit \w+|Not released yet.*|)/gm);
   expect([...sections].toReversed().map(([, version, state]) => [version, state])).toEqual(
     LISTED.map(({ version, commit }) => [version, commit === null ? upcoming : `Commit ${commit}`]),
   );
