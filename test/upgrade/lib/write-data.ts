@@ -37,7 +37,7 @@ export async function writeClusterData(
   await useOtherFormats(drill);
   // A receipt, and a proposal that stays open.
   await expectBound(drill, nodes[0], RESULT.txId);
-  await drill.cli(old, nodes[0]).run("trustee", "threshold", "4");
+  await drill.cli(old, nodes[0]).run("trustee", "threshold", "4", "--unsafe-threshold");
   await exportFiles(drill);
   if (order === "etcd") await saveServers(drill);
   await cluster.stop();

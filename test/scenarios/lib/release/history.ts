@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
-import type { Release } from "../../../upgrade/lib/releases.ts";
+import { isSince, type Release } from "../../../upgrade/lib/releases.ts";
 import { checkLedger } from "../check/ledger.ts";
 import { epochIn } from "../check/log-files.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
@@ -55,8 +55,9 @@ async function removeOffender(drill: OldCluster): Promise<void> {
   const { old, oldApi, nodes, cli, path } = drill;
   const [first, second] = [path("proposal.json"), path("proposal-2.json")];
   await cli(old, nodes[0]).run("trustee", "remove", OFFENDER, "--out", first);
-  await cli(old, nodes[1]).run("approve", first, "--out", second);
-  await cli(old, nodes[2]).run("approve", second);
+  const consent = isSince(old, "0.7.0") ? ["--yes"] : [];
+  await cli(old, nodes[1]).run("approve", first, "--out", second, ...consent);
+  await cli(old, nodes[2]).run("approve", second, ...consent);
   for (const node of nodes)
     await drill.until(`${node.name} to adopt the second charter`, async () => {
       // The trustees' log adopts a charter some blocks after the nodes.
