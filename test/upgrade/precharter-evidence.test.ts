@@ -69,7 +69,7 @@ test("the old flags pin the trustee set", async () => {
   expect(await verify(text, "--set-fingerprint", "ab".repeat(32))).toEqual(foreign);
   expect(await verify(text, "--charter", `0x${"ab".repeat(32)}`)).toEqual(foreign);
   expect(await verify(text, "--set-fingerprint", "abc")).toMatchObject({ code: 2 });
-  expect(await verify(text, "--cluster", saved("empty.json", "{}"))).toMatchObject({ code: 1 });
+  expect(await verify(text, "--cluster", saved("empty.json", "{}"))).toMatchObject({ code: 2 });
 });
 
 test("stored evidence verifies with its keys in any order, and only under its own cluster", () => {

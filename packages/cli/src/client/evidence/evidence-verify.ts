@@ -1,11 +1,10 @@
-import { type EvidenceVerdict, markedVersion, verifyEvidenceFile } from "@quorate/core";
+import { type EvidenceVerdict, verifyEvidenceFile } from "@quorate/core";
 import * as precharter from "@quorate/legacy/evidence";
 import { verifyEd25519 as verify } from "@quorate/platform/crypto";
-import { loadEvidence, readJson } from "@quorate/platform/files";
+import { loadEvidence } from "@quorate/platform/files";
 import { argument, command, flag, repeated } from "../../shell/command.ts";
 import type { CommandContext } from "../../shell/context.ts";
-import { exitCodeIf, must, usageError } from "../../shell/failure.ts";
-import { readCharterFile } from "../../shell/signed-files.ts";
+import { CliError, exitCodeIf, messageOf, must, usageError } from "../../shell/failure.ts";
 import type { Style } from "../../shell/terminal.ts";
 import { fingerprintOfFlag, localCharter, namedCharter } from "./trusted-charters.ts";
 
@@ -65,10 +64,14 @@ export const verifyFiles = command({
   ],
   notes: `The charter inside a file may be forged, so a file is good only if you trust each of its charters.
 Without --charter, those are the charters of your configuration, or else of the local cluster.
-Exit code 0: every file is good, 1: one is not, 2: one needs --charter or a newer release.`,
+Exit code 0: every file is good, 1: one is not, 2: one was not checked, as without a readable
+charter that you trust, or because it needs a newer release.`,
   run: async ({ files, charter, setFingerprint, cluster }, out, context) => {
-    const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];
-    const own = named.length === 0 ? await ownCharters(context) : null;
+    const named = [
+      ...(await charterPins(charter).catch(notChecked)),
+      ...(await setPins(setFingerprint, cluster).catch(notChecked)),
+    ];
+    const own = named.length === 0 ? await ownCharters(context).catch(notChecked) : null;
     const verdicts = files.map((file) =>
       own === null ? judgeFile(file, new Set(named)) : requireTrust(judgeFile(file, null), own),
     );
@@ -80,6 +83,11 @@ Exit code 0: every file is good, 1: one is not, 2: one needs --charter or a newe
     return exitCodeIf(ok);
   },
 });
+
+/** Exit code 1 accuses the evidence, so a trusted charter that can't be read must not give it. */
+function notChecked(cause: unknown): never {
+  throw new CliError(messageOf(cause), { exitCode: EXIT_NOT_CHECKED, cause });
+}
 
 const isUnchecked = (verdict: FileVerdict): boolean =>
   !verdict.ok && (verdict.newer === true || verdict.untrusted === true);
@@ -110,23 +118,17 @@ async function charterPins(charter: readonly string[]): Promise<readonly string[
   return await Promise.all(charter.map(fingerprintOfFlag));
 }
 
-/**
- * The trusted fingerprints from the pre-charter flags `--set-fingerprint` and `--cluster`. These
- * accept a charter too, so that an old script also works on new evidence.
- */
+/** The fingerprints of the pre-charter trustee sets in `--set-fingerprint` and `--cluster`. */
 async function setPins(
   fingerprints: readonly string[],
   clusterFile: string | undefined,
 ): Promise<readonly string[]> {
-  const pins = fingerprints.flatMap((text) => {
+  const pins = fingerprints.map((text) => {
     const digits = /^(?:0x)?([0-9a-f]{64})$/.exec(text.toLowerCase())?.[1];
     if (digits === undefined) throw usageError("--set-fingerprint must be 64 hexadecimal digits");
-    return [digits, `0x${digits}`];
+    return digits;
   });
   if (clusterFile === undefined) return pins;
-  const json = readJson(clusterFile);
-  if (json.ok && markedVersion(json.value, "charter") !== null)
-    return [...pins, (await readCharterFile(clusterFile)).fingerprint];
   return [...pins, precharter.trusteeSetFingerprint(must(precharter.loadClusterFile(clusterFile)))];
 }
 

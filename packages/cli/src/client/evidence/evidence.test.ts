@@ -90,12 +90,19 @@ describe("quorate evidence verify", () => {
     expect((await quorate("evidence", "verify", at("newer.json"), at("bad.json"))).code).toBe(1);
   });
 
-  it("names a charter file that is missing or no JSON", async () => {
-    expect(await under(["none.json"])).toEqual(failure(1, "none.json does not exist"));
+  it("does not accuse a file if the trusted charter is missing, no JSON or newer", async () => {
+    expect(await under(["none.json"])).toEqual(failure(2, "none.json does not exist"));
     await writeFile(at("cut.json"), "{");
     expect(await under(["cut.json"])).toEqual(
-      failure(1, "cut.json is not valid JSON at line 1, column 2"),
+      failure(2, "cut.json is not valid JSON at line 1, column 2"),
     );
+    for (const name of ["charter.json", "cluster.json"]) {
+      const text = await readFile(at(name), "utf8");
+      await writeFile(at("later.json"), text.replace(/(quorate-\w+)\/1/, "$1/7"));
+      expect(await under(["later.json"])).toEqual(failure(2, "version 7"));
+    }
+    const old = await quorate("evidence", "verify", at("good.json"), "--cluster", at("none.json"));
+    expect(old).toEqual(failure(2, "none.json"));
   });
 
   it("judges every file and fails when one is not good, each in one line", async () => {
