@@ -9,7 +9,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has {{ $labels.state }} questions"
-          description: "The node does not retry them. quorate status names them. See the votes: quorate tx NAME. Check your backend's value, and then give one for the next attempt: quorate ask NAME VALUE --attempt N"
+          description: "The node does not retry them. quorate status names them. See the votes: quorate tx NAME. Check your backend's value. Trustees whose value changes go first, and then the others: quorate ask NAME VALUE --attempt N"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuestionDisputed"
       - alert: QuestionOverruled
         expr: questions{state="overruled"} > 0

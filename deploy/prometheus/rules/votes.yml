@@ -108,7 +108,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} is banned"
-          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). Then replace or remove the key. For a minority vote, fix the program that voted, and only then lift the ban."
+          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban. Otherwise replace or remove the key."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeBanned"
       - alert: ClockSkew
         expr: max by (quorate_cluster, node) (abs(trustee_clock_offset_seconds)) > 2

@@ -23,7 +23,7 @@ tests:
           - exp_labels: { instance: a, state: disputed, severity: warning }
             exp_annotations:
               summary: a has disputed questions
-              description: "The node does not retry them. quorate status names them. See the votes: quorate tx NAME. Check your backend's value, and then give one for the next attempt: quorate ask NAME VALUE --attempt N"
+              description: "The node does not retry them. quorate status names them. See the votes: quorate tx NAME. Check your backend's value. Trustees whose value changes go first, and then the others: quorate ask NAME VALUE --attempt N"
               runbook_url: https://node.example/runbooks#QuestionDisputed
     promql_expr_test:
       - expr: count(ALERTS{alertname="QuestionDisputed"})

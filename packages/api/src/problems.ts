@@ -70,7 +70,7 @@ export const REMEDIES = {
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
   QuestionDisputed:
-    "See the votes: quorate tx NAME. Check your backend's value, and then give one for the next attempt: quorate ask NAME VALUE --attempt N",
+    "See the votes: quorate tx NAME. Check your backend's value. Trustees whose value changes go first, and then the others: quorate ask NAME VALUE --attempt N",
   QuestionOverruled:
     "Find out which value is right: quorate tx NAME. If the result is wrong, pause the consumers, and call the other trustees. Otherwise fix your backend.",
   QuestionRecordedTwice:
@@ -91,7 +91,7 @@ export const REMEDIES = {
   TransactionTimedOut: "See who has not voted: quorate tx ID",
   TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
   TrusteeBanned:
-    "Verify the evidence (quorate bans). Then replace or remove the key. For a minority vote, fix the program that voted, and only then lift the ban.",
+    "Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban. Otherwise replace or remove the key.",
   UnexplainedRecord:
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list",
   WatchBlind:

@@ -30,7 +30,7 @@ export function meaningOf({ state, retryAt, nextAttempt, dispute }: QuestionView
     dispute === "unknown" ? "its votes could not be verified" : "a trustee voted for another value";
   const meanings: Readonly<Record<string, string>> = {
     waiting: `The node votes and retries, so this trustee has nothing to do.${retry}`,
-    disputed: `An attempt was aborted, and ${cause}, so this node does not retry. Compare the votes below, and find out with the other trustees which value is right. Then give it for attempt ${nextAttempt}, even if it is the same as before, or withdraw the question.`,
+    disputed: `An attempt was aborted, and ${cause}, so this node does not retry. Compare the votes below, and find out with the other trustees which value is right. Then give it for attempt ${nextAttempt}, even if it is the same as before, or withdraw the question. Trustees whose value changes go first.`,
     answered: "The contract holds this trustee's value.",
     overruled:
       "The contract holds another value, and that never changes. Find out why this trustee's program computed a different one. If the result is wrong, pause the programs that act on it.",

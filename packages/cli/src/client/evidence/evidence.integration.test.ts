@@ -100,7 +100,7 @@ it("a ban for a minority vote ends with the same charter, which the banned trust
   await expect(api(3).vote("tx-m", "8")).rejects.toMatchObject({ code: "TX_ABORTED" });
   await banOf("trustee-3").toMatchObject({ reason: "MINORITY_VOTE" });
   const proposed = await done("ban", "lift", "trustee-3", ...as(3));
-  expect(proposed).toMatch(/changes +only bans\nunbans +trustee-3\n/);
+  expect(proposed).toMatch(/changes +only bans\nunbans +trustee-3\nfirst +.* withdraw /);
   const hash = /0x[0-9a-f]{64}/.exec(proposed)?.[0] ?? "";
   for (const number of [1, 2]) await done("approve", hash, ...as(number));
   await expect.poll(() => api(3).status(), SLOWLY).toMatchObject({ epoch: 2 });

@@ -30,7 +30,7 @@ export function describeQuestion(question: QuestionView): string {
         question.dispute === "dissent"
           ? "a trustee voted for another value"
           : "this node can't verify the votes";
-      return `attempt ${attempt} was aborted, and ${why}. Find out which value is right, and give it with: ${COMMAND} ask ${name} VALUE --attempt ${nextAttempt}`;
+      return `attempt ${attempt} was aborted, and ${why}. Find out which value is right. Trustees whose value changes give it first, and then the others: ${COMMAND} ask ${name} VALUE --attempt ${nextAttempt}`;
     }
     case "withdrawn":
     case "expired":

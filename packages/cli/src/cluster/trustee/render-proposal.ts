@@ -5,6 +5,10 @@ import { fields } from "../../shell/table.ts";
 
 type Row = readonly [string, string | null];
 
+/** A banned node keeps the values that it is given, and votes them once its ban ends. */
+const BEFORE_UNBAN =
+  "have each fix its backend and withdraw its waiting questions with a wrong value, or it is banned again";
+
 /**
  * Describes a proposed charter's changes and its expiry. It shows the keys of each new trustee,
  * because a name alone does not identify anyone.
@@ -21,6 +25,7 @@ export function describeProposal(
     ["changes", changesOf(current, next).join(", ") || (back.length > 0 ? "only bans" : "nothing")],
     ...next.trustees.flatMap((trustee) => keysOf(trustee, current.byNodeId.get(trustee.nodeId))),
     ["unbans", back.map(({ nodeId }) => nodeId).join(", ") || null],
+    ["first", back.length > 0 ? BEFORE_UNBAN : null],
     ["tolerates", boundsText(next)],
     ["until", `it may come into force until ${untilOf(next)}`],
   ]);
