@@ -1,4 +1,4 @@
-import { CURRENT, LATEST } from "../../upgrade/lib/releases.ts";
+import { CURRENT, PREDECESSOR } from "../../upgrade/lib/releases.ts";
 import { startOldCluster } from "../lib/release/old-cluster.ts";
 import { expectAllOnline, OFFLINE_AFTER_MS, shownOffline } from "../lib/release/presence.ts";
 import type { Scenario } from "../lib/scenario.ts";
@@ -7,10 +7,10 @@ import type { Scenario } from "../lib/scenario.ts";
 
 export const scenario: Scenario = {
   name: "mixed-idle",
-  summary: `an idle cluster in BFT mode is half ${LATEST.version}: no running trustee is shown as offline, and both releases notice a frozen node and its return`,
+  summary: `an idle cluster in BFT mode is half ${PREDECESSOR.version}: no running trustee is shown as offline, and both releases notice a frozen node and its return`,
   short: false,
   async play(context) {
-    const drill = await startOldCluster(context, "trustees", LATEST);
+    const drill = await startOldCluster(context, "trustees", PREDECESSOR);
     const { stage, nodes, until } = drill;
     const detail = {};
     for (const node of nodes.slice(0, 2)) await drill.replace([node], CURRENT);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { waitUntil } from "@quorate/dev/servers";
 import type { DoctorCheck } from "../../../packages/cli/src/doctor/check.ts";
-import { buildRelease, CURRENT, LATEST, type Release } from "../../upgrade/lib/releases.ts";
+import { buildRelease, CURRENT, PREDECESSOR, type Release } from "../../upgrade/lib/releases.ts";
 import type { Order } from "../lib/release/old-cluster.ts";
 import {
   find,
@@ -28,7 +28,7 @@ const ownsEndpoint = ({ name }: Party): boolean => name === "cleo" || name === "
 
 export const scenarios: readonly Scenario[] = ORDERS.map((order) => ({
   name: `upgrade-steps-${order}`,
-  summary: `a cluster of ${LATEST.version} in ${order === "etcd" ? "etcd" : "BFT"} mode, with its servers beyond loopback, follows the upgrade page: doctor names each step, and no vote is lost`,
+  summary: `a cluster of ${PREDECESSOR.version} in ${order === "etcd" ? "etcd" : "BFT"} mode, with its servers beyond loopback, follows the upgrade page: doctor names each step, and no vote is lost`,
   short: false,
   ...(order === "etcd" && { needs: "etcd" as const }),
   minutesMax: 20,
@@ -38,7 +38,7 @@ export const scenarios: readonly Scenario[] = ORDERS.map((order) => ({
 async function followUpgradePage(context: ScenarioContext, order: Order): Promise<ScenarioOutcome> {
   // Bundling blocks this process, so it must not fall into the load.
   for (const app of ["node", "submitter", "cli"] as const) CURRENT.programOf(`@quorate/${app}`);
-  const old = await buildRelease(LATEST, context.say);
+  const old = await buildRelease(PREDECESSOR, context.say);
   const cluster = await foundCluster(context, order, old);
   const { nodes, submitter } = cluster;
   const parties = submitter === null ? nodes : [...nodes, submitter];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { LocalNode } from "@quorate/dev/cluster";
-import { CURRENT, LATEST, type Release } from "../../upgrade/lib/releases.ts";
+import { CURRENT, PREDECESSOR, type Release } from "../../upgrade/lib/releases.ts";
 import type { Addition, AdditionSteps } from "../lib/release/addition.ts";
 import { earlierOutcomes } from "../lib/release/earlier-outcomes.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";
@@ -25,7 +25,7 @@ const ORDERS: readonly Order[] = ["etcd", "trustees"];
 
 export const scenarios: readonly Scenario[] = ORDERS.map((order) => ({
   name: `upgrade-${order}`,
-  summary: `a cluster of ${LATEST.version} in ${order === "etcd" ? "etcd" : "BFT"} mode is upgraded under load, and parts of it are rolled back: nothing is lost, old programs work, and what was saved restores`,
+  summary: `a cluster of ${PREDECESSOR.version} in ${order === "etcd" ? "etcd" : "BFT"} mode is upgraded under load, and parts of it are rolled back: nothing is lost, old programs work, and what was saved restores`,
   short: order === "etcd",
   ...(order === "etcd" && { needs: "etcd" as const }),
   settings: LOAD,
@@ -47,7 +47,7 @@ const SHORT_LOAD = 0.4;
 async function upgrade(context: ScenarioContext, order: Order): Promise<ScenarioOutcome> {
   // Bundling blocks this process, so it must not fall into the load.
   for (const app of ["node", "submitter", "cli"] as const) CURRENT.programOf(`@quorate/${app}`);
-  const drill = await startOldCluster(context, order, LATEST);
+  const drill = await startOldCluster(context, order, PREDECESSOR);
   const { old, stage, cluster, nodes } = drill;
   await makeHistory(drill);
   const additions: AdditionSteps[] = [];

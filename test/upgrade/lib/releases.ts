@@ -52,7 +52,7 @@ export const LISTED: readonly (Tag & { readonly features: readonly string[] })[]
 /** Oldest first. */
 export const RELEASED: readonly Tag[] = LISTED.filter(({ commit }) => commit !== null);
 export const LATEST: Tag = RELEASED.at(-1);
-/** What benchmarks compare with. Right after a freeze, `LATEST` is this checkout's own product. */
+/** What drills upgrade from, and benchmarks compare with. Right after a freeze, `LATEST` is this checkout's own product. */
 export const PREDECESSOR: Tag = RELEASED.findLast(({ version }) => version !== VERSION);
 
 export function releaseOf(version: string): Tag {
