@@ -2,7 +2,7 @@
 // source, each release's fixtures and the formats page.
 
 import { writeBridgeFile } from "./lib/bridge-file.ts";
-import { writeClusterFile, writeUnusedMarker } from "./lib/cluster-file.ts";
+import { writeClusterFile, writeDatedCard, writeUnusedMarker } from "./lib/cluster-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
 import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { writeFeedFile } from "./lib/feed-file.ts";
@@ -292,6 +292,7 @@ export const STORED: readonly StoredFormat[] = [
     reader: DOCUMENTS,
     declaredAs: ["card", "quorate-card/1", "quorate-card/2"],
     note: "Version 2 has a date. `cluster create` still writes version 1 for the keys that it makes",
+    write: writeDatedCard,
   },
   {
     name: "[`cluster.json`](#clusterjson)",

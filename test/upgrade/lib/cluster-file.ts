@@ -8,6 +8,7 @@ import type { Release } from "./releases.ts";
 const MODULE = "platform/src/files/cluster-file.ts";
 const MARKER = "platform/src/journals/unused-marker.ts";
 const BOX = "cli/src/cluster/join/box.ts";
+const ISSUED_AT = new Date("2027-01-01T00:00:00.000Z");
 
 const seedIn = (root: string): Uint8Array =>
   Buffer.from(textOf(join(root, NODE, "node.key")).trim(), "hex");
@@ -31,7 +32,7 @@ export async function writeClusterFile({ load }: Release, file: string): Promise
   };
   const box = sealCredentials(credentials, trustee.publicKey);
   const text = formatClusterFile({
-    issuedAt: new Date("2027-01-01T00:00:00.000Z"),
+    issuedAt: ISSUED_AT,
     charter,
     chain: {
       contractAddress,
@@ -53,6 +54,19 @@ export async function writeClusterFile({ load }: Release, file: string): Promise
     members: [{ ...trustee, address: "/dns4/node.example/tcp/4001", box }],
   });
   writeFileSync(file, text);
+}
+
+/** Replaces the undated card of `cluster create` with a dated one, as `trustee set-address` does. */
+export async function writeDatedCard({ load }: Release, file: string): Promise<void> {
+  const { makeCard } = await load("core/src/index.ts");
+  const { createCertificateSigner } = await load("evm/src/index.ts");
+  const { createVoteSigner } = await load("platform/src/crypto/index.ts");
+  const key = (name: string) => textOf(join(dirname(file), name)).trim();
+  const node = createVoteSigner(Buffer.from(key("node.key"), "hex"));
+  const evm = createCertificateSigner({ privateKey: key("evm.key") });
+  const { nodeId, address } = jsonOf(file);
+  const card = makeCard({ nodeId, address, issuedAt: ISSUED_AT }, { node, evm });
+  writeFileSync(file, JSON.stringify(card, null, 2));
 }
 
 export async function writeUnusedMarker({ load }: Release, path: string): Promise<void> {

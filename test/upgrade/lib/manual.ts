@@ -25,7 +25,12 @@ export function documentedIn(root: string, surface: readonly string[]): string[]
       .split("*")
       .map((part) => RegExp.escape(part))
       .join("\\S+");
-    return new RegExp(`\`${pattern}\`|^(ok|warn|fail) +${pattern}[ :]`, "mi").test(manual);
+    const places = [
+      `\`${pattern}\``,
+      `^(ok|warn|fail) +${pattern}[ :]`,
+      `doctor .*#.*"${pattern}"`,
+    ];
+    return new RegExp(places.join("|"), "mi").test(manual);
   };
   return surface.filter((line) => {
     const [, kind, name] = /^(package file|doctor check) (.+)/.exec(line) ?? [];
