@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { quorate, soon, startWorld } from "./world.ts";
 
 // What is voted on again after a restore must not be cut off by a slow machine.
@@ -21,6 +21,13 @@ test("a backup of a running cluster verifies", async () => {
   expect(JSON.parse(await quorate(["backup", "verify", backup, "--json"])).ok).toBe(true);
   await vote("b-1", "b-2", "b-3");
   await allOnChain();
+});
+
+test("a restore of etcd fails on a machine without its tool, and prints the command", async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv("PATH", "").stubEnv("QUORATE_ETCDCTL", "").stubEnv("QUORATE_ETCD", directory);
+  const restoring = quorate(["restore", "--from", backup, "--etcd-data-dir", join(directory, "x")]);
+  await expect(restoring).rejects.toThrow(/NOT restored.*etcdutl snapshot restore.*expected 1 /s);
 });
 
 /** All trustees vote; the value is new for each id, and the same each time that id is voted on. */

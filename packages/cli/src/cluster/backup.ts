@@ -188,8 +188,11 @@ PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _K
         dataDir === undefined
           ? null
           : await restoreEtcd({ directory, token, members, dataDir, signal }, name, out);
-      if (url === undefined)
-        return out.answer({ clusterId: manifest.clusterId, postgres: null, etcd }, null);
+      const isEtcdMissing = etcd?.restored === null;
+      if (url === undefined) {
+        out.answer({ clusterId: manifest.clusterId, postgres: null, etcd }, null);
+        return exitCodeIf(!isEtcdMissing);
+      }
       if (etcd?.restored)
         keep("after etcd was restored. Repeat the command without --etcd-data-dir for PostgreSQL");
       const security = securityOf(accessOfEnvironment("postgres"));
@@ -202,9 +205,12 @@ PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _K
       const lines = [
         `PostgreSQL: ${postgres.rows} rows restored into ${postgres.schema}`,
         ...(postgres.keptAs === null ? [] : [`the previous schema is kept as ${postgres.keptAs}`]),
-        "Start the submitter. It reads from the contract what was sent since the backup.",
+        isEtcdMissing
+          ? "Restore etcd before you start the submitter."
+          : "Start the submitter. It reads from the contract what was sent since the backup.",
       ];
       out.answer({ clusterId: manifest.clusterId, postgres, etcd }, lines.join("\n"));
+      return exitCodeIf(!isEtcdMissing);
     }),
 });
 
