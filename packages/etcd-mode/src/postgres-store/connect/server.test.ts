@@ -8,13 +8,16 @@ function tlsOf(rest: string, place?): string {
   const { config, isTlsOptional } = connectionPlan({ url: `postgres://ann:secret@${rest}` }, place);
   if (config.ssl === false) return "none";
   if (isTlsOptional) return "optional";
-  return config.ssl.rejectUnauthorized === false ? "unverified" : "verified";
+  // Unless this is set, NODE_TLS_REJECT_UNAUTHORIZED decides.
+  return config.ssl.rejectUnauthorized === true ? "verified" : "unverified";
 }
 
 test.each([
   ["db.example/main", "verified"],
   ["db.example/main?sslmode=prefer", "verified"],
   ["db.example/main?sslmode=allow", "verified"],
+  ["db.example/main?channel_binding=require", "verified"],
+  ["db.example/main?sslcertmode=require", "verified"],
   ["localhost/main?hostaddr=192.0.2.1", "verified"],
   ["db.example/main?sslmode=require", "unverified"],
   ["db.example/main?sslmode=disable", "none"],

@@ -4,7 +4,6 @@ import {
   currentSecurity,
   type PostgresAddress,
   parsePostgresUrl,
-  postgresParameters,
   type ServerSecurity,
 } from "@quorate/core/ports";
 import type { ClientConfig } from "pg";
@@ -76,7 +75,7 @@ export function connectionPlan(server: PostgresServer, place?: Partial<Host>): C
   const dialledRemote = remoteHostOf(place ?? hosts[0]);
   const chosen =
     chosenTlsLevel(address, security) ??
-    (dialledRemote === null ? impliedLocalLevel(protections) : impliedRemoteLevel(server.url));
+    (dialledRemote === null ? impliedLocalLevel(protections) : impliedRemoteLevel());
   const remoteHost = chosen === null ? dialledRemote : null;
   const localLevel = protections.prefersTls ? "optional" : "off";
   const level = chosen ?? (remoteHost === null ? localLevel : "full");
@@ -137,13 +136,8 @@ function impliedLocalLevel({ channelBinding, clientCertificate }: Protections): 
   return levelOfVariable() ?? (needsTls ? "encrypted" : null);
 }
 
-/** A variable may have been set for another program, so only the URL lowers a remote default. */
-function impliedRemoteLevel(url: string): TlsLevel | null {
-  if (levelOfVariable() === "full") return "full";
-  const parameters = postgresParameters(url);
-  const isRequired = (name: string): boolean => parameters.get(name) === "require";
-  return isRequired("channel_binding") || isRequired("sslcertmode") ? "encrypted" : null;
-}
+/** A variable may have been set for another program, so it never lowers a remote default. */
+const impliedRemoteLevel = (): TlsLevel | null => (levelOfVariable() === "full" ? "full" : null);
 
 function tlsOptions(
   level: TlsLevel,
@@ -161,7 +155,8 @@ function tlsOptions(
     ...(sendsCertificate && certificateChain && { cert: Buffer.from(certificateChain) }),
     ...(sendsCertificate && privateKey && { key: Buffer.from(privateKey) }),
     ...(keyPassphrase !== undefined && { passphrase: keyPassphrase }),
-    ...(verifies ? { crl: readRevocationLists(protections) } : { rejectUnauthorized: false }),
+    rejectUnauthorized: verifies,
+    ...(verifies && { crl: readRevocationLists(protections) }),
     // Anyone can get a certificate from a public authority, so only a configured one may stand in
     // for the check of the host's name.
     ...(level === "ca" && hasAuthority && { checkServerIdentity: () => undefined }),
