@@ -72,7 +72,8 @@ A file's hash: quorate vote report-7 --hash report.pdf
 One vote decides nothing: each trustee votes through its own node. An id is used once.
 A vote can't be changed, and one against the deciding majority gets the trustee banned.
 An overloaded node keeps a vote, and may cast it after this command has given up.
-To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote.`,
+To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote,
+unless --wait sees the value confirmed.`,
   run: async (given, out) => {
     checkFlags(given, given.tx);
     const { file, timeout } = given;
