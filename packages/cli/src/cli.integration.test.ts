@@ -39,8 +39,12 @@ describe("quorate dev", () => {
 
     const [one, two, three] = summary.nodes.map((node: { url: string }) => node.url);
     expect(summary.pageUrl).toContain(`${one}/#token=qrt_read_`);
-    const elsewhere = await quorate("vote", "tx-1", "42", "--node", summary.submitter.url);
-    expect(elsewhere.stderr).toMatch(/TOKEN_MISSING.*Use --token-file/);
+    const elsewhere = ["vote", "tx-1", "42", "--node", summary.submitter.url];
+    // Without --yes, the command first asks whether the id is a question's name.
+    expect((await quorate(...elsewhere)).stderr).toMatch(/needs a token.*Use --token-file/);
+    expect((await quorate(...elsewhere, "--yes")).stderr).toMatch(
+      /TOKEN_MISSING.*Use --token-file/,
+    );
     for (const node of [one, three]) await done("vote", "tx-1", "42", "--node", node);
     const vote = JSON.parse(await done("vote", "tx-1", "42", "--node", two, "--wait", "--json"));
     const transaction = { status: "CONFIRMED", value: "42" };
