@@ -79,11 +79,11 @@ export const STORED: readonly StoredFormat[] = [
   },
   {
     name: "voting rules, and with them the trustees' blocks",
-    versions: { "0.1.0": 1, "0.2.0": 2 },
+    versions: { "0.1.0": 1, "0.2.0": 2, "0.8.0": 3 },
     file: `${NODE}/charters.json`,
     mark: RULES,
     reader: "charters.json",
-    note: "Version 1 still works",
+    note: "Versions 1 and 2 still work",
   },
   {
     name: "snapshot",

@@ -103,6 +103,7 @@ export type { LogRestart } from "./charter/restart.ts";
 export {
   DEFAULT_RULES,
   type DissentPolicy,
+  requiresPreVotes,
   type Rules,
   RULES_VERSION,
   rulesProblems,

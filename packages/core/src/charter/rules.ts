@@ -11,16 +11,16 @@ export type DissentPolicy = "strict-abort" | "quarantine-and-continue";
 
 /**
  * The newest rules version. This release supports every version up to it, and refuses a charter
- * with a newer one. The versions differ only in BFT mode.
+ * with a newer one.
  */
-export const RULES_VERSION = 2;
+export const RULES_VERSION = 3;
 
 /**
  * The rules by which all trustees judge votes. Only the charter sets them, so every trustee uses
  * the same ones.
  */
 export interface Rules {
-  readonly version: 1 | typeof RULES_VERSION;
+  readonly version: 1 | 2 | typeof RULES_VERSION;
   readonly policy: DissentPolicy;
   /**
    * How long an id that has reached the threshold waits for dissent, in ms. A unanimous id does not
@@ -42,6 +42,14 @@ export const DEFAULT_RULES: Rules = {
   settleMs: 500,
   deadlineMs: 30_000,
 };
+
+/**
+ * Whether every trustee that votes under these rules sends pre-votes. Releases up to 0.7.0 send
+ * none, and refuse a charter with rules version 3.
+ */
+export function requiresPreVotes(rules: Rules): boolean {
+  return rules.version >= 3;
+}
 
 const BOUNDS = {
   settleMs: [0, 600_000],

@@ -4,7 +4,7 @@ import { parseEpoch } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, type Result, unwrap } from "../result.ts";
 import type { LogRestart } from "../charter/restart.ts";
-import { RULES_VERSION, type Rules } from "../charter/rules.ts";
+import type { Rules } from "../charter/rules.ts";
 import { safeThreshold } from "../charter/threshold.ts";
 
 /** The next charter, or the reasons why the change is invalid. */
@@ -90,11 +90,13 @@ export function renewCharter(set: Charter, terms: ChangeTerms): CharterChange {
 }
 
 /**
- * The next charter, which restarts the consensus log after the given block, and adopts the newest
- * rules version.
+ * The next charter, which restarts the consensus log after the given block. It raises rules version
+ * 1 to 2, which a restart needs. It goes no higher, because a halted cluster cannot check that all
+ * its nodes support a newer version.
  */
 export function restartLog(set: Charter, restart: LogRestart, terms: ChangeTerms): CharterChange {
-  return next(set, { restart, rules: { ...set.rules, version: RULES_VERSION } }, terms, []);
+  const version = set.rules.version === 1 ? 2 : set.rules.version;
+  return next(set, { restart, rules: { ...set.rules, version } }, terms, []);
 }
 
 function next(

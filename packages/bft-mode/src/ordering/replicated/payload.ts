@@ -89,9 +89,12 @@ const ADDED_IN_2 = {
  */
 const via = optional(listOf(readCharter, PAYLOAD_MAX.via));
 
+const VERSION_2 = { ...VERSION_1, via, ...ADDED_IN_2 };
+
 const READERS = {
   1: fieldsOf(VERSION_1),
-  2: fieldsOf({ ...VERSION_1, via, ...ADDED_IN_2 }),
+  2: fieldsOf(VERSION_2),
+  3: fieldsOf(VERSION_2),
   /**
    * The reader for a block that restarts the consensus log, which is the only version 1 block that
    * may list intermediate charters (`via`). Release 0.1.0 ignores that field in any other block.

@@ -74,8 +74,8 @@ test("a version is never lowered, and an unknown one is refused", () => {
   expect(changeRules(RAISED, { version: 1 }, TERMS).error).toEqual([
     expect.stringContaining("never lowered"),
   ]);
-  expect(changeRules(set, { version: 3 }, TERMS).error).toEqual([
-    expect.stringContaining("versions 1 to 2"),
+  expect(changeRules(set, { version: 4 }, TERMS).error).toEqual([
+    expect.stringContaining("versions 1 to 3"),
   ]);
   const lowered = unwrap(makeCharter({ ...set, epoch: 3, previous: RAISED.fingerprint }));
   expect(checkSuccessor(RAISED, { charter: lowered, signatures: [] }).error).toContain(

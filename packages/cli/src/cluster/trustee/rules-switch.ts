@@ -26,9 +26,9 @@ export async function checkRulesSwitch(
 ): Promise<void> {
   const { rules, trustees } = cluster.config.set;
   const { version } = next.rules;
-  // A restart charter needs no check here: only nodes that understand restarts can be halted for
-  // one.
-  if (version <= rules.version || next.restart !== undefined) return;
+  // A restart may raise the version to 2 without a check: only nodes that support version 2 can be
+  // halted for one.
+  if (version <= rules.version || (next.restart !== undefined && version === 2)) return;
   const found = await readProcesses(cluster, "rules", version);
   refuseUnknownNames(found, without);
   const processes = leaveOut(found, without);

@@ -205,7 +205,7 @@ const rules = command({
   },
   examples: [
     "quorate trustee rules --settle-ms 1000",
-    "quorate trustee rules --rules-version 2 --dry-run",
+    "quorate trustee rules --rules-version 3 --dry-run",
   ],
   notes: "After a new version of the rules, no node can be rolled back to a release that lacks it.",
   run: onCluster((given, out, cluster) => {
