@@ -229,17 +229,24 @@ export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
 export { messageOf } from "./message-of.ts";
-export { advanceQuestion, withdrawQuestion, withRecord } from "./question/advance.ts";
+export { advanceQuestion, atTime, withLateValue, withRecord } from "./question/advance.ts";
 export {
   type AskRefusal,
   askQuestion,
-  nextAttemptOf,
+  attemptIn,
+  confirmQuestion,
   type QuestionRequest,
+  withdrawQuestion,
 } from "./question/ask.ts";
 export { attemptId, attemptIds, attemptOf } from "./question/attempt-id.ts";
-export { nextVote, retryAtMs } from "./question/next-vote.ts";
+export type { AttemptFacts, QuestionFacts, TrusteeFacts } from "./question/facts.ts";
+export { nextStep, type Step, type Waited } from "./question/next-step.ts";
+export { blockersOf, type Outlier, outliersOn } from "./question/outliers.ts";
+export { isSamePreVote, type PreVote, preVoteOf } from "./question/pre-vote.ts";
 export {
   type AttemptRecord,
+  type Dissent,
+  holdersOf,
   isAlarming,
   isOpenQuestion,
   QUESTION_STATES,
@@ -247,7 +254,8 @@ export {
   type QuestionState,
   stateOf,
 } from "./question/question.ts";
-export type { AttemptFacts } from "./question/verdict.ts";
+export { type Stance, type Standing, standingsOf } from "./question/standings.ts";
+export { WAIT_KINDS, type Wait, type WaitKind } from "./question/wait.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";

@@ -1,72 +1,116 @@
 // The transitions of a question that no request causes. Each returns the question itself if nothing
 // changes.
 //
-//              ┌─ final abort, all votes agree ─┐
-//              ▼                                │
-//   ask ──► waiting ────────────────────────────┤
-//              ▲                                │ final abort, with dissent or unknown votes
-//              └─ a value for the next attempt ─┴─► disputed
+//   ask ──► waiting ◄── the known values differ, or are equal again ──► disputed
 //
 //   waiting, disputed ──► withdrawn, expired ── ask again ──► waiting, disputed
 //   waiting, disputed ── final abort of attempt 64 ──► exhausted
-//   any state ── the first record ──► answered, overruled
+//   any state ── the first record ──► answered ◄── a correction ──► overruled
 
-import type { Value } from "../ids.ts";
-import { type AttemptRecord, changed, isOpenQuestion, type Question } from "./question.ts";
-import { type AttemptFacts, disputeOf, verdictOn } from "./verdict.ts";
+import type { NodeId, Value } from "../ids.ts";
+import { withValue } from "./ask.ts";
+import type { QuestionFacts } from "./facts.ts";
+import {
+  type AttemptRecord,
+  changed,
+  type Dissent,
+  isOpenQuestion,
+  type Question,
+} from "./question.ts";
+import { type Standing, standingsOf } from "./standings.ts";
 
-/** Applies the facts of the current attempt, and the time. It moves on by at most one attempt. */
-export function advanceQuestion(question: Question, facts: AttemptFacts, nowMs: number): Question {
+/** Applies the facts and the time. It moves on by at most one attempt. */
+export function advanceQuestion(stored: Question, facts: QuestionFacts): Question {
+  const { nowMs, attempt } = facts;
+  const question = atTime(stored, nowMs);
   if (!isOpenQuestion(question)) return question;
-  if (nowMs >= question.expiresAtMs) return changed(question, { stopped: "expired" }, nowMs);
   // The file is older than the journal of votes, and lacks a correction that the backend has given.
-  const voted = facts.ownVote?.value ?? question.value;
-  if (voted !== question.value && question.attempt > question.valueAttempt)
-    return withValue(question, voted, question.attempt, nowMs);
-  const verdict = verdictOn(question, facts);
-  // Only a final abort opens the way to the next attempt.
-  if (!facts.isAbortFinal)
-    return verdict === question.verdict ? question : { ...question, verdict };
+  const voted = attempt.ownVote?.value ?? null;
+  if (voted !== null && voted !== question.value && question.attempt > question.correctedOn)
+    return withValue(question, voted, voted, nowMs);
 
-  // A value that names a later attempt has settled what happened on this one.
-  const isSettled = question.attempt < question.valueAttempt;
-  // A late backend retries nothing: it joins the others. If the votes of their old attempts are
-  // purged, it goes by those of the newest.
-  const isLate = question.tries === 0 && facts.ownVote === null;
-  const isSkipped = isLate && verdict === null && facts.isNextAbortFinal();
-  const next = {
-    attempt: question.attempt + 1,
-    verdict: null,
-    earlierVoters: isSettled ? [] : (verdict?.voters ?? []),
-    reachedAtMs: nowMs,
-    tries: question.tries + (facts.ownVote === null ? 0 : 1),
-    // Only the backend ends a dispute.
-    dispute: question.dispute ?? (isSettled || isSkipped ? null : disputeOf(verdict)),
-  };
-  return changed(question, next, nowMs);
+  const compared = withDissent(question, facts);
+  // Only a final abort opens the way to the next attempt.
+  if (attempt.isAbortFinal) return onNextAttempt(compared, facts);
+  const isContested = compared.dissent.length > 0 || voted !== compared.value;
+  const earlyVote = isContested ? voted : null;
+  return earlyVote === compared.earlyVote ? compared : { ...compared, earlyVote };
 }
 
-/** Applies the backend's value for this attempt, which ends a dispute. */
-export function withValue(
-  question: Question,
-  value: Value,
-  valueAttempt: number,
-  nowMs: number,
-): Question {
-  // The stored verdict compares the votes with the old value.
-  const verdict = value === question.value ? question.verdict : null;
-  const given = { value, valueAttempt, dispute: null, verdict, earlierVoters: [] };
-  return changed(question, given, nowMs);
+/** Expiry follows from the present time, so an expiry by a wrong clock ends with that error. */
+export function atTime(question: Question, nowMs: number): Question {
+  const isOverdue = nowMs >= question.expiresAtMs;
+  if (isOverdue && isOpenQuestion(question))
+    return changed(question, { stopped: "expired" }, nowMs);
+  if (isOverdue || question.stopped !== "expired" || question.result !== null) return question;
+  return changed(question, { stopped: null }, nowMs);
+}
+
+/** Stores who differs, and who of them holds the question. */
+function withDissent(question: Question, facts: QuestionFacts): Question {
+  const { confirmed, outliers, isOldDispute } = question;
+  const isStrict = facts.charter.rules.policy === "strict-abort";
+  // Release 0.7.0 did not store who differed, so it may be any trustee whose value is not known.
+  const differs = ({ stance, trustee }: Standing): boolean =>
+    stance === "differs" || (isOldDispute && stance === "none" && !trustee.isFaulty);
+
+  const dissent = standingsOf(question, facts)
+    .filter(differs)
+    .map(({ trustee: { nodeId, isOutlier }, value, isPreVote }): Dissent => {
+      const isWaived = confirmed.includes(nodeId) || (isOutlier && outliers.includes(nodeId));
+      return { nodeId, value, isPreVote, holds: (isStrict || value === null) && !isWaived };
+    });
+  if (!isOldDispute && isSameDissent(dissent, question.dissent)) return question;
+  return changed(question, { dissent, isOldDispute: false }, facts.nowMs);
+}
+
+function isSameDissent(a: readonly Dissent[], b: readonly Dissent[]): boolean {
+  const isSame = (one: Dissent, other: Dissent | undefined): boolean =>
+    one.nodeId === other?.nodeId &&
+    one.value === other.value &&
+    one.isPreVote === other.isPreVote &&
+    one.holds === other.holds;
+  return a.length === b.length && a.every((one, i) => isSame(one, b[i]));
+}
+
+function onNextAttempt(question: Question, { attempt: { votes }, nowMs }: QuestionFacts): Question {
+  const wereEqual = votes.values().every((voted) => voted === question.value);
+  const next = {
+    attempt: question.attempt + 1,
+    isReady: false,
+    earlyVote: null,
+    earlierVoters: wereEqual ? [...votes.keys()] : [],
+    pausedAtMs: nowMs,
+  };
+  return changed(question, next, nowMs);
 }
 
 /** Applies a final record of any attempt. The first one is the result, and a second never is. */
 export function withRecord(question: Question, record: AttemptRecord, nowMs: number): Question {
   const { result, secondRecord } = question;
-  if (result === null) return changed(question, { result: record }, nowMs);
+  if (result === null) {
+    const dissent = question.dissent.filter(({ value }) => value !== null);
+    return changed(question, { result: record, dissent, isOldDispute: false }, nowMs);
+  }
   if (result.attempt === record.attempt || secondRecord !== null) return question;
   return { ...question, secondRecord: record, changedAtMs: nowMs };
 }
 
-export function withdrawQuestion(question: Question, nowMs: number): Question {
-  return isOpenQuestion(question) ? changed(question, { stopped: "withdrawn" }, nowMs) : question;
+/**
+ * Applies another trustee's pre-vote to a question that has its result. A late value changes no
+ * result, but it is the only sign of an error that t backends share.
+ * @param value null for a withdrawal
+ */
+export function withLateValue(
+  question: Question,
+  nodeId: NodeId,
+  value: Value | null,
+  nowMs: number,
+): Question {
+  const differing = value === question.value ? null : value;
+  const known = question.dissent.find((one) => one.nodeId === nodeId);
+  if ((known?.value ?? null) === differing) return question;
+  const others = question.dissent.filter((one) => one !== known);
+  const added = differing === null ? [] : [{ nodeId, value, isPreVote: true, holds: false }];
+  return changed(question, { dissent: [...others, ...added] }, nowMs);
 }

@@ -2,9 +2,9 @@ import type { NodeId, QuestionName, Value } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 
 export const QUESTION_STATES = [
-  /** The node casts this trustee's votes, and retries after a timeout. */
+  /** The question has no result yet, and no trustee is known to have another value. */
   "waiting",
-  /** The node retries only after the backend has given a value for the next attempt. */
+  /** The question has no result yet, and the known values differ. */
   "disputed",
   /** The result equals this trustee's value. */
   "answered",
@@ -25,35 +25,46 @@ export interface AttemptRecord {
   readonly value: Value;
 }
 
-/** What the verified votes of an aborted attempt say. Proven double voters are in neither list. */
-export interface Verdict {
-  /** The trustees that voted for this trustee's value. */
-  readonly voters: readonly NodeId[];
-  /** The trustees that voted for another value. */
-  readonly dissenters: readonly NodeId[];
+/** Another trustee's last known value, which differs from this trustee's. */
+export interface Dissent {
+  readonly nodeId: NodeId;
+  /** Null in a dispute that release 0.7.0 stored, because it kept no values. */
+  readonly value: Value | null;
+  /** Whether the value is from a pre-vote. No vote of that trustee can then replace it. */
+  readonly isPreVote: boolean;
+  /** Whether the dissent keeps this node from becoming ready. */
+  readonly holds: boolean;
 }
-
-/** Why a question is disputed: a trustee voted for another value, or the votes can't be verified. */
-export type Dispute = "dissent" | "unknown";
 
 /** All that a node stores about a question. Times are in ms since the Unix epoch. */
 export interface Question {
   readonly name: QuestionName;
   /** This trustee's value. */
   readonly value: Value;
-  /** The attempt for which the backend gave `value`: 1, or the one that it named after a dispute. */
-  readonly valueAttempt: number;
+  /** The attempt during which the backend last replaced its value, or 0 if it never has. */
+  readonly correctedOn: number;
+
   /** The first attempt whose abort is not final, or 65 if there is none. */
   readonly attempt: number;
-  /** The verdict on `attempt`, once the tally has aborted it. Its votes may be purged later. */
-  readonly verdict: Verdict | null;
-  /** The trustees that voted for `value` on the attempt before. */
+  /** Whether the node has told the others that it will vote for `value` on `attempt`. */
+  readonly isReady: boolean;
+  /** This trustee's vote on `attempt`, if others might vote against it before they see it. */
+  readonly earlyVote: Value | null;
+  /** The trustees that voted for `value` on the attempt before. Empty if any vote differed. */
   readonly earlierVoters: readonly NodeId[];
-  /** When the node moved on to `attempt`. */
-  readonly reachedAtMs: number;
-  /** The number of aborted attempts on which this trustee has voted. Each doubles the back-off. */
-  readonly tries: number;
-  readonly dispute: Dispute | null;
+  /** When the pause before `attempt` began. Null if there is none, or it was cut short. */
+  readonly pausedAtMs: number | null;
+  /** The trustees whose return has cut a pause short. */
+  readonly returned: readonly NodeId[];
+
+  readonly dissent: readonly Dissent[];
+  /** The dissenters against which the backend has confirmed `value`. */
+  readonly confirmed: readonly NodeId[];
+  /** The trustees that were outliers when the question was asked. */
+  readonly outliers: readonly NodeId[];
+  /** Whether release 0.7.0 stored the question as disputed, and no review has followed yet. */
+  readonly isOldDispute: boolean;
+
   readonly stopped: "withdrawn" | "expired" | null;
   /** The first record that the node has seen. It never changes. */
   readonly result: AttemptRecord | null;
@@ -61,15 +72,15 @@ export interface Question {
   readonly secondRecord: AttemptRecord | null;
   readonly askedAtMs: number;
   readonly expiresAtMs: number;
-  /** When the question entered its state, or got its second record. */
+  /** When the question entered its state, or later became alarming. */
   readonly changedAtMs: number;
 }
 
 export function stateOf(question: Question): QuestionState {
-  const { result, value, attempt, stopped, dispute } = question;
+  const { result, value, attempt, stopped, dissent, isOldDispute } = question;
   if (result !== null) return result.value === value ? "answered" : "overruled";
   if (attempt > LIMITS.questionAttemptsMax) return "exhausted";
-  return stopped ?? (dispute === null ? "waiting" : "disputed");
+  return stopped ?? (dissent.length > 0 || isOldDispute ? "disputed" : "waiting");
 }
 
 /** Whether the node may still vote on the question. */
@@ -81,11 +92,19 @@ export function isOpenQuestion(question: Question): boolean {
 /** Whether the question has ended in a way that an operator must hear of. */
 export function isAlarming(question: Question): boolean {
   const state = stateOf(question);
-  return state === "overruled" || state === "exhausted" || question.secondRecord !== null;
+  if (state === "answered") return question.dissent.length > 0 || question.secondRecord !== null;
+  return state === "overruled" || state === "exhausted" || state === "expired";
 }
 
-/** Applies a change, and notes the time if it changes the state. */
+/** The dissenters that keep this node from voting. Dissent does not take readiness back. */
+export function holdersOf({ dissent, isReady, result }: Question): readonly NodeId[] {
+  if (isReady || result !== null) return [];
+  return dissent.filter(({ holds }) => holds).map(({ nodeId }) => nodeId);
+}
+
+/** Applies a change, and notes the time if it changes the state or raises an alarm. */
 export function changed(question: Question, change: Partial<Question>, nowMs: number): Question {
   const next = { ...question, ...change };
-  return stateOf(next) === stateOf(question) ? next : { ...next, changedAtMs: nowMs };
+  const isNews = stateOf(next) !== stateOf(question) || (isAlarming(next) && !isAlarming(question));
+  return isNews ? { ...next, changedAtMs: nowMs } : next;
 }

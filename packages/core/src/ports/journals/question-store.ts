@@ -1,4 +1,5 @@
-import type { QuestionName } from "../../ids.ts";
+import type { NodeId, QuestionName } from "../../ids.ts";
+import type { Outlier } from "../../question/outliers.ts";
 import type { AttemptRecord, Question, QuestionState } from "../../question/question.ts";
 import type { FeedPlace } from "./feed-file.ts";
 
@@ -16,12 +17,21 @@ export interface FeedProgress extends FeedPlace {
   readonly hasUnnamed: boolean;
 }
 
+/** What a node remembers about the trustees, for all its questions. */
+export interface TrusteeNotes {
+  readonly outliers: readonly Outlier[];
+  /** The trustees that were last seen with a release that sends pre-votes. */
+  readonly upgraded: readonly NodeId[];
+}
+
 export interface QuestionWrites {
   /** Each replaces the stored question of its name. */
   readonly questions?: readonly Question[];
   /** A record of a known name and attempt is ignored. */
   readonly records?: readonly UnaskedRecord[];
   readonly progress?: FeedProgress;
+  /** They replace the stored notes. */
+  readonly notes?: TrusteeNotes;
 }
 
 export interface QuestionPage {
@@ -62,4 +72,6 @@ export interface QuestionStore {
   /** The unasked records that follow one, or the first ones, by name and then by attempt. */
   listRecords(after: UnaskedRecord | null, limit: number): readonly UnaskedRecord[];
   progress(): FeedProgress | null;
+  /** Both lists are empty in a new store. */
+  notes(): TrusteeNotes;
 }

@@ -1,11 +1,15 @@
 import type {
   AskRefusal,
   NodeId,
+  Outlier,
   Question,
   QuestionName,
   QuestionRequest,
   QuestionState,
+  Stance,
   TxId,
+  Value,
+  Wait,
 } from "@quorate/core";
 import type { QuestionPage, QuestionStore } from "@quorate/core/ports";
 import type { Options } from "../../shared/uses.ts";
@@ -23,6 +27,25 @@ export interface QuestionPorts extends QuestionOptions {
   readonly store: QuestionStore;
 }
 
+/** Where one trustee stands on a question, as far as this node knows. */
+export interface TrusteeView {
+  readonly nodeId: NodeId;
+  readonly stance: Stance;
+  /** Null if it is not known. A dry run shows no other trustee's value before the result. */
+  readonly value: Value | null;
+  /** Its vote on the current attempt, which may be for an earlier value. A dry run shows none. */
+  readonly vote: Value | null;
+  readonly isReady: boolean;
+  readonly isOnline: boolean;
+  readonly isCorrected: boolean;
+  readonly isConfirmed: boolean;
+  /** Whether its dissent keeps this node from voting. */
+  readonly holds: boolean;
+  /** The dissenters that hold the question at its node, as it reports them. */
+  readonly heldBy: readonly NodeId[];
+  readonly runsOldRelease: boolean;
+}
+
 /** A question as a backend sees it. Times are in ms since the Unix epoch. */
 export interface QuestionView
   extends Pick<
@@ -30,16 +53,17 @@ export interface QuestionView
     "name" | "value" | "result" | "secondRecord" | "askedAtMs" | "expiresAtMs" | "changedAtMs"
   > {
   readonly state: QuestionState;
-  /** The result's attempt, or else the current one. While disputed, the last one that was made. */
+  /** The result's attempt, or else the current one. */
   readonly attempt: number;
-  /** Set while the question is disputed. */
-  readonly dispute: Question["dispute"];
-  /** The attempt that a new value must name. Null unless the question is disputed. */
-  readonly nextAttempt: number | null;
-  /** While waiting: the trustees with no vote on the current attempt, or on the one it waits after. */
-  readonly awaited: readonly NodeId[];
-  /** When the node votes on the current attempt at the latest. Null unless it waits for that. */
-  readonly retryAtMs: number | null;
+  /** Set while the question is waiting or disputed. */
+  readonly wait: Wait | null;
+  /**
+   * While the question is open, every trustee of the charter, in its order. Afterwards only this
+   * trustee, and those whose last known value differs from its own.
+   */
+  readonly trustees: readonly TrusteeView[];
+  /** This trustee's vote on the current attempt, if it is for an earlier value. That vote stands. */
+  readonly standingVote: Value | null;
   /**
    * Set if the question's result was final, and is not now. `result` is then null, and the state is
    * `waiting`, or `withdrawn` once the result is dropped.
@@ -79,22 +103,39 @@ export type Asked =
   | NameRefusal
   | { readonly kind: "QUESTIONS_FULL"; readonly openMax: number };
 
+/** The answer to a confirmation. A question that has its result needs none, and is `CONFIRMED`. */
+export type Confirmed =
+  | { readonly kind: "CONFIRMED" | "NOT_DISPUTED"; readonly question: QuestionView }
+  | { readonly kind: "QUESTION_UNKNOWN" };
+
+/** A name for which other trustees have a value, and this trustee has none. */
+export interface PendingQuestion {
+  readonly name: QuestionName;
+  readonly trustees: readonly NodeId[];
+}
+
 /**
  * The questions of this node's backend. Every method throws or rejects if the store fails, and
  * while the node starts or stops. The error's message is meant for the caller.
  */
 export interface Questions {
   /**
-   * Gives values, in one transaction, and resolves once they are durable. Idempotent.
+   * Gives or corrects values, in one transaction, and resolves once they are durable. Idempotent.
+   * @param options.isDryRun stores and sends nothing, and answers as the request would be answered
    * @returns an answer for each request, in order
    */
-  ask(requests: readonly QuestionRequest[]): Promise<readonly Asked[]>;
+  ask(
+    requests: readonly QuestionRequest[],
+    options?: { readonly isDryRun: boolean },
+  ): Promise<readonly Asked[]>;
+  /** Confirms this trustee's values against the present dissenters. Durable and idempotent. */
+  confirm(names: readonly QuestionName[]): Promise<readonly Confirmed[]>;
   /**
-   * Stops this node's further votes, and resolves once that is durable. Idempotent, and without
-   * effect on a question that is not open.
+   * Takes this trustee's values back, and stops its further votes. Durable and idempotent, and without
+   * effect on a question that has ended.
    * @returns null for an unknown name
    */
-  withdraw(name: QuestionName): Promise<QuestionView | null>;
+  withdraw(names: readonly QuestionName[]): Promise<readonly (QuestionView | null)[]>;
   get(name: QuestionName): QuestionView | null;
   list(page: QuestionPage): readonly QuestionView[];
   /** Resolves when the question may have changed, when the node stops, or when the signal aborts. */
@@ -107,6 +148,20 @@ export interface Questions {
   counts(): Readonly<Record<QuestionState, number>>;
   /** The waiting and disputed questions, from memory. Just after a start, some may be missing. */
   openQuestions(): Iterable<Question>;
-  /** The questions that were overruled or exhausted, or got a second record, newest first. */
+  /** The questions that have ended in an alarming way (`isAlarming`), newest first. */
   alarmsSince(timeMs: number, limit: number): readonly Question[];
+  /** The trustees whose dissent holds no new question. This trustee may be one of them. */
+  outliers(): readonly Outlier[];
+  /**
+   * The names without a record that await this trustee's value, in the order of their character codes.
+   * `total` counts all pages. `isComplete` is false while the node knows that it lacks some.
+   */
+  pending(
+    after: QuestionName | null,
+    limit: number,
+  ): {
+    readonly questions: readonly PendingQuestion[];
+    readonly total: number;
+    readonly isComplete: boolean;
+  };
 }

@@ -1,0 +1,49 @@
+import type { NodeId, PreVote, QuestionName } from "@quorate/core";
+import type { Questions } from "../questions/questions.ts";
+
+/** The exchange of pre-votes, as the questions use it. No method throws or waits. */
+export interface PreVotes {
+  /** Tells the other trustees. Each replaces this trustee's earlier one, and must be durable. */
+  publish(preVotes: readonly PreVote[]): void;
+  /**
+   * Call once all pre-votes from before this start are published. Until then, the others do not count
+   * this node as online.
+   */
+  onLoaded(): void;
+  /** Call when the backend asks or resumes these names. The node then gets all pre-votes on them. */
+  onAsked(names: readonly QuestionName[]): void;
+  /**
+   * Call when the names have a record. The others' pre-votes on them are dropped, and this trustee's are
+   * no longer offered. A later `publish` of such a name is a late value, which is offered for a day.
+   */
+  onResults(names: readonly QuestionName[]): void;
+  /**
+   * Asks a trustee for its pre-vote on a name, in whatever state its question is. It is sent when that
+   * trustee is online, and once for each of its starts, so a repeated call is cheap.
+   */
+  request(nodeId: NodeId, name: QuestionName): void;
+
+  /** The other trustees' newest pre-votes on a name. */
+  on(name: QuestionName): ReadonlyMap<NodeId, PreVote>;
+  /** Whether this node has all the changes that the trustee has recently announced. */
+  isOnline(nodeId: NodeId): boolean;
+  isConnected(nodeId: NodeId): boolean;
+  pending: Questions["pending"];
+}
+
+/** The questions, as the exchange uses them. The first two read the store, and may throw. */
+export interface PreVoteHost {
+  /** This trustee's pre-vote, in whatever state its question is. Null if the name was never asked. */
+  own(name: QuestionName): PreVote | null;
+  /** Whether the node knows a record of the name, asked here or not. */
+  hasRecord(name: QuestionName): boolean;
+  /** Whether the question is waiting or disputed here. It reads only memory. */
+  isOpen(name: QuestionName): boolean;
+  /**
+   * Called with each batch of a trustee's new pre-votes, once `on` shows them. That includes those on
+   * names with a record, which are passed on and not kept.
+   */
+  onPreVotes(nodeId: NodeId, preVotes: readonly PreVote[]): void;
+  /** Called when a trustee goes online or offline, connects or disconnects. */
+  onPresence(): void;
+}
