@@ -18,6 +18,8 @@ import { corruption, SqliteFileError } from "../sqlite/file-error.ts";
 import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { type ArrayQuery, arrayQueryOf, hasTable } from "./array-query.ts";
 import {
+  notesOf,
+  notesRow,
   questionOf,
   questionRow,
   recordOf,
@@ -70,12 +72,22 @@ export const QUESTION_FILE: SqliteFormat = {
        has_unnamed INTEGER
      );`,
   ],
+  additions: [
+    // Release 0.7.0 stores an expiry without an alarm, also after a rollback. Element 13 of a body is
+    // `changedAtMs`.
+    `CREATE TABLE notes (name TEXT PRIMARY KEY, body TEXT NOT NULL, crc INTEGER NOT NULL) WITHOUT ROWID;
+     UPDATE question SET alarm_at_ms = body ->> 13 WHERE state = 5 AND json_valid(body);
+     CREATE TRIGGER expired AFTER UPDATE ON question WHEN new.state = 5 AND new.alarm_at_ms IS NULL BEGIN
+       UPDATE question SET alarm_at_ms = body ->> 13 WHERE name = new.name;
+     END;`,
+  ],
   verifyRows,
   remedies: { damaged: REPLACE, other: `check its disk and "charter", or ${REPLACE}` },
 };
 
 const QUESTIONS = "SELECT name, body, crc FROM question";
 const RECORDS = "SELECT name, body, crc FROM unasked";
+const NOTES = "SELECT name, body, crc FROM notes";
 const PUT_QUESTION = `
   INSERT INTO question VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
     body = excluded.body, crc = excluded.crc, state = excluded.state, alarm_at_ms = excluded.alarm_at_ms`;
@@ -175,6 +187,11 @@ export function createQuestionFile(path: string, { cluster }: JournalOwner): Que
         const [position, stamp, hasUnnamed] = row;
         return { position, stamp, hasUnnamed: hasUnnamed === 1 };
       }),
+    notes: () =>
+      withFile(({ query }) => {
+        const [row] = query<SealedRow>(NOTES);
+        return row === undefined ? { outliers: [], upgraded: [] } : notesOf(row);
+      }),
   };
 }
 
@@ -196,7 +213,7 @@ async function openFile(path: string, cluster: string): Promise<OpenFile> {
 
 function write(
   query: ArrayQuery,
-  { questions = [], records = [], progress }: QuestionWrites,
+  { questions = [], records = [], progress, notes }: QuestionWrites,
 ): void {
   for (const question of questions) {
     const alarmAtMs = isAlarming(question) ? question.changedAtMs : null;
@@ -206,6 +223,7 @@ function write(
     const sql = "INSERT OR IGNORE INTO unasked (name, body, crc, attempt) VALUES (?, ?, ?, ?)";
     query(sql, ...recordRow(record.name, record), record.attempt);
   }
+  if (notes !== undefined) query("REPLACE INTO notes VALUES (?, ?, ?)", ...notesRow(notes));
   if (progress === undefined) return;
   const { position, stamp, hasUnnamed } = progress;
   const sql = "UPDATE progress SET position = ?, stamp = ?, has_unnamed = ?";
@@ -235,4 +253,5 @@ function verifyRows(database: DatabaseSync): void {
   };
   for (const row of rowsOf(QUESTIONS)) questionOf(row);
   for (const row of rowsOf(RECORDS)) recordOf(row);
+  if (hasTable(database, "notes")) for (const row of rowsOf(NOTES)) notesOf(row);
 }

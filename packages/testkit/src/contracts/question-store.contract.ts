@@ -13,7 +13,9 @@ import { valueOf } from "../builders.ts";
 
 const nameOf = (text: string): QuestionName => unwrap(parseQuestionName(text));
 const LARGEST = valueOf(2n ** 256n - 1n);
-const NO_VOTERS = { voters: [], dissenters: [] };
+const ONE = unwrap(parseNodeId("node-1"));
+const TWO = unwrap(parseNodeId("node-2"));
+const DISSENT = { dissent: [{ nodeId: ONE, value: LARGEST, isPreVote: true, holds: true }] };
 const ANSWERED = { result: { attempt: 1, value: valueOf(0n) } };
 const OVERRULED = { result: { attempt: 2, value: LARGEST } };
 
@@ -21,13 +23,17 @@ function question(name: string, change: Partial<Question> = {}): Question {
   return {
     name: nameOf(name),
     value: valueOf(0n),
-    valueAttempt: 1,
+    correctedOn: 0,
     attempt: 1,
-    verdict: null,
+    isReady: false,
+    earlyVote: null,
     earlierVoters: [],
-    reachedAtMs: 1,
-    tries: 0,
-    dispute: null,
+    pausedAtMs: null,
+    returned: [],
+    dissent: [],
+    confirmed: [],
+    outliers: [],
+    isOldDispute: false,
     stopped: null,
     result: null,
     secondRecord: null,
@@ -50,16 +56,22 @@ export function questionStoreContract(name: string, newDisk: () => () => Questio
   }
 
   test(`${name}: a question store keeps every field, the records and the progress over a restart`, async () => {
-    const [one, two] = [unwrap(parseNodeId("node-1")), unwrap(parseNodeId("node-2"))];
     const full = question("a".repeat(125), {
       value: LARGEST,
-      valueAttempt: 3,
+      correctedOn: 3,
       attempt: 65,
-      verdict: { voters: [one], dissenters: [two] },
-      earlierVoters: [two, one],
-      reachedAtMs: 1_800_000_000_001,
-      tries: 7,
-      dispute: "unknown",
+      isReady: true,
+      earlyVote: valueOf(0n),
+      earlierVoters: [TWO, ONE],
+      pausedAtMs: 1_800_000_000_001,
+      returned: [TWO],
+      dissent: [
+        { nodeId: ONE, value: valueOf(0n), isPreVote: true, holds: false },
+        { nodeId: TWO, value: null, isPreVote: false, holds: true },
+      ],
+      confirmed: [ONE],
+      outliers: [ONE, TWO],
+      isOldDispute: true,
       stopped: "expired",
       result: { attempt: 4, value: valueOf(0n) },
       secondRecord: { attempt: 64, value: LARGEST },
@@ -67,7 +79,8 @@ export function questionStoreContract(name: string, newDisk: () => () => Questio
       expiresAtMs: 1_800_000_000_003,
       changedAtMs: 1_800_000_000_004,
     });
-    const questions = [full, question("007"), question("7", { verdict: NO_VOTERS })];
+    const held = question("held", { ...DISSENT, correctedOn: 1, earlierVoters: [TWO] });
+    const questions = [full, held, question("007"), question("7", { correctedOn: 1 })];
     const late = { attempt: 10, value: LARGEST };
     const early = { attempt: 2, value: valueOf(0n) };
     const unasked = nameOf("job:1");
@@ -100,13 +113,13 @@ export function questionStoreContract(name: string, newDisk: () => () => Questio
     store.write({ questions: ["b", "a", "B", "c", "d", "e", "f", "g"].map((id) => question(id)) });
     store.write({
       questions: [
-        question("a", { dispute: "dissent" }),
+        question("a", DISSENT),
         question("c", { stopped: "expired" }),
         question("c", ANSWERED),
         question("d", OVERRULED),
         question("e", { stopped: "withdrawn" }),
         question("f", { attempt: 65 }),
-        question("g", { tries: 1 }),
+        question("g", { attempt: 2 }),
       ],
     });
     const list = (states: readonly QuestionState[], after: string | null, limit: number): string =>
@@ -139,11 +152,39 @@ export function questionStoreContract(name: string, newDisk: () => () => Questio
         question("twice", { ...ANSWERED, secondRecord: OVERRULED.result, changedAtMs: 13 }),
         question("exhausted", { attempt: 65, changedAtMs: 12 }),
         question("answered", { ...ANSWERED, changedAtMs: 14 }),
-        question("disputed", { dispute: "dissent", changedAtMs: 15 }),
+        question("disputed", { ...DISSENT, changedAtMs: 15 }),
+        question("late", { ...ANSWERED, ...DISSENT, changedAtMs: 16 }),
+        question("expired", { stopped: "expired", changedAtMs: 4_000_000_000_000 }),
+      ],
+    });
+    store.write({
+      questions: [
+        question("corrected", { ...ANSWERED, ...DISSENT, changedAtMs: 17 }),
+        question("corrected", { ...ANSWERED, changedAtMs: 17 }),
+        question("resumed", { stopped: "expired", changedAtMs: 18 }),
+        question("resumed", { changedAtMs: 19 }),
       ],
     });
     const alarms = (limit: number): string[] => store.alarmsSince(10, limit).map((one) => one.name);
-    expect([alarms(9), alarms(1)]).toEqual([["twice", "exhausted", "overruled"], ["twice"]]);
+    expect(alarms(9)).toEqual(["expired", "late", "twice", "exhausted", "overruled"]);
+    expect(alarms(1)).toEqual(["expired"]);
     await store.close();
+  });
+
+  test(`${name}: a question store keeps its last notes over a restart`, async () => {
+    const outlier = { nodeId: ONE, name: nameOf("job"), sinceMs: 5, hasAgreed: true };
+    const notes = { outliers: [outlier], upgraded: [TWO] };
+    const disk = newDisk();
+    const first = await opened(disk);
+    expect(first.notes()).toEqual({ outliers: [], upgraded: [] });
+    first.write({ notes: { outliers: [], upgraded: [ONE] } });
+    first.write({ notes });
+    first.write({ questions: [question("job")] });
+    await first.sync();
+    await first.close();
+
+    const next = await opened(disk);
+    expect(next.notes()).toEqual(notes);
+    await next.close();
   });
 }

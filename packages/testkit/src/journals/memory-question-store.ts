@@ -7,7 +7,12 @@ import {
   type QuestionState,
   stateOf,
 } from "@quorate/core";
-import type { FeedProgress, QuestionStore, QuestionWrites } from "@quorate/core/ports";
+import type {
+  FeedProgress,
+  QuestionStore,
+  QuestionWrites,
+  TrusteeNotes,
+} from "@quorate/core/ports";
 
 export interface MemoryQuestionStore extends QuestionStore {
   /** While set, the disk takes nothing. */
@@ -22,6 +27,7 @@ export function memoryQuestionStore(durable: readonly QuestionWrites[] = []): Me
   const questions = new Map<QuestionName, Question>();
   const records = new Map<QuestionName, readonly AttemptRecord[]>();
   let progress: FeedProgress | null = null;
+  let notes: TrusteeNotes = { outliers: [], upgraded: [] };
   let synced = durable.length;
 
   function apply(writes: QuestionWrites): void {
@@ -33,6 +39,7 @@ export function memoryQuestionStore(durable: readonly QuestionWrites[] = []): Me
         records.set(name, [...known, { attempt, value }]);
     }
     progress = writes.progress ?? progress;
+    notes = writes.notes ?? notes;
   }
 
   async function sync(): Promise<void> {
@@ -80,5 +87,6 @@ export function memoryQuestionStore(durable: readonly QuestionWrites[] = []): Me
         .filter(({ name, attempt }) => name !== after?.name || attempt > after.attempt)
         .slice(0, limit),
     progress: () => progress,
+    notes: () => notes,
   };
 }

@@ -43,10 +43,11 @@ export function summarizeQuestions(
   let oldestAtMs = nowMs;
   // One pass without a copy, because each status request walks all open questions.
   for (const question of open) {
-    const { dispute, changedAtMs } = question;
-    if (dispute !== null) disputed.push(question);
+    const { changedAtMs } = question;
+    const isDisputed = stateOf(question) === "disputed";
+    if (isDisputed) disputed.push(question);
     else if (nowMs - changedAtMs > overdueAfterMs) overdue.push(question);
-    if (dispute === null && changedAtMs < oldestAtMs) oldestAtMs = changedAtMs;
+    if (!isDisputed && changedAtMs < oldestAtMs) oldestAtMs = changedAtMs;
   }
   return {
     waiting: counts.waiting,
