@@ -72,6 +72,7 @@ export type {
   QuestionPage,
   QuestionStore,
   QuestionWrites,
+  TrusteeNotes,
   UnaskedRecord,
 } from "./journals/question-store.ts";
 export type { ReviewFile, ReviewProgress, SuspectRecord } from "./journals/review-file.ts";
