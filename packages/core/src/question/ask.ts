@@ -103,6 +103,8 @@ export function withValue(
     pausedAtMs: null,
     dissent: question.dissent.filter((one) => one.value !== value),
     confirmed: [],
+    // A correction after the result is shared, even if the old value was withdrawn.
+    stopped: question.result === null ? question.stopped : null,
   };
   return changed(question, corrected, nowMs);
 }

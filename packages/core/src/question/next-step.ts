@@ -41,7 +41,8 @@ export function nextStep(question: Question, facts: QuestionFacts, waited: Waite
   const review = { question, facts, standings, waited };
   const value = ownVote?.value ?? question.value;
 
-  if (attempt.isAborted) return waiting(waitFor("abort", [], attempt.endsAtMs));
+  if (attempt.isAborted || attempt.isAbortFinal)
+    return waiting(waitFor("abort", [], attempt.endsAtMs));
   // Release 0.7.0 hears only votes, so it would not see this trustee's dissent otherwise.
   const isMixed = question.attempt === 1 && trustees.some(({ runsOldRelease }) => runsOldRelease);
   const isVoteDue = ownVote?.isInTally !== true;

@@ -29,7 +29,7 @@ export interface PreVote {
 
 export function preVoteOf(question: Question): PreVote {
   const { name, value, attempt, stopped, result, earlyVote, correctedOn, confirmed } = question;
-  const isWithdrawn = result === null && stopped === "withdrawn";
+  const isWithdrawn = stopped === "withdrawn";
   const isOpen = isOpenQuestion(question);
   return {
     name,

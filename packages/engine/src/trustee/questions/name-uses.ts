@@ -13,7 +13,7 @@ import {
 } from "@quorate/core";
 import type { OutcomeJournal, QuestionStore, TallyFeed, VoteJournal } from "@quorate/core/ports";
 import { eachInBatches } from "@quorate/core/runtime";
-import { isAbortFinal } from "./attempt-facts.ts";
+import { isAbortFinal } from "./question-facts.ts";
 import type { NameRefusal, NameUse, UncheckedCause } from "./questions.ts";
 
 export interface NameUseDependencies {
@@ -107,8 +107,10 @@ export class NameUses {
     // The vote or the record may have arrived while the tally was read.
     const finding = verdict?.attempt === attempt ? verdict.finding : "behind";
     if (finding === "plain") return { kind: "NAME_USED", use: { as: "prefix", txId } };
-    // A restored etcd may lack the attempts for ever, so the backend can vouch for the retry.
-    const isRetry = finding === "retry" || (finding === "unknown" && request.attempt === attempt);
+    // A restored etcd may lack the attempts for ever. A backend that has computed the recorded value
+    // then shows that the record is this question's.
+    const isRecordedValue = this.#deps.questions.recordsOf(name)[0]?.value === request.value;
+    const isRetry = finding === "retry" || (finding === "unknown" && isRecordedValue);
     return isRetry ? null : { kind: "NAME_UNCHECKED", txId, attempt, cause: finding };
   }
 

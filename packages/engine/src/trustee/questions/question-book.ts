@@ -1,47 +1,29 @@
 import {
-  askQuestion,
-  attemptId,
   attemptOf,
+  isAlarming,
   isOpenQuestion,
-  LIMITS,
   LogPace,
-  type NodeId,
-  nextAttemptOf,
   type Question,
   type QuestionName,
-  type QuestionRequest,
   type QuestionState,
-  retryAtMs,
   stateOf,
   type TxId,
-  type Value,
-  withdrawQuestion,
 } from "@quorate/core";
-import type {
-  OutcomeJournal,
-  QuestionPage,
-  QuestionStore,
-  QuestionWrites,
-  VoteJournal,
-} from "@quorate/core/ports";
+import type { QuestionStore, QuestionWrites } from "@quorate/core/ports";
 import { News } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
-import type { LostResults } from "../feed/lost-results.ts";
 import type { AskedQuestions } from "../voting/may-sign.ts";
-import { isAbortFinal } from "./attempt-facts.ts";
-import type { NameUses } from "./name-uses.ts";
-import type { Asked, QuestionOptions, Questions, QuestionView } from "./questions.ts";
 
-export interface BookDependencies extends Uses<"clock" | "logger" | "config" | "view"> {
+export interface BookDependencies extends Uses<"clock" | "logger"> {
   readonly store: QuestionStore;
-  readonly journal: Pick<VoteJournal, "get">;
-  readonly outcomes: Pick<OutcomeJournal, "get">;
-  /** The value of a question's vote that is being cast. The journal may not have it yet. */
-  readonly castingValue: (txId: TxId) => Value | undefined;
-  readonly nameUses: NameUses;
-  readonly lost: Pick<LostResults, "lossOfAnswer" | "txIds" | "isChecking">;
-  /** Called after a question was written. It need not be durable yet. */
-  readonly onChanged: (question: Question) => void;
+  /** Called after questions were written. They need not be durable yet. */
+  readonly onChanged: (changes: readonly QuestionChange[]) => void;
+}
+
+export interface QuestionChange {
+  readonly question: Question;
+  /** Undefined for a new question. */
+  readonly before: Question | undefined;
 }
 
 const OPEN_STATES = ["waiting", "disputed"] as const;
@@ -49,18 +31,19 @@ const OPEN_STATES = ["waiting", "disputed"] as const;
 const LOAD_PAGE = 500;
 
 const WARNINGS: Partial<Record<QuestionState, string>> = {
-  disputed: "a question is disputed, and waits for a value for its next attempt",
+  disputed: "the trustees' values for a question differ",
+  answered: "a trustee's value for a question differs from its result",
   overruled: "a question's result differs from this trustee's value",
+  expired: "a question has expired without a result: give its value again to resume it",
   exhausted: "every attempt of a question was aborted: ask it under a new name",
 };
 const SECOND_RECORD = "two attempts of a question have a record: trustees' keys may be stolen";
 
 /**
- * The only writer of the question store. It answers the backend, and keeps the open questions in
- * memory. A finished question is read from the store when it is needed.
+ * The only writer of the stored questions. It keeps the open ones in memory, and reads a finished one
+ * from the store when it is needed. Reads and writes throw if the store fails, or the node is not running.
  */
-export class QuestionBook implements Questions, AskedQuestions {
-  readonly #options: QuestionOptions & { readonly nodeId: NodeId };
+export class QuestionBook implements AskedQuestions {
   readonly #deps: BookDependencies;
   readonly #open = new Map<QuestionName, Question>();
   readonly #awaited = new Map<QuestionName, News>();
@@ -70,11 +53,7 @@ export class QuestionBook implements Questions, AskedQuestions {
   #loadedThrough: QuestionName | null = null;
   #isLoaded = false;
 
-  constructor(
-    options: QuestionOptions & { readonly nodeId: NodeId },
-    dependencies: BookDependencies,
-  ) {
-    this.#options = options;
+  constructor(dependencies: BookDependencies) {
     this.#deps = dependencies;
   }
 
@@ -87,93 +66,36 @@ export class QuestionBook implements Questions, AskedQuestions {
   /** Refuses further requests, and answers those that wait. */
   async close(): Promise<void> {
     this.#state = "stopping";
-    for (const news of this.#awaited.values()) news.tell();
+    this.tellAll();
     await this.#deps.store.close();
   }
 
-  async ask(requests: readonly QuestionRequest[]): Promise<readonly Asked[]> {
-    const { openMax } = this.#options;
-    const { nameUses } = this.#deps;
-    this.#requireRunning();
-    const laterIds = nameUses.laterIdsOf(requests.map(({ name }) => name));
-    // Most requests need no read of the tally, and keep their place among the plain votes.
-    const verdicts = laterIds.size > 0 ? await nameUses.judge(laterIds) : null;
-
-    const { waiting, disputed } = this.counts();
-    let room = openMax - waiting - disputed;
-    const changes = new Map<QuestionName, Question>();
-    const find = (name: QuestionName): Question | undefined => changes.get(name) ?? this.find(name);
-    const isAsked = (name: QuestionName): boolean => find(name) !== undefined;
-    const answers = requests.map((request): Question | Exclude<Asked, { kind: "ASKED" }> => {
-      const { name } = request;
-      const stored = find(name);
-      const refusal = stored ? null : nameUses.refusalOf(request, isAsked, verdicts?.get(name));
-      if (refusal !== null) return refusal;
-      const asked = this.#apply(stored, request);
-      if (!asked.ok) return asked.error;
-      const opens = isOpenQuestion(asked.value) && !(stored && isOpenQuestion(stored));
-      if (opens && room-- <= 0) return { kind: "QUESTIONS_FULL", openMax };
-      if (asked.value !== stored) changes.set(name, asked.value);
-      return asked.value;
-    });
-    if (changes.size > 0) this.write({ questions: [...changes.values()] });
-    const asked = answers.map(
-      (one): Asked => ("kind" in one ? one : { kind: "ASKED", question: this.#viewOf(one) }),
-    );
-    // A repeat waits too, because the first request's write may not be durable yet.
-    await this.sync();
-    return asked;
+  get isRunning(): boolean {
+    return this.#state === "running";
   }
 
-  async withdraw(name: QuestionName): Promise<QuestionView | null> {
-    const stored = this.find(name);
-    if (stored === undefined) return null;
-    const question = withdrawQuestion(stored, this.nowMs());
-    if (question !== stored) this.write({ questions: [question] });
-    const view = this.#viewOf(question);
-    await this.sync();
-    return view;
+  /** The store, for reads. */
+  get store(): Omit<QuestionStore, "write" | "open" | "close"> {
+    this.requireRunning();
+    return this.#deps.store;
   }
 
-  get(name: QuestionName): QuestionView | null {
-    const question = this.find(name);
-    return question === undefined ? null : this.#viewOf(question);
+  requireRunning(): void {
+    if (this.#state !== "running") throw new Error(`the node is ${this.#state}`);
   }
 
-  list(page: QuestionPage): readonly QuestionView[] {
-    const { states, limit } = page;
-    const views = new Map<QuestionName, QuestionView>();
-    const add = (question: Question): void => {
-      const view = this.#viewOf(question);
-      if (states.includes(view.state)) views.set(view.name, view);
-    };
-    // The file has a question with a lost result under its old state.
-    const hasResults = states.includes("answered") || states.includes("overruled");
-    if (hasResults && !states.includes("waiting") && this.#deps.lost.isChecking)
-      throw new Error(
-        "the chain may have gone back, and the node is checking which results it has lost",
-      );
-    let { after } = page;
-    do {
-      const stored = this.#store.list({ states, after, limit });
-      stored.forEach(add);
-      after = stored[limit - 1]?.name ?? null;
-    } while (after !== null && views.size < limit);
-    this.#withLostResults(page.after).forEach(add);
-    return [...views.values()].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
-  }
-
-  /** Call when a result may have become final again, or was dropped. */
-  onLossesChanged(): void {
-    for (const news of this.#awaited.values()) news.tell();
-  }
-
+  /** Resolves when the question may have changed, when the node stops, or when the signal aborts. */
   async nextChange(name: QuestionName, options: Options): Promise<void> {
     if (this.#state === "stopping") return;
     const news = this.#awaited.get(name) ?? new News();
     this.#awaited.set(name, news);
     await news.next(options);
     if (!news.isAwaited && this.#awaited.get(name) === news) this.#awaited.delete(name);
+  }
+
+  /** Call when any question's view may have changed, as when a lost result has returned. */
+  tellAll(): void {
+    for (const news of this.#awaited.values()) news.tell();
   }
 
   nameOf(txId: TxId): QuestionName | null {
@@ -183,23 +105,7 @@ export class QuestionBook implements Questions, AskedQuestions {
 
   hasRecord(name: QuestionName): boolean {
     const question = this.find(name);
-    return question ? question.result !== null : this.#store.recordsOf(name).length > 0;
-  }
-
-  counts(): Readonly<Record<QuestionState, number>> {
-    return this.#store.counts();
-  }
-
-  openQuestions(): Iterable<Question> {
-    return this.#open.values();
-  }
-
-  alarmsSince(timeMs: number, limit: number): readonly Question[] {
-    return this.#store.alarmsSince(timeMs, limit);
-  }
-
-  get isRunning(): boolean {
-    return this.#state === "running";
+    return question ? question.result !== null : this.store.recordsOf(name).length > 0;
   }
 
   has(name: QuestionName): boolean {
@@ -207,7 +113,7 @@ export class QuestionBook implements Questions, AskedQuestions {
   }
 
   find(name: QuestionName): Question | undefined {
-    const store = this.#store;
+    const { store } = this;
     return this.#open.get(name) ?? store.get(name);
   }
 
@@ -215,8 +121,13 @@ export class QuestionBook implements Questions, AskedQuestions {
   findOpen(name: QuestionName): Question | undefined {
     const known = this.#open.get(name);
     if (known !== undefined || this.#isLoaded) return known;
-    const stored = this.#store.get(name);
+    const stored = this.store.get(name);
     if (stored !== undefined && isOpenQuestion(stored)) this.#open.set(name, stored);
+    return this.#open.get(name);
+  }
+
+  /** The question, if it is open and in memory. It never throws. */
+  peek(name: QuestionName): Question | undefined {
     return this.#open.get(name);
   }
 
@@ -230,32 +141,55 @@ export class QuestionBook implements Questions, AskedQuestions {
     return this.#open.size > 0 || !this.#isLoaded;
   }
 
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
+
+  /** Just after a start, some may be missing. */
+  openQuestions(): Iterable<Question> {
+    return this.#open.values();
+  }
+
   /** Loads more of the questions that were open at the start. Returns none once it has all. */
   loadPage(): readonly Question[] {
     if (this.#isLoaded) return [];
     const page = { states: OPEN_STATES, after: this.#loadedThrough, limit: LOAD_PAGE };
-    const questions = this.#store.list(page);
+    const questions = this.store.list(page);
     for (const one of questions) if (!this.#open.has(one.name)) this.#open.set(one.name, one);
     this.#loadedThrough = questions.at(-1)?.name ?? null;
     this.#isLoaded = questions.length < LOAD_PAGE;
     return questions;
   }
 
+  /** Throws if the store counts other open questions than it has listed. Call it once all are loaded. */
+  verifyLoaded(): void {
+    const { waiting, disputed } = this.store.counts();
+    if (waiting + disputed === this.#open.size) return;
+    throw new Error(
+      `the file of questions counts ${waiting + disputed} open questions, but lists ${this.#open.size}, so it is damaged. Stop the node, and move the file and its -wal file aside. Backends then give their values again`,
+    );
+  }
+
   /** If the store throws, nothing has changed. */
-  write(writes: QuestionWrites): void {
-    this.#store.write(writes);
-    for (const question of writes.questions ?? []) {
-      const { name } = question;
-      this.#warn(question, this.#open.get(name));
-      if (isOpenQuestion(question)) this.#open.set(name, question);
-      else this.#open.delete(name);
-      this.#awaited.get(name)?.tell();
-      this.#deps.onChanged(question);
+  write(writes: Omit<QuestionWrites, "notes">): void {
+    this.requireRunning();
+    const changes = (writes.questions ?? []).map((question) => ({
+      question,
+      before: this.find(question.name),
+    }));
+    this.#deps.store.write(writes);
+    for (const change of changes) {
+      const { question } = change;
+      this.#warn(change);
+      if (isOpenQuestion(question)) this.#open.set(question.name, question);
+      else this.#open.delete(question.name);
+      this.#awaited.get(question.name)?.tell();
     }
+    if (changes.length > 0) this.#deps.onChanged(changes);
   }
 
   sync(): Promise<void> {
-    return this.#store.sync();
+    return this.store.sync();
   }
 
   /** The time as a question stores it. */
@@ -263,94 +197,19 @@ export class QuestionBook implements Questions, AskedQuestions {
     return Math.floor(this.#deps.clock.nowMs());
   }
 
-  get #store(): QuestionStore {
-    this.#requireRunning();
-    return this.#deps.store;
-  }
-
-  #requireRunning(): void {
-    if (this.#state !== "running") throw new Error(`the node is ${this.#state}`);
-  }
-
-  #apply(stored: Question | undefined, request: QuestionRequest): ReturnType<typeof askQuestion> {
-    const { name } = request;
-    return askQuestion(stored, request, {
-      nowMs: this.nowMs(),
-      expireAfterMs: this.#options.expireAfterMs,
-      voteOn: (attempt) => this.#voteOn(name, attempt),
-      isAbortFinal: (attempt) => isAbortFinal(attemptId(name, attempt), this.#deps.outcomes),
-      records: () => this.#store.recordsOf(name),
-    });
-  }
-
-  #voteOn(name: QuestionName, attempt: number): Value | null {
-    const txId = attemptId(name, attempt);
-    return this.#deps.castingValue(txId) ?? this.#deps.journal.get(txId)?.value ?? null;
-  }
-
-  #withLostResults(after: QuestionName | null): readonly Question[] {
-    const names = this.#deps.lost.txIds().flatMap((txId) => attemptOf(txId)?.name ?? []);
-    return names.filter((name) => name > (after ?? "")).flatMap((name) => this.find(name) ?? []);
-  }
-
-  /** The stored result never changes, so that the node votes no more. Only clients see its loss. */
-  #viewOf(question: Question): QuestionView {
-    const { name, result } = question;
-    const view = this.#storedViewOf(question);
-    const lost =
-      result && this.#deps.lost.lossOfAnswer(attemptId(name, result.attempt), result.value);
-    if (lost === null) return view;
-    return { ...view, state: lost === "dropped" ? "withdrawn" : "waiting", result: null, lost };
-  }
-
-  #storedViewOf(question: Question): QuestionView {
-    const { name, value, result, secondRecord, askedAtMs, expiresAtMs, changedAtMs } = question;
-    const state = stateOf(question);
-    const isDisputed = state === "disputed";
-    const voteOn = (attempt: number): Value | null => this.#voteOn(name, attempt);
-    const nextAttempt = isDisputed ? nextAttemptOf(question, voteOn) : null;
-    const current = Math.min(question.attempt, LIMITS.questionAttemptsMax);
-    return {
-      name,
-      state,
-      value,
-      attempt: result?.attempt ?? (nextAttempt === null ? current : nextAttempt - 1),
-      dispute: isDisputed ? question.dispute : null,
-      nextAttempt,
-      ...(state === "waiting" ? this.#waitOf(question) : { awaited: [], retryAtMs: null }),
-      result,
-      secondRecord,
-      lost: null,
-      askedAtMs,
-      expiresAtMs,
-      changedAtMs,
-    };
-  }
-
-  /** It only informs, so the names on the cached votes are not verified. */
-  #waitOf(question: Question): Pick<QuestionView, "awaited" | "retryAtMs"> {
-    const { name, attempt, earlierVoters, tries } = question;
-    const { view, config } = this.#deps;
-    const { nodeId: self } = this.#options;
-    const { trustees, threshold } = config().set;
-    const votes = view.votes(attemptId(name, attempt));
-    const isPausing = tries > 0 && this.#voteOn(name, attempt) === null;
-    const hasVoted = (nodeId: NodeId): boolean =>
-      nodeId === self || votes.has(nodeId) || (isPausing && earlierVoters.includes(nodeId));
-    return {
-      awaited: trustees.map(({ nodeId }) => nodeId).filter((nodeId) => !hasVoted(nodeId)),
-      retryAtMs: isPausing ? retryAtMs(question, self, [...votes.keys()], threshold) : null,
-    };
-  }
-
   /** Logs one question of a kind from time to time. The status counts them all. */
-  #warn(question: Question, before: Question | undefined): void {
+  #warn({ question, before }: QuestionChange): void {
     const { logger, clock } = this.#deps;
     const { name, secondRecord } = question;
     const state = stateOf(question);
+    if (state !== "disputed" && !isAlarming(question)) return;
+    const isKnown =
+      before !== undefined &&
+      stateOf(before) === state &&
+      before.changedAtMs === question.changedAtMs &&
+      before.secondRecord === secondRecord;
     const message = secondRecord === null ? WARNINGS[state] : SECOND_RECORD;
-    if (message === undefined || (before !== undefined && stateOf(before) === state)) return;
-    if (!this.#pace.isDue(message, clock.monotonicMs())) return;
+    if (isKnown || message === undefined || !this.#pace.isDue(message, clock.monotonicMs())) return;
     logger[secondRecord === null ? "warn" : "error"](message, { question: name });
   }
 }

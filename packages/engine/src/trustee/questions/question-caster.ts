@@ -1,7 +1,6 @@
 import {
   attemptOf,
   LIMITS,
-  type NodeId,
   type Question,
   type QuestionName,
   type TxId,
@@ -12,7 +11,7 @@ import type { Options, Uses } from "../../shared/uses.ts";
 import type { Intake } from "../voting/intake.ts";
 import type { LoneTransactions } from "../voting/lone-transactions.ts";
 import type { QuestionBook } from "./question-book.ts";
-import type { QuestionRecords } from "./question-records.ts";
+import { LOOKUPS_MAX, type QuestionRecords } from "./question-records.ts";
 
 /** A vote that is due. It lapses when its question changes. */
 export interface Ballot {
@@ -27,17 +26,13 @@ export interface CasterDependencies extends Uses<"clock" | "logger" | "problems"
   readonly book: QuestionBook;
   readonly records: QuestionRecords;
   readonly intake: Pick<Intake, "cast" | "roomFor">;
-  readonly lone: Pick<LoneTransactions, "isOpen" | "roomBelow">;
+  readonly lone: Pick<LoneTransactions, "isOpen">;
   /** False while this trustee's votes would be refused, as under a ban. */
   readonly mayVote: () => boolean;
   /** Called once for each ballot that has left the queue without lapsing. */
   readonly onEnded: (ballot: Ballot, isRecorded: boolean) => void;
 }
 
-/** Questions open no id while this trustee has this many lone ones. The rest is for plain votes. */
-const LONE_MAX = LIMITS.authorLoneTransactionsMax / 2;
-/** Maximum questions that are looked up in the contract at once, which takes eight calls. */
-const LOOKUPS_MAX = 25;
 /** How often a waiting queue looks for room if the tally does not change, in ms. */
 const RETRY_MS = 500;
 
@@ -46,18 +41,14 @@ const RETRY_MS = 500;
  * votes on ids that others have opened, which need no room, first votes, and retries.
  */
 export class QuestionCaster implements Running {
-  readonly #nodeId: NodeId;
   readonly #deps: CasterDependencies;
   readonly #joining = new Map<QuestionName, Ballot>();
   readonly #first = new Map<QuestionName, Ballot>();
   readonly #retries = new Map<QuestionName, Ballot>();
-  /** The new ids whose votes are not signed yet, so that the quota does not count them. */
-  readonly #opening = new Set<TxId>();
   readonly #casting = new Map<TxId, Value>();
   readonly #job: Job;
 
-  constructor(nodeId: NodeId, dependencies: CasterDependencies) {
-    this.#nodeId = nodeId;
+  constructor(dependencies: CasterDependencies) {
     this.#deps = dependencies;
     const plan = {
       name: "casting the votes of questions",
@@ -115,7 +106,7 @@ export class QuestionCaster implements Running {
     if (this.#size === 0 || !mayVote()) return;
     const chosen = this.#choose();
     if (chosen.length === 0) return;
-    // A vote follows from the stored question and its verdict, so they must survive a crash.
+    // A vote follows from the stored question, so that must survive a crash.
     await book.sync();
 
     // No attempt of the question may have a record. A repeated vote is binding already.
@@ -140,16 +131,8 @@ export class QuestionCaster implements Running {
     const first = [...this.#first.values().take(LIMITS.votesPerFrameMax)];
     const retries = this.#retries.values().take(LIMITS.votesPerFrameMax - first.length);
     const opening = [...first, ...retries];
-    return [...this.#joining.values(), ...opening.slice(0, this.#roomFor(opening.length))];
-  }
-
-  /** How many of these new ids may be opened now. */
-  #roomFor(wanted: number): number {
-    const { intake, lone } = this.#deps;
-    if (wanted === 0) return 0;
-    for (const txId of this.#opening) if (lone.isOpen(txId)) this.#opening.delete(txId);
-    const room = Math.min(wanted, lone.roomBelow(this.#nodeId, LONE_MAX) - this.#opening.size);
-    return room > 0 ? intake.roomFor(room) : 0;
+    const room = opening.length > 0 ? this.#deps.intake.roomFor(opening.length) : 0;
+    return [...this.#joining.values(), ...opening.slice(0, room)];
   }
 
   /** Whether the ballot is still due. A review of its unchanged question may have renewed it. */
@@ -160,9 +143,8 @@ export class QuestionCaster implements Running {
   }
 
   async #cast(ballot: Ballot): Promise<void> {
-    const { intake, lone, logger, onEnded } = this.#deps;
+    const { intake, logger, onEnded } = this.#deps;
     const { txId, value } = ballot;
-    if (!lone.isOpen(txId)) this.#opening.add(txId);
     this.#casting.set(txId, value);
     let isRecorded = false;
     try {
@@ -173,7 +155,6 @@ export class QuestionCaster implements Running {
       logger.debug("a question's vote could not be cast", { txId, error });
     }
     this.#casting.delete(txId);
-    this.#opening.delete(txId);
     onEnded(ballot, isRecorded);
   }
 }

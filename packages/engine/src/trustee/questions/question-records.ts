@@ -5,6 +5,7 @@ import {
   type QuestionName,
   type TxId,
   type Value,
+  withLateValue,
   withRecord,
 } from "@quorate/core";
 import type { Chain, FeedProgress, QuestionStore, UnaskedRecord } from "@quorate/core/ports";
@@ -12,12 +13,14 @@ import { Job, type Running, runTogether } from "@quorate/core/runtime";
 import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { OutcomeFeed } from "../feed/outcome-feed.ts";
-import type { QuestionBook } from "./question-book.ts";
+import type { PreVotes } from "../pre-votes/pre-votes.ts";
+import type { QuestionBook, QuestionChange } from "./question-book.ts";
 
 export interface QuestionRecordsDependencies extends Uses<"clock" | "problems"> {
   readonly book: QuestionBook;
   readonly store: Pick<QuestionStore, "progress">;
   readonly feed: OutcomeFeed;
+  readonly preVotes: Pick<PreVotes, "on" | "onResults">;
   readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
   /** The id's final value, if the node has it from endpoints that it may trust. */
   readonly trustedValue: (txId: TxId) => Value | null;
@@ -29,6 +32,8 @@ export interface QuestionRecordsDependencies extends Uses<"clock" | "problems"> 
 const PAGE = 500;
 /** The pause after a full page, and the interval at which a closed feed is tried again, in ms. */
 const PAUSE_MS = { behind: 20, closed: 1_000 } as const;
+/** Maximum questions that are looked up in the contract at once, which takes eight calls. */
+export const LOOKUPS_MAX = 25;
 
 /**
  * Brings the contract's final records to the questions. It reads the outcome feed like any other
@@ -44,6 +49,11 @@ export class QuestionRecords implements Running {
   #place: "end" | "behind" | "closed" = "closed";
   /** Whether the feed has caught up with the chain since the node started. */
   #hasCaughtUp = false;
+  /** See `FeedProgress.hasUnnamed`. */
+  #hasUnnamed = false;
+  /** The new questions whose result the feed may lack. They might never vote, and so never look. */
+  readonly #unchecked = new Set<QuestionName>();
+  readonly #checks: Job;
 
   constructor(dependencies: QuestionRecordsDependencies) {
     this.#deps = dependencies;
@@ -54,6 +64,21 @@ export class QuestionRecords implements Running {
       advisory: true,
     };
     this.#job = new Job(plan, dependencies);
+    const checks = {
+      name: "looking for older results of questions",
+      everyMs: (): number | null => (this.#unchecked.size > 0 ? PAUSE_MS.behind : null),
+      work: (options: Options): Promise<void> => this.#checkSome(options),
+      advisory: true,
+    };
+    this.#checks = new Job(checks, dependencies);
+  }
+
+  onChanged({ question, before }: QuestionChange): void {
+    if (question.result !== null) this.#unchecked.delete(question.name);
+    if (question.result !== null || before !== undefined) return;
+    if (!this.#deps.feed.lacksOlderResults && !this.#hasUnnamed) return;
+    this.#unchecked.add(question.name);
+    this.#checks.wake();
   }
 
   run(options: Options): Promise<void> {
@@ -63,7 +88,7 @@ export class QuestionRecords implements Running {
         this.#job.wake();
       }
     };
-    return runTogether([this.#job, { run: listen }], options);
+    return runTogether([this.#job, this.#checks, { run: listen }], options);
   }
 
   /**
@@ -88,6 +113,7 @@ export class QuestionRecords implements Running {
     const { position, stamp } = page.next;
     if (page.entries.length > 0) this.#apply(results, { position, stamp, hasUnnamed });
     this.#place = page.entries.length < PAGE ? "end" : "behind";
+    this.#hasUnnamed = hasUnnamed;
     this.#hasCaughtUp ||= feed.hasNewestResults;
     return this.#place === "end" && this.#hasCaughtUp && !hasUnnamed && !feed.lacksOlderResults;
   }
@@ -110,11 +136,19 @@ export class QuestionRecords implements Running {
     return new Set(found.flatMap(({ txId }) => attemptOf(txId)?.name ?? []));
   }
 
+  async #checkSome(options: Options): Promise<void> {
+    if (this.#unchecked.size === 0) return;
+    if (this.update()) return this.#unchecked.clear();
+    const names = [...this.#unchecked.values().take(LOOKUPS_MAX)];
+    await this.findInContract(names, options);
+    for (const name of names) this.#unchecked.delete(name);
+  }
+
   #apply(
     results: readonly { readonly txId: TxId | null; readonly value: Value | null }[],
     progress?: FeedProgress,
   ): void {
-    const { book } = this.#deps;
+    const { book, preVotes } = this.#deps;
     const nowMs = book.nowMs();
     const changes = new Map<QuestionName, Question>();
     const records: UnaskedRecord[] = [];
@@ -127,9 +161,13 @@ export class QuestionRecords implements Running {
         records.push({ name, attempt, value });
         continue;
       }
-      const question = withRecord(stored, { attempt, value }, nowMs);
+      let question = withRecord(stored, { attempt, value }, nowMs);
+      // The cached pre-votes go with the result, and no review may have seen the newest.
+      for (const [nodeId, preVote] of preVotes.on(name))
+        question = withLateValue(question, nodeId, preVote.value, nowMs);
       if (question !== stored) changes.set(name, question);
     }
     book.write({ questions: [...changes.values()], records, ...(progress && { progress }) });
+    if (records.length > 0) preVotes.onResults(records.map(({ name }) => name));
   }
 }

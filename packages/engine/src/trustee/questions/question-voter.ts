@@ -1,5 +1,4 @@
 import {
-  type AttemptFacts,
   advanceQuestion,
   attemptId,
   attemptOf,
@@ -8,28 +7,41 @@ import {
   isOpenQuestion,
   LIMITS,
   type NodeId,
-  nextVote,
+  nextStep,
+  outliersOn,
+  type PreVote,
   type Question,
+  type QuestionFacts,
   type QuestionName,
+  type Step,
   type TxId,
   type TxSnapshot,
   type Value,
+  type Waited,
 } from "@quorate/core";
-import type { TallyFeed } from "@quorate/core/ports";
-import { eachInBatches, Job, type Running, runTogether } from "@quorate/core/runtime";
+import type { OutcomeJournal, TallyFeed, VoteJournal } from "@quorate/core/ports";
+import { eachInBatches, type Running, runTogether } from "@quorate/core/runtime";
 import type { Options, Uses } from "../../shared/uses.ts";
-import { type FactsDependencies, factsOf } from "./attempt-facts.ts";
+import type { PreVotes } from "../pre-votes/pre-votes.ts";
+import type { QuestionChange } from "./question-book.ts";
 import { type Ballot, type CasterDependencies, QuestionCaster } from "./question-caster.ts";
+import type { FactsReader } from "./question-facts.ts";
+import { ReviewQueue } from "./review-queue.ts";
+import type { Roster } from "./roster.ts";
 
-export interface VoterDependencies
-  extends Uses<"view">,
-    FactsDependencies,
-    Omit<CasterDependencies, "onEnded"> {
+export interface VoterDependencies extends Uses<"view">, Omit<CasterDependencies, "onEnded"> {
+  readonly facts: FactsReader;
+  readonly roster: Pick<Roster, "noteDissent">;
+  readonly preVotes: Pick<PreVotes, "on" | "request">;
   readonly store: Pick<TallyFeed, "read">;
+  readonly journal: Pick<VoteJournal, "get">;
+  readonly outcomes: Pick<OutcomeJournal, "get">;
   /** Whether the node knows that its tally lacks blocks of the log. */
   readonly isBehind: () => boolean;
   /** Asks for an abort's certificate, unless the outcome journal has it. */
   readonly requestCertificate: (txId: TxId) => void;
+  /** Called with each page of the open questions from before this start, until all are loaded. */
+  readonly onLoaded: (questions: readonly Question[]) => void;
 }
 
 /** This process's votes on one attempt. */
@@ -41,67 +53,53 @@ interface Casts {
   readonly isRecorded: boolean;
 }
 
-/** Maximum questions in one review, whose changes are one transaction. */
-const REVIEWED_MAX = { urgent: 512, backlog: 64 } as const;
-/** The backlog uses at most a quarter of the time, because every start fills it. */
-const REST_FACTOR = 3;
+/** A wait that ends with time. `tally` is a final abort's wait for the tally to show it. */
+interface TimedWait {
+  readonly kind: Parameters<Waited>[0] | "tally";
+  /** By the monotonic clock. */
+  readonly sinceMs: number;
+}
+
 /** The pause before a refused or lost vote is cast again, in ms. It doubles each time. */
 const REPEAT_MS = { first: 1_000, max: 300_000 } as const;
-/** How long a final abort waits for the tally to show it before its votes count as unknown, in ms. */
+/** How long a final abort waits for the tally to show its votes, in ms. */
 const TALLY_LAG_MS = 30_000;
-/**
- * The bounds of the timer, in ms. Each tick walks the open questions. The maximum limits the delay
- * after a jump of the wall clock.
- */
-const TICK_MS = { min: 1_000, max: 60_000 } as const;
 
 /**
  * Drives the open questions. A **review** reads a question's current attempt, applies the rules of
  * `core`, stores the changes, and queues the vote that is due. It is idempotent, and runs only when
  * something has happened to the question:
  *
- *     a request, a change in the tally, a final abort ─────► urgent ──┐
- *                                                                     ├─► review ─► QuestionCaster
- *     a start, a gap, a new charter, the end of a pause ──► backlog ──┘
+ *     a request, a pre-vote, a vote, a final abort, a timer ──► urgent ──┐
+ *                                                                        ├─► review ─► QuestionCaster
+ *     a start, a gap, a new charter, a ban, an expiry ───────► backlog ──┘
  */
 export class QuestionVoter implements Running {
   readonly #nodeId: NodeId;
   readonly #deps: VoterDependencies;
   readonly #caster: QuestionCaster;
-  readonly #urgent = new Set<QuestionName>();
-  readonly #backlog = new Set<QuestionName>();
-  readonly #jobs: { readonly urgent: Job; readonly backlog: Job };
+  readonly #queue: ReviewQueue;
   readonly #casts = new Map<QuestionName, Casts>();
-  /** Since when a final abort has waited for the tally, by the monotonic clock. */
-  readonly #laggingSinceMs = new Map<QuestionName, number>();
-  /** When each question is reviewed if nothing happens to it, in ms since the Unix epoch. */
-  readonly #dueAtMs = new Map<QuestionName, number>();
-  /** No question is due before this time. */
-  #firstDueAtMs = Number.POSITIVE_INFINITY;
+  readonly #waits = new Map<QuestionName, TimedWait>();
+  /** The questions that have their t values, and may wait only for a node to be online or to sign. */
+  readonly #active = new Set<QuestionName>();
+  /** No reviewed question expires before this time, in ms since the Unix epoch. */
+  #firstExpiryMs = Number.POSITIVE_INFINITY;
 
   constructor(nodeId: NodeId, dependencies: VoterDependencies) {
     this.#nodeId = nodeId;
     this.#deps = dependencies;
     const onEnded = (ballot: Ballot, isRecorded: boolean): void => this.#onCast(ballot, isRecorded);
-    this.#caster = new QuestionCaster(nodeId, { ...dependencies, onEnded });
-    const urgent = {
-      name: "reviewing questions",
-      everyMs: (): number | null => (this.#urgent.size > 0 ? 0 : null),
-      work: (options: Options) => this.#review(this.#urgent, REVIEWED_MAX.urgent, options),
-      advisory: true,
-    };
-    const backlog = {
-      name: "reviewing waiting questions",
-      everyMs: (): number | null => this.#untilTickMs(),
-      work: (options: Options) => this.#reviewBacklog(options),
-      advisory: true,
-    };
-    this.#jobs = { urgent: new Job(urgent, dependencies), backlog: new Job(backlog, dependencies) };
+    this.#caster = new QuestionCaster({ ...dependencies, onEnded });
+    this.#queue = new ReviewQueue({
+      ...dependencies,
+      load: () => this.#load(),
+      review: (names, options) => this.#review(names, options),
+    });
   }
 
   run(options: Options): Promise<void> {
-    const { urgent, backlog } = this.#jobs;
-    return runTogether([this.#deps.records, urgent, backlog, this.#caster], options);
+    return runTogether([this.#deps.records, this.#queue, this.#caster], options);
   }
 
   /** The value of a question's vote that is being cast. The journal may not have it yet. */
@@ -109,14 +107,20 @@ export class QuestionVoter implements Running {
     return this.#caster.castingValue(txId);
   }
 
-  /** Call after a question was written. */
-  onChanged(question: Question): void {
-    const { name } = question;
+  waitedOf(name: QuestionName): Waited {
+    return (kind) => this.#waitedMs(name, kind);
+  }
+
+  onChanged({ question, before }: QuestionChange): void {
+    const { name, value, attempt } = question;
+    const isOpen = isOpenQuestion(question);
     this.#caster.remove(name);
-    this.#laggingSinceMs.delete(name);
-    if (isOpenQuestion(question)) return this.#reviewSoon(name);
+    // A new value gets a settle window of its own.
+    if (!isOpen || value !== before?.value || attempt !== before.attempt) this.#waits.delete(name);
+    if (isOpen) return this.#reviewSoon(name);
     this.#casts.delete(name);
-    this.#dueAtMs.delete(name);
+    this.#active.delete(name);
+    this.#queue.forget(name);
   }
 
   /** Call with ids that have changed in the view. */
@@ -127,6 +131,14 @@ export class QuestionVoter implements Running {
       const id = attemptOf(txId);
       if (id !== null && !this.#awaitsOthers(id.name, id.attempt, txId)) this.#reviewSoon(id.name);
     }
+  }
+
+  onPreVote({ name, value, attempt }: PreVote): void {
+    const question = this.#deps.book.peek(name);
+    const isAsExpected =
+      question?.value === value && question.attempt === attempt && question.dissent.length === 0;
+    if (!isAsExpected || !this.#awaitsOthers(name, attempt, attemptId(name, attempt)))
+      this.#reviewSoon(name);
   }
 
   /** Call when another trustee has voted on the id, before the tally shows it. */
@@ -140,8 +152,30 @@ export class QuestionVoter implements Running {
 
   /** Call when any attempt may have changed unseen, as after a gap or a change of charter. */
   reviewAll(): void {
-    for (const { name } of this.#deps.book.openQuestions()) this.#backlog.add(name);
-    this.#jobs.backlog.wake();
+    for (const { name } of this.#deps.book.openQuestions()) this.#queue.addToBacklog(name);
+  }
+
+  /** Call when a trustee has gone online or offline, or this node can sign again. */
+  reviewActive(): void {
+    for (const name of this.#active) this.#reviewSoon(name);
+  }
+
+  reviewExpired(): void {
+    const { book } = this.#deps;
+    const nowMs = book.nowMs();
+    if (nowMs < this.#firstExpiryMs) return;
+    this.#firstExpiryMs = Number.POSITIVE_INFINITY;
+    for (const { name, expiresAtMs } of book.openQuestions()) {
+      if (expiresAtMs <= nowMs) this.#queue.addToBacklog(name);
+      else this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiresAtMs);
+    }
+  }
+
+  #load(): readonly QuestionName[] {
+    const { book, onLoaded } = this.#deps;
+    const questions = book.loadPage();
+    onLoaded(questions);
+    return questions.map(({ name }) => name);
   }
 
   /** Whether this trustee's vote on the attempt is cast, so that further votes need no review. */
@@ -157,16 +191,7 @@ export class QuestionVoter implements Running {
 
   /** It does not look the name up, because the store may fail, and the caller must not. */
   #reviewSoon(name: QuestionName): void {
-    if (!this.#deps.book.mayBeOpen(name)) return;
-    this.#urgent.add(name);
-    this.#jobs.urgent.wake();
-  }
-
-  #reviewAt(name: QuestionName, atMs: number): void {
-    this.#dueAtMs.set(name, atMs);
-    if (atMs >= this.#firstDueAtMs) return;
-    this.#firstDueAtMs = atMs;
-    this.#jobs.backlog.wake();
+    if (this.#deps.book.mayBeOpen(name)) this.#queue.add(name);
   }
 
   #onCast({ question, txId }: Ballot, isRecorded: boolean): void {
@@ -184,67 +209,30 @@ export class QuestionVoter implements Running {
     return casts?.attempt === attempt ? casts : undefined;
   }
 
-  #untilTickMs(): number | null {
-    if (this.#backlog.size > 0) return 0;
-    if (this.#firstDueAtMs === Number.POSITIVE_INFINITY) return null;
-    const untilDueMs = this.#firstDueAtMs - this.#deps.clock.nowMs();
-    return Math.min(TICK_MS.max, Math.max(TICK_MS.min, untilDueMs));
-  }
-
-  async #reviewBacklog(options: Options): Promise<void> {
-    const { book, clock } = this.#deps;
-    const beganMs = clock.monotonicMs();
-    for (const { name } of book.loadPage()) this.#backlog.add(name);
-    // A question whose review keeps failing stays in the backlog, and must not hold up the timers.
-    this.#collectDue();
-    if (this.#backlog.size === 0) return;
-    await this.#review(this.#backlog, REVIEWED_MAX.backlog, options);
-    await clock.sleep(
-      Math.min(TICK_MS.min, REST_FACTOR * (clock.monotonicMs() - beganMs)),
-      options,
-    );
-  }
-
-  #collectDue(): void {
-    const nowMs = this.#deps.clock.nowMs();
-    if (nowMs < this.#firstDueAtMs) return;
-    this.#firstDueAtMs = Number.POSITIVE_INFINITY;
-    for (const [name, atMs] of this.#dueAtMs) {
-      if (atMs > nowMs) this.#firstDueAtMs = Math.min(this.#firstDueAtMs, atMs);
-      else if (this.#dueAtMs.delete(name)) this.#backlog.add(name);
-    }
-  }
-
-  /** Reviews the oldest names of a queue. Those whose review fails go to its end. */
-  async #review(queue: Set<QuestionName>, limit: number, options: Options): Promise<void> {
+  /** Removes each name from `left` once it is reviewed. */
+  async #review(left: Set<QuestionName>, options: Options): Promise<void> {
     const { book, store } = this.#deps;
-    const left = new Set(queue.values().take(limit));
-    for (const name of left) queue.delete(name);
     const decide = (reads: ReadonlyMap<Question, TxSnapshot>): void => {
       this.#decide(reads);
       for (const { name } of reads.keys()) left.delete(name);
     };
-    try {
-      const cached = new Map<Question, TxSnapshot>();
-      const uncached: Question[] = [];
-      for (const name of left) {
-        const question = book.findOpen(name);
-        const snapshot = question && this.#cachedAttempt(question);
-        if (question === undefined) left.delete(name);
-        else if (snapshot) cached.set(question, snapshot);
-        else uncached.push(question);
-      }
-      decide(cached);
-      const read = new Map<Question, TxSnapshot>();
-      await eachInBatches(uncached, async (question) => {
-        const txId = attemptId(question.name, question.attempt);
-        read.set(question, (await store.read(txId, options)).snapshot);
-      }).finally(() => decide(read));
-      // The votes behind a verdict may be purged before the next start.
-      await book.sync();
-    } finally {
-      for (const name of left) queue.add(name);
+    const cached = new Map<Question, TxSnapshot>();
+    const uncached: Question[] = [];
+    for (const name of left) {
+      const question = book.findOpen(name);
+      const snapshot = question && this.#cachedAttempt(question);
+      if (question === undefined) left.delete(name);
+      else if (snapshot) cached.set(question, snapshot);
+      else uncached.push(question);
     }
+    decide(cached);
+    const read = new Map<Question, TxSnapshot>();
+    await eachInBatches(uncached, async (question) => {
+      const txId = attemptId(question.name, question.attempt);
+      read.set(question, (await store.read(txId, options)).snapshot);
+    }).finally(() => decide(read));
+    // A hold must survive a crash, and the vote behind it may be purged before the next start.
+    await book.sync();
   }
 
   /** The current attempt as the view has it, or null if the store must be read. */
@@ -257,37 +245,29 @@ export class QuestionVoter implements Running {
     // An id that the node has never met is taken as unused. If it is old, the vote on it is merely
     // late, and the review after that vote reads it.
     const isNew = !this.#castsOn(question) && !journal.get(txId) && !outcomes.get(txId);
-    return isNew ? emptySnapshot(txId) : null;
+    return isNew && !this.#haveOthersMovedOn(question) ? emptySnapshot(txId) : null;
+  }
+
+  #haveOthersMovedOn({ name, attempt }: Question): boolean {
+    const { view, preVotes } = this.#deps;
+    if (attempt === LIMITS.questionAttemptsMax) return false;
+    const isAhead = (preVote: PreVote): boolean => preVote.attempt > attempt;
+    return preVotes.on(name).values().some(isAhead) || view.status(attemptId(name, attempt + 1)) !== null;
   }
 
   #decide(reads: ReadonlyMap<Question, TxSnapshot>): void {
-    const { book } = this.#deps;
-    const nowMs = book.nowMs();
+    if (reads.size === 0) return;
+    const { book, facts } = this.#deps;
+    const moment = facts.now();
     const changes: Question[] = [];
     for (const [question, read] of reads) {
       // A question that has changed during the read is up for another review.
       if (book.findOpen(question.name) !== question) continue;
-      const facts = factsOf(question, this.#newest(read), this.#nodeId, this.#deps);
-      if (this.#awaitsTally(question, facts)) {
-        this.#caster.remove(question.name);
-        this.#reviewAt(question.name, nowMs + TALLY_LAG_MS);
-        continue;
-      }
-      const advanced = advanceQuestion(question, facts, nowMs);
-      if (advanced === question) this.#plan(question, facts, nowMs);
-      else changes.push(advanced);
+      const next = this.#stepOf(question, facts.of(question, this.#newest(read), moment));
+      if (next !== question) changes.push(next);
     }
-    // The write leads to another review, which plans the vote.
+    // The write leads to another review, which takes the next step.
     if (changes.length > 0) book.write({ questions: changes });
-  }
-
-  /** In BFT mode an abort's signatures can arrive before the block that holds its votes. */
-  #awaitsTally({ name, verdict }: Question, { isAborted, isAbortFinal }: AttemptFacts): boolean {
-    if (!isAbortFinal || isAborted || verdict !== null) return false;
-    const { clock, isBehind } = this.#deps;
-    const sinceMs = this.#laggingSinceMs.get(name) ?? clock.monotonicMs();
-    this.#laggingSinceMs.set(name, sinceMs);
-    return isBehind() || clock.monotonicMs() - sinceMs < TALLY_LAG_MS;
   }
 
   /** The tally may have changed during a read. */
@@ -296,24 +276,72 @@ export class QuestionVoter implements Running {
     return cached !== null && cached.version > 0n ? cached.snapshot : read;
   }
 
-  #plan(question: Question, facts: AttemptFacts, nowMs: number): void {
-    const { clock, view, requestCertificate } = this.#deps;
-    const { name, attempt, expiresAtMs } = question;
-    const txId = attemptId(name, attempt);
-    // The outcome feed asks for missed certificates too, but at a falling rate.
-    const isLast = attempt === LIMITS.questionAttemptsMax;
-    const haveOthersMovedOn = !isLast && view.status(attemptId(name, attempt + 1)) !== null;
-    const wasAbsent = facts.isAborted && facts.ownVote === null;
-    if (haveOthersMovedOn || wasAbsent) requestCertificate(txId);
+  /** Takes one step. Returns the question to store, or the same one if it votes or waits. */
+  #stepOf(question: Question, facts: QuestionFacts): Question {
+    const { name, expiresAtMs } = question;
+    this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiresAtMs);
+    if (this.#awaitsTally(name, facts)) {
+      this.#caster.remove(name);
+      this.#queue.addAfter(name, TALLY_LAG_MS);
+      return question;
+    }
+    for (const nodeId of outliersOn(question, facts)) this.#deps.roster.noteDissent(nodeId, name);
+    const advanced = advanceQuestion(question, facts);
+    if (advanced !== question) return advanced;
 
-    const isCasting = this.castingValue(txId) !== undefined;
-    const vote = isCasting ? null : nextVote(question, facts, this.#nodeId, nowMs);
-    const casts = this.#castsOn(question);
-    const pauseMs = casts === undefined ? 0 : casts.repeatAtMs - clock.monotonicMs();
-    const atMs = vote === null ? expiresAtMs : Math.max(vote.atMs, nowMs + pauseMs);
-    const isDue = vote !== null && atMs <= nowMs;
-    if (isDue) this.#caster.add({ question, txId, value: vote.value, isRepeat: !!facts.ownVote });
-    else this.#caster.remove(name);
-    this.#reviewAt(name, isDue ? expiresAtMs : Math.min(atMs, expiresAtMs));
+    this.#requestMissing(question, facts);
+    const step = nextStep(question, facts, this.waitedOf(name));
+    if (step.kind === "store") return step.question;
+    this.#plan(question, facts, step);
+    return question;
+  }
+
+  /** In BFT mode an abort's signatures can arrive before the block that holds its votes. */
+  #awaitsTally(name: QuestionName, { attempt }: QuestionFacts): boolean {
+    if (!attempt.isAbortFinal || attempt.isAborted) return false;
+    this.#noteWait(name, "tally");
+    return this.#deps.isBehind() || this.#waitedMs(name, "tally") < TALLY_LAG_MS;
+  }
+
+  #requestMissing(question: Question, facts: QuestionFacts): void {
+    const { preVotes, requestCertificate } = this.#deps;
+    const { name, attempt, dissent } = question;
+    // The outcome feed asks for missed certificates too, but at a falling rate.
+    const wasAbsent = facts.attempt.isAborted && facts.attempt.ownVote === null;
+    if (wasAbsent || this.#haveOthersMovedOn(question)) requestCertificate(attemptId(name, attempt));
+    // A dissenter that has withdrawn and then restarted no longer offers the name.
+    for (const { nodeId } of dissent) if (!facts.preVotes.has(nodeId)) preVotes.request(nodeId, name);
+  }
+
+  #plan(question: Question, facts: QuestionFacts, step: Exclude<Step, { kind: "store" }>): void {
+    const { name, attempt, isReady } = question;
+    const { ownVote } = facts.attempt;
+    const kind = step.kind === "wait" ? step.wait.kind : null;
+    const isActive = isReady || ownVote !== null || kind === "pause" || !facts.canSign;
+    if (isActive) this.#active.add(name);
+    else this.#active.delete(name);
+
+    if (step.kind === "wait") {
+      this.#caster.remove(name);
+      this.#noteWait(name, step.reviewInMs === null ? null : kind);
+      if (step.reviewInMs !== null) this.#queue.addAfter(name, step.reviewInMs);
+      return;
+    }
+    const txId = attemptId(name, attempt);
+    const pauseMs = (this.#castsOn(question)?.repeatAtMs ?? 0) - this.#deps.clock.monotonicMs();
+    if (pauseMs > 0) this.#queue.addAfter(name, pauseMs);
+    if (pauseMs > 0 || this.castingValue(txId) !== undefined) this.#caster.remove(name);
+    else this.#caster.add({ question, txId, value: step.value, isRepeat: ownVote !== null });
+  }
+
+  #noteWait(name: QuestionName, kind: TimedWait["kind"] | null): void {
+    if (kind === null) this.#waits.delete(name);
+    else if (this.#waits.get(name)?.kind !== kind)
+      this.#waits.set(name, { kind, sinceMs: this.#deps.clock.monotonicMs() });
+  }
+
+  #waitedMs(name: QuestionName, kind: TimedWait["kind"]): number {
+    const wait = this.#waits.get(name);
+    return wait?.kind === kind ? this.#deps.clock.monotonicMs() - wait.sinceMs : 0;
   }
 }

@@ -145,6 +145,11 @@ export class MaySign {
     return ofQuestions ?? secondValue(expiredVoteOn(txId), value) ?? secondValue(parked, value);
   }
 
+  /** Whether the id is an attempt of a question that this node's backend has asked. It never throws. */
+  belongsToQuestion(txId: TxId): boolean {
+    return this.#objectionOfQuestions(txId)?.kind === "ID_OF_QUESTION";
+  }
+
   /** A text must not be both a plain id and part of a question, or it could get two results. */
   #objectionOfQuestions(txId: TxId): CastOutcome | null {
     const { questions, journal, logger, clock } = this.#deps;

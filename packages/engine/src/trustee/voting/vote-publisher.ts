@@ -112,6 +112,8 @@ export class VotePublisher {
       if (view.status(txId) !== "COLLECTING" || underWay || this.#stands(txId)) continue;
       const earlier = journal.get(txId);
       if (earlier === undefined || earlier.epoch !== view.record(txId)?.epoch) continue;
+      // The others may have corrected their values since, so a question's own rules repeat its vote.
+      if (maySign.belongsToQuestion(txId)) continue;
       const set = maySign.charterOf(txId);
       if (set.epoch === earlier.epoch) void this.#enqueue(txId, earlier.value, set);
     }
