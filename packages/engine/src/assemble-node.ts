@@ -26,8 +26,13 @@ import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
 import { questionResults, unfinishedAttempts } from "./trustee/questions/attempt-ids.ts";
 import { NameUses } from "./trustee/questions/name-uses.ts";
 import { QuestionBook } from "./trustee/questions/question-book.ts";
+import { QuestionDesk } from "./trustee/questions/question-desk.ts";
+import { FactsReader } from "./trustee/questions/question-facts.ts";
 import { QuestionRecords } from "./trustee/questions/question-records.ts";
+import { QuestionSharing } from "./trustee/questions/question-sharing.ts";
+import { QuestionUpkeep } from "./trustee/questions/question-upkeep.ts";
 import { QuestionVoter } from "./trustee/questions/question-voter.ts";
+import { Roster } from "./trustee/questions/roster.ts";
 import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
 import { refusalByNetwork, refusalByRules } from "./trustee/receipts/refusal.ts";
 import { RecordFollower } from "./trustee/records/record-follower.ts";
@@ -64,7 +69,10 @@ export interface AssembledNode extends NodeParts {
  * starts nothing. It runs once, when the charters have loaded. `startNode` then opens the parts'
  * files, and runs their tasks.
  *
- *     votes      backend → book → voter ─┐
+ *     pre-votes  backend → desk → book → preVoteHost ⇄ preVotes ⇄ the other nodes
+ *                                            └─ their pre-votes → voter
+ *
+ *     votes                book → voter ─┐
  *                client ─────────────────┴→ intake → publisher ─┬→ gossip
  *                                  (both ask maySign)           ↓
  *                gossip → admission ─────────────────────────→ lone → MODE
@@ -312,39 +320,26 @@ export function assembleNode(
       file: deps.feedFile,
       lostFile: deps.lostFile,
       sources: deps.idSources,
-      candidates: unfinishedAttempts(() => book),
+      candidates: unfinishedAttempts(() => book.store),
       pendingAbortOf: (txId) => results.pendingAbortOf(txId),
       questionResults: () => questionResults(deps.questions.store),
       onScannedAbort: (snapshot) => events.found.tell([snapshot]),
-      onLossesChanged: () => book.onLossesChanged(),
+      onLossesChanged: () => book.tellAll(),
       onOmitted: (records) => events.omitted.tell(records),
     },
   );
 
-  // 6. The backend's questions. Their votes are cast in section 8.
+  // 6. The backend's questions. Section 8 compares their values, and casts their votes.
   const questionStore = deps.questions.store;
-  /** Takes questions, and stores them. */
-  const book: QuestionBook = new QuestionBook(
-    { ...deps.questions, nodeId },
-    {
-      ...basics,
-      journal,
-      outcomes,
-      store: questionStore,
-      lost: outcomeFeed.lost,
-      nameUses: new NameUses({
-        outcomes,
-        isBehind,
-        questions: questionStore,
-        tally: store,
-        isRecorded: (txId) => results.wasEverRecorded(txId),
-        journal: deps.journal,
-        isVoting: (txId) => intake.isUnderWay(txId),
-      }),
-      castingValue: (txId) => voter.castingValue(txId),
-      onChanged: (question) => voter.onChanged(question),
+  /** Stores the questions. */
+  const book: QuestionBook = new QuestionBook({
+    ...basics,
+    store: questionStore,
+    onChanged: (changes) => {
+      for (const change of changes) for (const part of [voter, records]) part.onChanged(change);
+      preVoteHost.onChanged(changes);
     },
-  );
+  });
 
   // 7. A vote's path.
   /** Loads the ids from before this start, and completes the vote journal. */
@@ -446,12 +441,50 @@ export function assembleNode(
   gossip.setValidator((message) => admission.validate(message));
   gossip.onRefused((refusal) => receipts.refuse(refusalByNetwork(refusal)));
 
-  // 8. The votes of questions.
-  /** Finds the questions' results in the outcome feed. */
-  const records = new QuestionRecords({
+  // 8. The pre-votes and votes of questions.
+  /** Who is online, banned, an outlier or on the old release. */
+  const roster = new Roster(nodeId, { ...basics, preVotes, store: questionStore });
+  const asking = {
     ...basics,
-    chain,
     book,
+    journal,
+    outcomes,
+    preVotes,
+    roster,
+    mayVote: () => maySign.wouldCount(peerId),
+  };
+  /** Gathers what the rules need to know about a question. */
+  const facts: FactsReader = new FactsReader(
+    { ...deps.questions, nodeId },
+    { ...asking, charters, seen, results, castingValue: (txId) => voter.castingValue(txId) },
+  );
+  /** Answers the backend's requests. */
+  const desk: QuestionDesk = new QuestionDesk(deps.questions, {
+    ...asking,
+    facts,
+    lost: outcomeFeed.lost,
+    nameUses: new NameUses({
+      outcomes,
+      isBehind,
+      journal,
+      questions: questionStore,
+      tally: store,
+      isRecorded: (txId) => results.wasEverRecorded(txId),
+      isVoting: (txId) => intake.isUnderWay(txId),
+    }),
+    waitedOf: (name) => voter.waitedOf(name),
+  });
+  /** Publishes this trustee's pre-votes, and passes on the others'. */
+  const preVoteHost: QuestionSharing = new QuestionSharing(nodeId, {
+    ...asking,
+    onAgreed: (trustee) => absences.noteVote(trustee),
+    onPreVote: (preVote) => voter.onPreVote(preVote),
+    onPresence: () => voter.reviewActive(),
+  });
+  /** Finds the questions' results in the outcome feed. */
+  const records: QuestionRecords = new QuestionRecords({
+    ...asking,
+    chain,
     feed: outcomeFeed,
     store: questionStore,
     trustedValue: (txId) => results.valueOf(txId, "trusted"),
@@ -459,20 +492,18 @@ export function assembleNode(
   });
   /** Votes on each question's attempts. */
   const voter: QuestionVoter = new QuestionVoter(nodeId, {
-    ...basics,
-    charters,
+    ...asking,
     store,
-    journal,
-    outcomes,
-    book,
+    facts,
     records,
     intake,
     lone,
     isBehind,
     requestCertificate,
-    seen,
-    mayVote: () => maySign.wouldCount(peerId),
+    onLoaded: (questions) => preVoteHost.onLoaded(questions),
   });
+  /** Notices expiries, bans and changes of release. */
+  const upkeep = new QuestionUpkeep({ ...asking, facts, voter });
 
   const parts: NodeParts = {
     current,
@@ -500,7 +531,9 @@ export function assembleNode(
     review,
     outcomeFeed,
     book,
+    desk,
     voter,
+    questionTasks: [preVoteHost, voter, upkeep],
     earlier,
     lone,
     deadlines,

@@ -18,6 +18,7 @@ import type { MayCosign } from "./trustee/outcomes/may-cosign.ts";
 import type { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import type { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
 import type { QuestionBook } from "./trustee/questions/question-book.ts";
+import type { QuestionDesk } from "./trustee/questions/question-desk.ts";
 import type { QuestionVoter } from "./trustee/questions/question-voter.ts";
 import type { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
 import type { RecordFollower } from "./trustee/records/record-follower.ts";
@@ -63,7 +64,10 @@ export interface NodeParts {
   readonly missedAborts: MissedAborts;
 
   readonly book: QuestionBook;
+  readonly desk: QuestionDesk;
   readonly voter: QuestionVoter;
+  /** They start once the open ids are loaded. */
+  readonly questionTasks: readonly Running[];
   readonly earlier: EarlierIds;
   readonly intake: Intake;
   readonly publisher: VotePublisher;

@@ -1,6 +1,6 @@
 import type { PeerId, TxId } from "@quorate/core";
 import type { AbortOptions, BanEntry, ClusterConfig } from "@quorate/core/ports";
-import type { Options, Tasks } from "@quorate/core/runtime";
+import { type Options, runTogether, type Tasks } from "@quorate/core/runtime";
 import type { AssembledNode } from "./assemble-node.ts";
 import type { TrusteeNodeDependencies } from "./node-dependencies.ts";
 import { followTally, type TallyFollower } from "./shared/tally/follow-tally.ts";
@@ -118,7 +118,7 @@ function startTasks({ deps, node, loaded, tasks }: Start): void {
 /** Opens the network port, announces the node, and resumes the ids from before this start. */
 async function joinNetwork(start: Start, call: AbortOptions): Promise<void> {
   const { deps, loaded, tasks } = start;
-  const { announcer, earlier, view, deadlines, publisher, voter, dispatcher } = start.node;
+  const { announcer, earlier, view, deadlines, publisher, questionTasks, dispatcher } = start.node;
   await deps.gossip.start(call);
   tasks.start("deadlines", (until) => deadlines.run(until));
   tasks.start("presence", (until) => announcer.run(deps.gossip.status().listening, until));
@@ -126,5 +126,5 @@ async function joinNetwork(start: Start, call: AbortOptions): Promise<void> {
   const onFound = (txIds: readonly TxId[]): void => dispatcher.onFound(txIds);
   tasks.start("sweep", (until) => earlier.sweep(loaded.revision, onFound, until));
   await earlier.awaitOpenIds(call);
-  tasks.start("questions", (until) => voter.run(until));
+  tasks.start("questions", (until) => runTogether(questionTasks, until));
 }

@@ -47,7 +47,7 @@ export const DEFAULT_RULES: Rules = {
  * Whether every trustee that votes under these rules sends pre-votes. Releases up to 0.7.0 send
  * none, and refuse a charter with rules version 3.
  */
-export function requiresPreVotes(rules: Rules): boolean {
+export function requiresPreVotes(rules: { readonly version: number }): boolean {
   return rules.version >= 3;
 }
 

@@ -57,7 +57,9 @@ function withDissent(question: Question, facts: QuestionFacts): Question {
   const dissent = standingsOf(question, facts)
     .filter(differs)
     .map(({ trustee: { nodeId, isOutlier }, value, isPreVote }): Dissent => {
-      const isWaived = confirmed.includes(nodeId) || (isOutlier && outliers.includes(nodeId));
+      const hasHeld = question.dissent.some((one) => one.nodeId === nodeId && one.holds);
+      const isOnlyReported = isOutlier && outliers.includes(nodeId) && !hasHeld;
+      const isWaived = confirmed.includes(nodeId) || isOnlyReported;
       return { nodeId, value, isPreVote, holds: (isStrict || value === null) && !isWaived };
     });
   if (!isOldDispute && isSameDissent(dissent, question.dissent)) return question;

@@ -96,9 +96,10 @@ export function isAlarming(question: Question): boolean {
   return state === "overruled" || state === "exhausted" || state === "expired";
 }
 
-/** The dissenters that keep this node from voting. Dissent does not take readiness back. */
-export function holdersOf({ dissent, isReady, result }: Question): readonly NodeId[] {
-  if (isReady || result !== null) return [];
+/** The dissenters that keep this node from voting. Dissent takes back neither readiness nor a vote. */
+export function holdersOf(question: Question): readonly NodeId[] {
+  const { dissent, isReady, earlyVote, value, result } = question;
+  if (isReady || earlyVote === value || result !== null) return [];
   return dissent.filter(({ holds }) => holds).map(({ nodeId }) => nodeId);
 }
 

@@ -199,7 +199,10 @@ export class QuestionDesk implements Questions {
     if (!asked.ok || stored !== undefined) return asked;
     // The others may have got the result before this backend asked.
     const records = book.store.recordsOf(name);
-    const value = records.reduce((known, record) => withRecord(known, record, nowMs), asked.value);
+    const value = records.reduce<Question>(
+      (known, record) => withRecord(known, record, nowMs),
+      asked.value,
+    );
     return { ...asked, value };
   }
 

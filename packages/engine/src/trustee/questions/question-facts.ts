@@ -115,7 +115,8 @@ export class FactsReader {
       endsAtMs: endsAtMs ?? null,
       claim,
       votes,
-      ownVote: ownValue === undefined ? null : { value: ownValue, isInTally: inTally !== undefined },
+      ownVote:
+        ownValue === undefined ? null : { value: ownValue, isInTally: inTally !== undefined },
     };
   }
 

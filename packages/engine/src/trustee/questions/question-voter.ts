@@ -252,7 +252,9 @@ export class QuestionVoter implements Running {
     const { view, preVotes } = this.#deps;
     if (attempt === LIMITS.questionAttemptsMax) return false;
     const isAhead = (preVote: PreVote): boolean => preVote.attempt > attempt;
-    return preVotes.on(name).values().some(isAhead) || view.status(attemptId(name, attempt + 1)) !== null;
+    return (
+      preVotes.on(name).values().some(isAhead) || view.status(attemptId(name, attempt + 1)) !== null
+    );
   }
 
   #decide(reads: ReadonlyMap<Question, TxSnapshot>): void {
@@ -308,9 +310,11 @@ export class QuestionVoter implements Running {
     const { name, attempt, dissent } = question;
     // The outcome feed asks for missed certificates too, but at a falling rate.
     const wasAbsent = facts.attempt.isAborted && facts.attempt.ownVote === null;
-    if (wasAbsent || this.#haveOthersMovedOn(question)) requestCertificate(attemptId(name, attempt));
+    if (wasAbsent || this.#haveOthersMovedOn(question))
+      requestCertificate(attemptId(name, attempt));
     // A dissenter that has withdrawn and then restarted no longer offers the name.
-    for (const { nodeId } of dissent) if (!facts.preVotes.has(nodeId)) preVotes.request(nodeId, name);
+    for (const { nodeId } of dissent)
+      if (!facts.preVotes.has(nodeId)) preVotes.request(nodeId, name);
   }
 
   #plan(question: Question, facts: QuestionFacts, step: Exclude<Step, { kind: "store" }>): void {

@@ -11,7 +11,8 @@ import { verifiedFormats } from "../../shared/tally/announced-formats.ts";
 import type { Uses } from "../../shared/uses.ts";
 import type { PreVotes } from "../pre-votes/pre-votes.ts";
 
-export interface RosterDependencies extends Uses<"clock" | "config" | "logger" | "verify" | "view"> {
+export interface RosterDependencies
+  extends Uses<"clock" | "config" | "logger" | "verify" | "view"> {
   readonly store: Pick<QuestionStore, "notes" | "write">;
   readonly preVotes: Pick<PreVotes, "isOnline" | "isConnected">;
 }
@@ -98,7 +99,7 @@ export class Roster {
     const presence = view.presence.get(trustee.peerId);
     if (presence !== undefined && !this.#announced.has(presence)) {
       const formats = verifiedFormats(clusterId, trustee, presence, verify);
-      this.#announced.set(presence, formats && requiresPreVotes({ ...rules, version: formats.rules }));
+      this.#announced.set(presence, formats && requiresPreVotes({ version: formats.rules }));
     }
     const isUpgraded = presence && this.#announced.get(presence);
     return !(isUpgraded ?? this.#notes.upgraded.includes(trustee.nodeId));

@@ -74,7 +74,7 @@ export class LoneTransactions {
    */
   allows(vote: Vote): boolean {
     const { txId, nodeId } = vote;
-    if (this.roomBelow(nodeId, LIMITS.authorLoneTransactionsMax) > 0) return true;
+    if (this.#hasRoom(nodeId)) return true;
     if (this.isOpen(txId)) return true;
     let voters = 1;
     for (const [other, { held }] of this.#accounts)
@@ -218,19 +218,19 @@ export class LoneTransactions {
     return voters;
   }
 
-  /** How many more ids a trustee may open before it has `limit` lone ones. It may be negative. */
-  roomBelow(nodeId: NodeId, limit: number): number {
+  /** Whether the trustee may open another id. */
+  #hasRoom(nodeId: NodeId): boolean {
     const { clock, pipeline } = this.#deps;
+    const limit = LIMITS.authorLoneTransactionsMax;
     const account = this.#accounts.get(nodeId);
-    if (account === undefined) return limit;
-    if (account.opened < limit || clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS)
-      return limit - account.opened;
+    if (account === undefined || account.opened < limit) return true;
+    if (clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS) return false;
     account.reviewedAtMs = clock.monotonicMs();
     // A vote that the rules refused, or that etcd already had, causes no change event, so check
     // those ids here.
     const isOver = (txId: TxId) => !pipeline.isPending(txId) && !account.deferred.has(txId);
     this.onView([...account.unrecorded].filter(isOver));
-    return limit - account.opened;
+    return account.opened < limit;
   }
 
   /** Whether this node knows of any trustee's vote on the id. */
