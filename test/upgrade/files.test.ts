@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { fixturesOf, readFixture, readGzipped } from "./lib/fixtures.ts";
+import { asMigrated } from "./lib/question-file.ts";
 import { fileReadersOf } from "./lib/readers.ts";
 import { CURRENT, LATEST, RELEASED } from "./lib/releases.ts";
 
@@ -21,7 +22,9 @@ function withHoles(_key, value) {
 }
 
 describe.each(RELEASED)("data of $version opens whole", (tag) => {
-  const released = JSON.parse(JSON.stringify(readGzipped(fixturesOf(tag).readings)), withHoles);
+  const released = JSON.parse(JSON.stringify(readGzipped(fixturesOf(tag).readings)), (key, value) =>
+    asMigrated(key, withHoles(key, value)),
+  );
 
   for (const [name, reader] of Object.entries(fileReadersOf(tag))) {
     // Each release has the same commands fail, and they start ten processes.

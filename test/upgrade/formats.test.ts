@@ -105,7 +105,7 @@ test.each(DATABASES)(
       return schemaOf(path(file));
     });
     const created = await withAllFormats(async (path) => {
-      for (const part of globSync(path(`${file}{,-wal}`))) rmSync(part);
+      for (const part of globSync(path(`${file}{,-wal,.synced}`))) rmSync(part);
       // It creates the file, and may then miss its rows.
       await readers[reader](CURRENT, path).catch(() => {});
       return { version: SQLITE.read(path(file)), schema: schemaOf(path(file)) };

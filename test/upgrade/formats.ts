@@ -18,7 +18,7 @@ import {
   SQLITE,
   unmarked,
 } from "./lib/marks.ts";
-import { writeQuestionFile } from "./lib/question-file.ts";
+import { writeQuestionFile, writeQuestionMark } from "./lib/question-file.ts";
 import { isSince, type Release, type Tag } from "./lib/releases.ts";
 import { writeRouteHistory } from "./lib/route-history.ts";
 
@@ -156,8 +156,18 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...sqlite("votes.journal.questions", "made/votes.journal.questions", "the file of questions"),
     versions: { "0.7.0": 1 },
-    note: "Older releases ignore it. See [Questions](#questions)",
+    note: `Older releases ignore it. ${ADDITIONS}. See [Questions](#questions)`,
     write: writeQuestionFile,
+  },
+  {
+    name: "`votes.journal.questions.synced`",
+    versions: { "0.8.0": 1 },
+    file: "made/votes.journal.questions.synced",
+    mark: after("quorate-questions-synced/", "the start of line 1"),
+    reader: "votes.journal.questions",
+    declaredAs: ["questionsSynced", "quorate-questions-synced/1"],
+    note: "Older releases ignore it",
+    write: writeQuestionMark,
   },
   {
     ...sqlite("votes.journal.lost", "made/votes.journal.lost", "the list of lost results"),

@@ -21,6 +21,7 @@ export const FORMATS = {
   ledgerPledge: 1,
   oldIds: 1,
   outcomeJournal: 2,
+  questionsSynced: 1,
   tokens: 1,
 } as const;
 

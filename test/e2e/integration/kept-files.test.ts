@@ -104,7 +104,8 @@ for (const [how, damage] of DAMAGES)
       ["votes.journal", node, how === "emptied" ? null : /votes\.journal .*aside/],
       ["votes.journal.spent", node, how === "emptied" ? null : /journal\.spent .*aside/],
       ["votes.journal.records", node, how === "emptied" ? null : /journal\.records .*aside/],
-      ["votes.journal.questions", node, how === "emptied" ? null : /journal\.questions .*aside/],
+      ["votes.journal.questions", node, /journal\.questions .*aside/],
+      ["votes.journal.questions.synced", node, /journal\.questions .*aside/],
       ["votes.journal.lost", node, how === "emptied" ? null : /journal\.lost .*aside/],
       // A node votes without its outcome feed.
       ["votes.journal.feed", node, null],

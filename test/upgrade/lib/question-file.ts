@@ -2,7 +2,7 @@ import type { Reader } from "./fixtures.ts";
 import type { Release } from "./releases.ts";
 
 const MODULE = "platform/src/journals/question-file.ts";
-const OWNER = { cluster: `0x${"9".repeat(64)}` };
+export const OWNER = { cluster: `0x${"9".repeat(64)}` };
 const STATES = [
   "waiting",
   "disputed",
@@ -12,15 +12,19 @@ const STATES = [
   "expired",
   "exhausted",
 ];
-const ASKED = {
+export const ASKED = {
   value: 2n ** 255n,
-  valueAttempt: 2,
+  correctedOn: 2,
   attempt: 3,
-  verdict: null,
+  isReady: false,
+  earlyVote: null,
   earlierVoters: ["ada"],
-  reachedAtMs: 4_000,
-  tries: 5,
-  dispute: null,
+  pausedAtMs: 4_000,
+  returned: [],
+  dissent: [],
+  confirmed: [],
+  outliers: [],
+  isOldDispute: false,
   stopped: null,
   result: null,
   secondRecord: null,
@@ -34,21 +38,49 @@ const OTHER = { attempt: 9, value: 10n };
 export async function writeQuestionFile({ load }: Release, path: string): Promise<void> {
   const file = (await load(MODULE)).createQuestionFile(path, OWNER);
   await file.open();
-  const verdict = { voters: ["ada", "bob"], dissenters: ["eve"] };
+  const dissent = [{ nodeId: "eve", value: 11n, isPreVote: true, holds: true }];
+  const outlier = { nodeId: "eve", name: "disputed", sinceMs: 13, hasAgreed: false };
   file.write({
     questions: [
-      { ...ASKED, name: "waiting" },
-      { ...ASKED, name: "disputed", dispute: "dissent", verdict },
+      { ...ASKED, name: "waiting", isReady: true, earlyVote: 14n, returned: ["bob"] },
+      { ...ASKED, name: "disputed", dissent, confirmed: ["bob"], outliers: ["cem"] },
       { ...ASKED, name: "answered", result: OWN, secondRecord: OTHER, changedAtMs: 9_000 },
       { ...ASKED, name: "overruled", result: OTHER, changedAtMs: 10_000 },
-      { ...ASKED, name: "withdrawn", stopped: "withdrawn", dispute: "unknown" },
+      { ...ASKED, name: "withdrawn", stopped: "withdrawn", isOldDispute: true },
       { ...ASKED, name: "expired", stopped: "expired" },
       { ...ASKED, name: "exhausted", attempt: 65 },
     ],
     records: [{ name: "unasked", ...OTHER }],
     progress: { position: 11, stamp: 12, hasUnnamed: true },
+    notes: { outliers: [outlier], upgraded: ["bob"] },
   });
+  await file.sync();
   await file.close();
+}
+
+/** Opening the file writes its mark. */
+export async function writeQuestionMark({ load }: Release, path: string): Promise<void> {
+  const file = (await load(MODULE)).createQuestionFile(path.replace(/\.synced$/, ""), OWNER);
+  await file.open();
+  await file.close();
+}
+
+/** What today's code must read where 0.7.0 read this. A reviver for `JSON.parse`. */
+export function asMigrated(key: string, value) {
+  // An expiry is an alarm too.
+  if (key === "votes.journal.questions" && !("notes" in value))
+    return { ...value, alarms: ["overruled", "answered", "expired", "exhausted"] };
+  if (value?.valueAttempt === undefined) return value;
+  const { valueAttempt, reachedAtMs, dispute, verdict: _verdict, tries: _tries, ...kept } = value;
+  const isOldDispute = dispute !== null;
+  const earlierVoters = isOldDispute ? [] : kept.earlierVoters;
+  return {
+    ...kept,
+    correctedOn: valueAttempt,
+    pausedAtMs: reachedAtMs,
+    isOldDispute,
+    earlierVoters,
+  };
 }
 
 export const QUESTION_READERS: Readonly<Record<string, Reader>> = {
@@ -63,6 +95,7 @@ export const QUESTION_READERS: Readonly<Record<string, Reader>> = {
         alarms: file.alarmsSince(0, 9).map(({ name }) => name),
         records: file.recordsOf("unasked"),
         progress: file.progress(),
+        notes: file.notes?.(),
       };
     } finally {
       await file.close();

@@ -11,7 +11,6 @@ import {
   LOST_FILE,
   lostPathOf,
   hasRunBefore,
-  QUESTION_FILE,
   questionsPathOf,
   REVIEW_FILE,
   readAccusations,
@@ -27,6 +26,7 @@ import {
   VOTE_JOURNAL,
   verifyDatabase,
   verifyOutcomeJournal,
+  verifyQuestionFile,
 } from "@quorate/platform/journals";
 import {
   createCharterFile,
@@ -60,7 +60,7 @@ export async function checkKeptFiles(
       verifyDatabase(reviewPathOf(journalFile), REVIEW_FILE);
       verifyDatabase(feedPathOf(journalFile), FEED_FILE);
       verifyDatabase(lostPathOf(journalFile), LOST_FILE);
-      verifyDatabase(questionsPathOf(journalFile), QUESTION_FILE);
+      verifyQuestionFile(questionsPathOf(journalFile));
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       refuseCopiedJournals(settings);

@@ -13,7 +13,7 @@ export {
 export { createOutcomeJournal } from "./outcomes/outcome-journal.ts";
 export { OutcomeReader } from "./outcomes/outcome-reader.ts";
 export { refusePrecharterJournal } from "./precharter.ts";
-export { createQuestionFile, QUESTION_FILE, questionsPathOf } from "./question-file.ts";
+export { createQuestionFile, questionsPathOf, verifyQuestionFile } from "./question-file.ts";
 export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./review-file.ts";
 export { IS_LIVE, SENDER_FILE } from "./sender-format.ts";
 export { createSpentIndex } from "./spent-index.ts";

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import type { DatabaseSync, SQLInputValue } from "node:sqlite";
 import {
@@ -17,6 +18,8 @@ import { atomically } from "../sqlite/atomically.ts";
 import { corruption, SqliteFileError } from "../sqlite/file-error.ts";
 import { openSqlite, type SqliteFormat } from "../sqlite/open-sqlite.ts";
 import { type ArrayQuery, arrayQueryOf, hasTable } from "./array-query.ts";
+import { verifyDatabase } from "./databases.ts";
+import { QuestionMark, refuseLostWrites } from "./question-mark.ts";
 import {
   notesOf,
   notesRow,
@@ -30,7 +33,7 @@ import {
 import type { JournalOwner } from "./vote-journal.ts";
 
 const REPLACE =
-  "stop the node, and move the file and its -wal file aside. Backends then give their values again";
+  "stop the node, and move the file aside with its -wal and .synced files. The backend must then give its values again for all questions without a result";
 
 export const questionsPathOf = (journalFile: string): string => `${journalFile}.questions`;
 
@@ -80,7 +83,13 @@ export const QUESTION_FILE: SqliteFormat = {
      CREATE TRIGGER expired AFTER UPDATE ON question WHEN new.state = 5 AND new.alarm_at_ms IS NULL BEGIN
        UPDATE question SET alarm_at_ms = body ->> 13 WHERE name = new.name;
      END;`,
+    // Element 10 is `secondRecord`.
+    `CREATE INDEX by_kind_of_alarm ON question (state, body ->> 10 IS NOT NULL, alarm_at_ms)
+       WHERE alarm_at_ms IS NOT NULL;
+     CREATE TABLE written (count INTEGER NOT NULL);
+     INSERT INTO written VALUES (0);`,
   ],
+  admit: (database, path) => refuseLostWrites(path, writesIn(database)),
   verifyRows,
   remedies: { damaged: REPLACE, other: `check its disk and "charter", or ${REPLACE}` },
 };
@@ -92,10 +101,25 @@ const PUT_QUESTION = `
   INSERT INTO question VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
     body = excluded.body, crc = excluded.crc, state = excluded.state, alarm_at_ms = excluded.alarm_at_ms`;
 
+const ALARMS = `${QUESTIONS} INDEXED BY by_kind_of_alarm
+  WHERE state = ? AND (body ->> 10 IS NOT NULL) = ? AND alarm_at_ms > ? ORDER BY alarm_at_ms DESC LIMIT ?`;
+/** Each is a state, and whether the question has a second record. */
+const KINDS_OF_ALARM = [
+  [STATE_CODES.answered, 0],
+  [STATE_CODES.answered, 1],
+  [STATE_CODES.overruled, 0],
+  [STATE_CODES.overruled, 1],
+  [STATE_CODES.expired, 0],
+  [STATE_CODES.exhausted, 0],
+] as const;
+
 interface OpenFile {
   readonly database: DatabaseSync;
   readonly query: ArrayQuery;
   readonly log: FileHandle;
+  readonly mark: QuestionMark;
+  /** The writes since the file was created. */
+  writes: number;
   /** Whether a write has followed the start of the last sync. */
   isDirty: boolean;
   /** The syncs so far. */
@@ -106,48 +130,49 @@ interface OpenFile {
 export function createQuestionFile(path: string, { cluster }: JournalOwner): QuestionStore {
   let file: OpenFile | null = null;
 
-  const named = (cause: unknown): SqliteFileError =>
-    cause instanceof SqliteFileError ? cause : new SqliteFileError(path, QUESTION_FILE, cause);
-
   /** Any use can hit a damaged page or a full disk, so each failure names the file and the remedy. */
   const withFile = <T>(work: (opened: OpenFile) => T): T => {
     assert(file !== null, "the file of questions is open");
     try {
       return work(file);
     } catch (cause) {
-      throw named(cause);
+      throw errorOf(path, cause);
     }
   };
-
-  const questionsWhere = (condition: string, ...values: SQLInputValue[]): Question[] =>
-    withFile(({ query }) =>
-      query<SealedRow>(`${QUESTIONS} WHERE ${condition}`, ...values).map(questionOf),
-    );
 
   return {
     open: async () => {
       file ??= await openFile(path, cluster).catch((cause: unknown) => {
-        throw cause instanceof NewerFormatError ? cause : named(cause);
+        throw errorOf(path, cause);
       });
     },
     write: (writes) =>
       withFile((opened) => {
         atomically(opened.database, () => write(opened.query, writes));
+        opened.writes++;
         opened.isDirty = true;
       }),
     sync: async () => {
       await withFile(sync).catch((cause: unknown) => {
-        throw named(new Error(`a sync has failed, so restart the node: ${messageOf(cause)}`));
+        throw errorOf(
+          path,
+          new Error(`a sync has failed, so restart the node: ${messageOf(cause)}`),
+        );
       });
     },
     close: async () => {
       const closing = file;
       file = null;
       closing?.database.close();
-      await closing?.log.close();
+      // A sync that is under way still raises the mark.
+      await Promise.allSettled([closing?.synced]);
+      await Promise.all([closing?.log.close(), closing?.mark.close()]);
     },
 
-    get: (name) => questionsWhere("name = ?", name)[0],
+    get: (name) =>
+      withFile(
+        ({ query }) => query<SealedRow>(`${QUESTIONS} WHERE name = ?`, name).map(questionOf)[0],
+      ),
     list: ({ states, after, limit }) =>
       withFile(({ query }) => {
         // One walk of the index for each state, because SQLite would sort all rows of an IN.
@@ -168,7 +193,11 @@ export function createQuestionFile(path: string, { cluster }: JournalOwner): Que
         return Object.fromEntries(counts) as Record<QuestionState, number>;
       }),
     alarmsSince: (timeMs, limit) =>
-      questionsWhere("alarm_at_ms > ? ORDER BY alarm_at_ms DESC LIMIT ?", timeMs, limit),
+      withFile(({ query }) =>
+        KINDS_OF_ALARM.flatMap((kind) => query<SealedRow>(ALARMS, ...kind, timeMs, limit))
+          .map(questionOf)
+          .sort((a, b) => b.changedAtMs - a.changedAtMs),
+      ),
     recordsOf: (name) =>
       withFile(({ query }) =>
         query<SealedRow>(`${RECORDS} WHERE name = ? ORDER BY attempt`, name).map(recordOf),
@@ -203,8 +232,11 @@ async function openFile(path: string, cluster: string): Promise<OpenFile> {
     query("INSERT OR IGNORE INTO progress (id, cluster) VALUES (1, ?)", cluster);
     if (query("SELECT 1 FROM progress WHERE cluster = ?", cluster).length === 0)
       throw new Error("the file belongs to another cluster");
+    // The opening has synced all that the file holds.
+    const writes = writesIn(database);
+    const mark = await QuestionMark.create(path, writes);
     const log = await open(`${database.location()}-wal`, "r+");
-    return { database, query, log, isDirty: true, synced: Promise.resolve() };
+    return { database, query, log, mark, writes, isDirty: true, synced: Promise.resolve() };
   } catch (error) {
     database.close();
     throw error;
@@ -215,6 +247,7 @@ function write(
   query: ArrayQuery,
   { questions = [], records = [], progress, notes }: QuestionWrites,
 ): void {
+  query("UPDATE written SET count = count + 1");
   for (const question of questions) {
     const alarmAtMs = isAlarming(question) ? question.changedAtMs : null;
     query(PUT_QUESTION, ...questionRow(question), STATE_CODES[stateOf(question)], alarmAtMs);
@@ -236,9 +269,34 @@ function write(
  * sync as a success.
  */
 function sync(file: OpenFile): Promise<unknown> {
-  if (file.isDirty) file.synced = Promise.all([file.synced, file.log.datasync()]).then(() => {});
+  const { log, mark, writes } = file;
+  if (file.isDirty)
+    file.synced = Promise.all([file.synced, log.datasync()]).then(() => mark.raiseTo(writes));
   file.isDirty = false;
   return file.synced;
+}
+
+function writesIn(database: DatabaseSync): number {
+  if (!hasTable(database, "written")) return 0;
+  return arrayQueryOf(database)<[number]>("SELECT count FROM written")[0]?.[0] ?? 0;
+}
+
+/**
+ * Verifies a stopped node's file of questions, and that none is missing.
+ * @throws an error that names the file and the remedy
+ */
+export function verifyQuestionFile(path: string): void {
+  if (existsSync(path)) return verifyDatabase(path, QUESTION_FILE);
+  try {
+    refuseLostWrites(path, 0);
+  } catch (cause) {
+    throw errorOf(path, cause);
+  }
+}
+
+function errorOf(path: string, cause: unknown): Error {
+  const isNamed = cause instanceof SqliteFileError || cause instanceof NewerFormatError;
+  return isNamed ? cause : new SqliteFileError(path, QUESTION_FILE, cause);
 }
 
 function verifyRows(database: DatabaseSync): void {
@@ -246,6 +304,9 @@ function verifyRows(database: DatabaseSync): void {
   // A question that its index lacks would never be voted on after a start.
   const verdict = database.prepare("PRAGMA integrity_check(question)").get();
   if (verdict?.["integrity_check"] !== "ok") throw corruption("an index is damaged");
+  const miscounted =
+    "SELECT 1 FROM total WHERE count != (SELECT count(*) FROM question WHERE state = total.state)";
+  if (database.prepare(miscounted).get() !== undefined) throw corruption("a count is damaged");
   const rowsOf = (sql: string): Iterable<SealedRow> => {
     const statement = database.prepare(sql);
     statement.setReturnArrays(true);

@@ -20,6 +20,8 @@ export interface SqliteFormat extends SqliteAdvice {
    * overwrites, so a file that 0.1.0 opens can have no additions.
    */
   readonly additions?: readonly string[];
+  /** Runs at every opening, before any write, and throws to refuse the file. */
+  readonly admit?: (database: DatabaseSync, path: string) => void;
   /**
    * For `verifySqlite`: checks the rows, which SQLite does not protect, and throws a `corruption`.
    * The file may be of any earlier version.
@@ -55,6 +57,7 @@ export function openSqlite(path: string, format: SqliteFormat, access: SqliteAcc
     const version = readVersion(database);
     const newest = format.migrations.length;
     if (version > newest) throw new NewerFormatError(`${format.name} ${path}`, version, newest);
+    format.admit?.(database, path);
     if (access !== "guest") migrate(database, format);
     return database;
   } catch (cause) {

@@ -167,7 +167,11 @@ export function questionStoreContract(name: string, newDisk: () => () => Questio
     });
     const alarms = (limit: number): string[] => store.alarmsSince(10, limit).map((one) => one.name);
     expect(alarms(9)).toEqual(["expired", "late", "twice", "exhausted", "overruled"]);
-    expect(alarms(1)).toEqual(["expired"]);
+    // Many alarms of one kind hide none of another.
+    const later = (name: string, changedAtMs: number): Question =>
+      question(name, { ...ANSWERED, ...DISSENT, changedAtMs });
+    store.write({ questions: [later("later", 20), later("latest", 21)] });
+    expect(alarms(1)).toEqual(["expired", "latest", "twice", "exhausted", "overruled"]);
     await store.close();
   });
 

@@ -21,6 +21,8 @@ export interface MemoryQuestionStore extends QuestionStore {
   restarted(): MemoryQuestionStore;
 }
 
+const newestFirst = (a: Question, b: Question): number => b.changedAtMs - a.changedAtMs;
+
 /** @param durable the writes that earlier runs have synced */
 export function memoryQuestionStore(durable: readonly QuestionWrites[] = []): MemoryQuestionStore {
   const written: QuestionWrites[] = [];
@@ -71,11 +73,13 @@ export function memoryQuestionStore(durable: readonly QuestionWrites[] = []): Me
       for (const question of questions.values()) byState[stateOf(question)]++;
       return byState;
     },
-    alarmsSince: (timeMs, limit) =>
-      [...questions.values()]
+    alarmsSince: (timeMs, limit) => {
+      const alarms = [...questions.values()]
         .filter((one) => isAlarming(one) && one.changedAtMs > timeMs)
-        .sort((a, b) => b.changedAtMs - a.changedAtMs)
-        .slice(0, limit),
+        .sort(newestFirst);
+      const kinds = Map.groupBy(alarms, (one) => `${stateOf(one)} ${one.secondRecord === null}`);
+      return [...kinds.values()].flatMap((some) => some.slice(0, limit)).sort(newestFirst);
+    },
     recordsOf: (name) => (records.get(name) ?? []).toSorted((a, b) => a.attempt - b.attempt),
     listRecords: (after, limit) =>
       [...records]

@@ -63,7 +63,7 @@ export const manyQuestions: Part = {
       ...Array.from({ length: STARTS }, () => open),
     ];
     for (const [turn, trial] of turns.entries()) {
-      renameSync(trial.path, path);
+      move(trial.path, path);
       await time(trial.early, "start", () => start(node, signal));
       await timeRequests(node, trial.count, trial.early, `early-${turn}`);
       if (turn === turns.lastIndexOf(trial)) {
@@ -73,7 +73,7 @@ export const manyQuestions: Part = {
           throw new Error("the node has not voted on its first waiting question");
       }
       await node.stop({ signal });
-      renameSync(path, trial.path);
+      move(path, trial.path);
     }
 
     const [early, settled] = (["early", "settled"] as const).map((phase) =>
@@ -100,6 +100,10 @@ export const manyQuestions: Part = {
   },
 };
 
+function move(from: string, to: string): void {
+  for (const part of ["", ".synced"]) renameSync(from + part, to + part);
+}
+
 function rowOf(label: string, times: Times, usual: Times) {
   const medians = Object.keys(times).map((what) => ({
     what,
@@ -119,13 +123,17 @@ async function fill({ set }: Cluster, path: string, count: number, state: string
   const nowMs = Date.now();
   const question = {
     value: HASH,
-    valueAttempt: 1,
+    correctedOn: 0,
     attempt: 1,
-    verdict: null,
+    isReady: false,
+    earlyVote: null,
     earlierVoters: [],
-    reachedAtMs: nowMs,
-    tries: 0,
-    dispute: null,
+    pausedAtMs: null,
+    returned: [],
+    dissent: [],
+    confirmed: [],
+    outliers: [],
+    isOldDispute: false,
     stopped: null,
     result: state === "finished" ? { attempt: 1, value: HASH } : null,
     secondRecord: null,

@@ -47,7 +47,10 @@ export interface QuestionPage {
  * the file and the remedy.
  */
 export interface QuestionStore {
-  /** Call this before any other method. Creates an empty store if there is none. Idempotent. */
+  /**
+   * Call this before any other method. Creates an empty store if there never was one, and rejects if
+   * the store has lost synced writes. Idempotent.
+   */
   open(): Promise<void>;
   /**
    * Writes all or nothing, and reads see the writes at once. A crash may undo the newest calls,
@@ -65,7 +68,11 @@ export interface QuestionStore {
   /** The questions in these states (`stateOf`), in the order of their names' character codes. */
   list(page: QuestionPage): readonly Question[];
   counts(): Readonly<Record<QuestionState, number>>;
-  /** The alarming questions (`isAlarming`) whose `changedAtMs` is later than this, newest first. */
+  /**
+   * The alarming questions (`isAlarming`) whose `changedAtMs` is later than this, newest first.
+   * @param limit applies to each state, and apart from that to its questions with a second record,
+   * so that many alarms of one kind hide none of another
+   */
   alarmsSince(timeMs: number, limit: number): readonly Question[];
   /** The name's unasked records, lowest attempt first. */
   recordsOf(name: QuestionName): readonly AttemptRecord[];
