@@ -92,13 +92,16 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Too few trustees to decide anything"
           description: "Fewer trustees can vote than the threshold or BFT consensus needs, or no node answers. Transactions may run into their deadline and be aborted. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
+      # An outlier casts no vote against the others, and TrusteeDisagrees reports it.
       - alert: TrusteeAbsent
-        expr: floor(min by (quorate_cluster, node) (trustee_absent_since_timestamp_seconds > 0))
+        expr: |
+          floor(min by (quorate_cluster, node) (trustee_absent_since_timestamp_seconds > 0))
+          unless on (quorate_cluster, node) trustee_outlier_since_timestamp_seconds > 0
         labels:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} is absent since {{ $value | humanizeTimestamp }}"
-          description: "It missed a deadline and has not voted since. Its next vote ends the absence. Ask its operator to check its node, and that its program repeats each vote."
+          description: "It missed a deadline and has not voted since. Its next vote ends the absence, and so does a late value that equals a result. Ask its operator to check its node, and the program that gives it values."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeAbsent"
       # A double vote need not abort a transaction, and one violation is no high rate.
       - alert: TrusteeBanned

@@ -37,7 +37,7 @@ tests:
           - exp_labels: { node: t1, severity: warning }
             exp_annotations:
               summary: t1 is absent since 2026-01-01 00:00:00 +0000 UTC
-              description: It missed a deadline and has not voted since. Its next vote ends the absence. Ask its operator to check its node, and that its program repeats each vote.
+              description: It missed a deadline and has not voted since. Its next vote ends the absence, and so does a late value that equals a result. Ask its operator to check its node, and the program that gives it values.
               runbook_url: https://node.example/runbooks#TrusteeAbsent
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="HighByzantineRate", alertstate="firing"})

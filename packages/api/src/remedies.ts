@@ -48,13 +48,15 @@ export const REMEDIES = {
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
   QuestionDisputed:
-    "See the votes: quorate tx NAME. Check your backend's value. Trustees whose value changes go first, and then the others: quorate ask NAME VALUE --attempt N",
+    "See who has which value: quorate status NAME. If yours is wrong, correct it: quorate ask NAME VALUE --replace. If it is right, and the dissenter does not correct its own: quorate questions confirm NAME",
+  QuestionExpired:
+    "See who has a value: quorate status NAME. To resume the question, ask it again. To give it up: quorate questions withdraw NAME. Do not ask again under another name.",
   QuestionOverruled:
-    "Find out which value is right: quorate tx NAME. If the result is wrong, pause the consumers, and call the other trustees. Otherwise fix your backend.",
+    "Find out which value is right: quorate status NAME. If the result is wrong, pause the consumers, and call the other trustees. Otherwise fix your backend, and correct its value: quorate ask NAME VALUE --replace",
   QuestionRecordedTwice:
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. Make sure that no consumer has acted on both records.",
   QuestionWaiting:
-    "See which trustees are awaited: quorate tx NAME. Ask them to check their backends. Do not ask again under another name.",
+    "See what each waits for: quorate status NAME. Ask the trustees that it names to check their backends and nodes. Do not ask again under another name.",
   QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
   QuorumLost: "Bring back the trustees that are offline, absent or banned.",
   RecordsUnjudged: "Remove the cause, or look into the records: quorate records list",
@@ -67,9 +69,11 @@ export const REMEDIES = {
   TransactionAborted:
     "See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name.",
   TransactionTimedOut: "See who has not voted: quorate tx ID",
-  TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
+  TrusteeAbsent: "Ask its operator to check its node, and the program that gives it values.",
   TrusteeBanned:
     "Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban. Otherwise replace or remove the key.",
+  TrusteeDisagrees:
+    "Compare the values: quorate status NAME. If a result is wrong, pause the consumers, and call the other trustees. Otherwise that trustee fixes its backend, and corrects its values: quorate ask NAME VALUE --replace",
   UnexplainedRecord:
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list",
   WatchBlind:
@@ -182,6 +186,10 @@ export const DIAGNOSED_REMEDIES = {
   "process-runs":
     "The process runs. Fix what the cause names. For more, run: quorate doctor --config FILE",
   "job-fails": "Fix what the error names. The process retries, and continues its other work.",
+  "question-exhausted":
+    "These questions can get no result. See why their attempts were aborted: quorate tx NAME. Fix that, and agree on a new name with the other trustees.",
+  "question-split":
+    "The result comes once t trustees have one value and are ready. See what is missing: quorate status NAME. If your value is wrong, correct it: quorate ask NAME VALUE --replace",
   "second-process":
     "Find the other process, and stop it. If it was refused at its start, delete its directory. If it is not yours, replace the keys. See the runbook JournalStale. This warning ends after an hour.",
   "sender-frozen":

@@ -69,7 +69,8 @@ const HEADLINES: Readonly<Record<AlertName | "ObserverLagging", string>> = {
   ObserverLagging: "An observer lags, or its route differs",
   OutcomeFeedStalled: "The outcome feed is stalled or incomplete",
   ProcessUnhealthy: "A process has a fault",
-  QuestionDisputed: "A disputed question needs a new value",
+  QuestionDisputed: "A question is disputed",
+  QuestionExpired: "A question has expired without a result",
   QuestionOverruled: "A result differs from this trustee's value",
   QuestionRecordedTwice: "A question has two results",
   QuestionWaiting: "A question has waited long",
@@ -77,6 +78,7 @@ const HEADLINES: Readonly<Record<AlertName | "ObserverLagging", string>> = {
   RecordsUnjudged: "Records in the contract are not verified",
   SubmissionsQuarantined: "Results are quarantined",
   TrusteeAbsent: "A trustee has missed a vote",
+  TrusteeDisagrees: "A trustee disagrees with the others",
   WatchCannotApprove: "A watch cannot approve payments",
   WatchDoesNotCount: "A watch is unhealthy",
 };
@@ -124,6 +126,7 @@ function headlineOfSubject(problem: Problem, status: NodeStatus | null): string 
   const { alert, subject, severity } = problem;
   const trustee = status?.trustees.find(({ nodeId }) => nodeId === subject);
   if (alert === "TrusteeBanned") return `${subject ?? "This node"} is banned`;
+  if (alert === "TrusteeDisagrees") return `${subject ?? "This trustee"} disagrees with the others`;
   if (trustee?.online === false) return `${subject} is offline`;
   if (alert === "TrusteeAbsent") return subject && `${subject} has missed a vote`;
   if (alert === "ClockSkew") return subject && `${subject} has a different time`;

@@ -78,13 +78,32 @@ export type QuestionPage = Json<typeof questionPage>;
 
 const some = z.object({ count: whole, names: z.array(questionName).describe("At most five.") });
 
-/** The part of a node's status that counts its questions. */
+const aging = some.extend({ oldestMs: whole.describe("The age of the oldest. 0 without one.") });
+
+const dissenter = z.object({
+  nodeId: text,
+  outlier: z
+    .object({ name: questionName, since: time })
+    .nullable()
+    .describe(
+      "Set while its dissent holds no new question, because its value for `name` differed from t equal ones.",
+    ),
+  results: some.describe("The answered questions of the last day for which it has another value."),
+});
+
+/** The part of a node's status that counts its questions. Release 0.7.0 lacks the optional fields. */
 export const questionSummary = z.object({
   waiting: whole,
   oldestWaitingMs: whole.describe("How long the oldest of them has waited. 0 without one."),
   overdue: some.describe("Those that have waited longer than questions.overdueAfterMs."),
   disputed: some,
+  held: aging
+    .optional()
+    .describe("The disputed ones on which a dissenter keeps this node from voting."),
+  split: aging.optional().describe("The other disputed ones, unless only outliers differ."),
   overruled: some.describe("Those that were overruled in the last day."),
+  expired: some.optional().describe("Those that expired in the last day."),
+  dissenters: z.array(dissenter).optional().describe("The trustees that disagree with the others."),
   exhausted: some.describe("Those whose last attempt was aborted in the last day."),
   recordedTwice: some.describe("Those with a record on two attempts. Only the first is reported."),
 });

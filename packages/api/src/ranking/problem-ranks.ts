@@ -34,6 +34,7 @@ const FOREMOST: readonly string[] = [
   "PaymentsReverting",
   "ApprovalsMissing",
   "QuestionDisputed",
+  "TrusteeDisagrees",
   "ProcessUnhealthy",
   "TrusteeAbsent",
   "QuestionWaiting",
@@ -44,6 +45,7 @@ const FOREMOST: readonly string[] = [
 
 /** Alerts about something that is over. They hold up no result. */
 const PAST: readonly string[] = [
+  "QuestionExpired",
   "QuestionOverruled",
   "TransactionAborted",
   "TransactionTimedOut",

@@ -20,7 +20,7 @@ import { problemsOfBridges, problemsOfGuards, problemsOfRoutes } from "@quorate/
 import { isoTime, type TxStatus } from "@quorate/core";
 import type { Clock } from "@quorate/core/ports";
 import { createOnsets, type OpsServer, serve } from "@quorate/platform/http";
-import { problemsOfQuestions } from "./questions/question-problems.ts";
+import { isOutlier, problemsOfQuestions } from "./questions/question-problems.ts";
 import {
   problemsOfSubmitter,
   type SubmitterLink,
@@ -315,7 +315,9 @@ function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Pr
   }
   const missed = absence?.missed === undefined ? "" : `, and it has missed ${absence.missed}`;
   const node = `its node is ${trustee.online ? `online${missed}` : "offline"}`;
-  if (absence) return warn("TrusteeAbsent", `is absent: ${node}`, absence.since);
+  // An outlier casts no vote against the others, and TrusteeDisagrees reports it.
+  if (absence && !isOutlier(nodeId, own))
+    return warn("TrusteeAbsent", `is absent: ${node}`, absence.since);
   if (!trustee.online) return warn("ProcessUnhealthy", "is offline");
   const offMs = nodeId === own.nodeId ? 0 : Math.abs(clockOffsetMs ?? 0);
   if (offMs <= CLOCK_OFFSET_MS) return [];

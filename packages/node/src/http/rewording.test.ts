@@ -42,7 +42,7 @@ function statusAt({ checks = [], offline = [], disputed = 0, exhausted = 0, orde
     online: !offline.includes(nodeId),
   }));
   const none = { recordedTwice: some(0), overruled: some(0), overdue: some(0) };
-  const questions = { ...none, disputed: some(disputed), exhausted: some(exhausted) };
+  const questions = { ...none, held: some(disputed), exhausted: some(exhausted) };
   const self = { nodeId: "t0", peerId: "t0", threshold: 3, rules: { settleMs: 0 } };
   return { ...NODE_STATUS, ...self, order, checks, trustees, questions };
 }
@@ -94,7 +94,7 @@ test("problems that share an alert have their own onsets and remedies", () => {
       "ProcessUnhealthy 16:42 process-runs",
       "SubmissionsStuck 16:42 sending-fails",
       "QuestionDisputed 16:41 -",
-      "QuestionDisputed 16:42 -",
+      "QuestionDisputed 16:42 question-exhausted",
       "ProcessUnhealthy 16:41 -",
       "ProcessUnhealthy 16:42 -",
     ],
@@ -103,7 +103,7 @@ test("problems that share an alert have their own onsets and remedies", () => {
       "SubmissionsStuck 00:09 submitter-blocked",
       "SubmissionsStuck 16:42 sending-fails",
       "SubmissionsStuck 16:43 signer-fails",
-      "QuestionDisputed 16:42 -",
+      "QuestionDisputed 16:42 question-exhausted",
       "ProcessUnhealthy 16:42 -",
     ],
     ["ProcessUnhealthy 16:44 -", "SubmissionsStuck 00:09 -"],

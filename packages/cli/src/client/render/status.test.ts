@@ -201,4 +201,7 @@ test("questions get a line only if some are open or need attention", () => {
   expect(lineOf({ waiting: 7, overdue: some(2), overruled: some(1) })).toBe(
     "7 waiting (2 overdue), 1 overruled in the last day",
   );
+  expect(lineOf({ disputed: some(3), held: some(2), expired: some(1) })).toBe(
+    "3 disputed (2 held), 1 expired in the last day",
+  );
 });

@@ -109,11 +109,12 @@ function renderNode(status: Status, submitter: SubmitterHealth, style: Style): s
 /** Counts the questions that are open or need attention. Null if there is none. */
 function describeQuestions({ questions }: Status): string | null {
   if (!questions) return null;
-  const { waiting, overdue, disputed, overruled, exhausted } = questions;
+  const { waiting, overdue, disputed, held, overruled, expired, exhausted } = questions;
   const counts: readonly (readonly [number, string])[] = [
     [waiting, overdue.count > 0 ? `waiting (${overdue.count} overdue)` : "waiting"],
-    [disputed.count, "disputed"],
+    [disputed.count, held?.count ? `disputed (${held.count} held)` : "disputed"],
     [overruled.count, "overruled in the last day"],
+    [expired?.count ?? 0, "expired in the last day"],
     [exhausted.count, "exhausted in the last day"],
   ];
   const parts = counts.filter(([count]) => count > 0).map((part) => part.join(" "));
