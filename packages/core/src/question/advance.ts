@@ -114,5 +114,7 @@ export function withLateValue(
   if ((known?.value ?? null) === differing) return question;
   const others = question.dissent.filter((one) => one !== known);
   const added = differing === null ? [] : [{ nodeId, value, isPreVote: true, holds: false }];
-  return changed(question, { dissent: [...others, ...added] }, nowMs);
+  // Each new dissenter is reported for a day, which a further change of its value does not prolong.
+  const changedAtMs = known === undefined ? nowMs : question.changedAtMs;
+  return { ...question, dissent: [...others, ...added], changedAtMs };
 }

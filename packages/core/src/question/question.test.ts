@@ -1,341 +1,427 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  type NodeId,
-  parseNodeId,
-  parseQuestionName,
-  parseTxId,
-  parseValue,
-  type Value,
-} from "../ids.ts";
+import type { Charter } from "../charter/charter.ts";
+import { type NodeId, parseNodeId, parseQuestionName, parseValue, type Value } from "../ids.ts";
 import { unwrap } from "../result.ts";
 import { charterOf, forAll } from "../testing/fixtures.ts";
-import { advanceQuestion, withdrawQuestion, withRecord } from "./advance.ts";
-import { type AskContext, askQuestion, nextAttemptOf } from "./ask.ts";
-import { attemptId, attemptOf } from "./attempt-id.ts";
-import { nextVote } from "./next-vote.ts";
-import { isAlarming, type Question, stateOf } from "./question.ts";
-import type { AttemptFacts } from "./verdict.ts";
+import { advanceQuestion, atTime, withLateValue, withRecord } from "./advance.ts";
+import { type AskContext, askQuestion, confirmQuestion, withdrawQuestion } from "./ask.ts";
+import type { AttemptFacts, QuestionFacts, TrusteeFacts } from "./facts.ts";
+import { nextStep } from "./next-step.ts";
+import { blockersOf, outliersOn } from "./outliers.ts";
+import { pauseMs } from "./pause.ts";
+import { type PreVote, preVoteOf } from "./pre-vote.ts";
+import { holdersOf, isAlarming, type Question, stateOf } from "./question.ts";
 
-const HOUR_MS = 3_600_000;
-const MONTH_MS = 30 * 24 * HOUR_MS;
+const MONTH_MS = 30 * 86_400_000;
 const name = unwrap(parseQuestionName("report"));
 const valueOf = (number: number): Value => unwrap(parseValue(BigInt(number)));
 const [OURS, OTHER] = [valueOf(7), valueOf(8)];
 const nodeOf = (number: number): NodeId => unwrap(parseNodeId(`t-${number}`));
-const SELF = nodeOf(1);
-const CHARTER = charterOf(4, 3);
+const FOUR = charterOf(4, 3);
+const SEVEN = charterOf(7, 5);
+const QUARANTINE: Charter = {
+  ...FOUR,
+  rules: { ...FOUR.rules, policy: "quarantine-and-continue" },
+};
 
-/** @param ballot a digit or "-" for each trustee, this one first */
-function facts(ballot: string, more: Partial<AttemptFacts> = {}): AttemptFacts {
+const CONTEXT: AskContext = {
+  nowMs: 0,
+  expireAfterMs: MONTH_MS,
+  outliers: [],
+  voteOn: () => null,
+  isAbortFinal: () => false,
+};
+const ask = (stored: Question | undefined, value: Value, replaces?: Value, more = {}) =>
+  askQuestion(stored, { name, value, replaces }, { ...CONTEXT, ...more });
+const ASKED = unwrap(ask(undefined, OURS));
+
+interface Scene extends Partial<Pick<QuestionFacts, "charter" | "nowMs" | "canSign">> {
+  /** A word for each trustee: "-" no pre-vote, "w" withdrawn, or a value, with "r" if it is ready. */
+  readonly values: string;
+  /** A digit or "-" for each trustee. */
+  readonly votes?: string;
+  /** This trustee's number. Its own word in `values` is ignored. */
+  readonly self?: number;
+  readonly attempt?: Partial<AttemptFacts>;
+  readonly trustees?: Record<number, Partial<TrusteeFacts>>;
+  readonly preVotes?: Record<number, Partial<PreVote>>;
+  readonly waitedMs?: number;
+}
+
+function factsOf(question: Question, scene: Scene): QuestionFacts {
+  const { charter = FOUR, nowMs = 0, canSign = true, self = 1 } = scene;
+  const preVotes = new Map<NodeId, PreVote>();
+  for (const [i, word] of scene.values.split(" ").entries()) {
+    if (word === "-" || i + 1 === self) continue;
+    preVotes.set(nodeOf(i + 1), {
+      ...preVoteOf(ASKED),
+      value: word === "w" ? null : valueOf(Number.parseInt(word, 10)),
+      isReady: word.endsWith("r"),
+      attempt: question.attempt,
+      ...scene.preVotes?.[i + 1],
+    });
+  }
   const votes = new Map<NodeId, Value>();
-  for (const [i, digit] of ballot.split("").entries())
+  for (const [i, digit] of (scene.votes ?? "").split("").entries())
     if (digit !== "-") votes.set(nodeOf(i + 1), valueOf(Number(digit)));
-  const own = votes.get(SELF);
+  const own = votes.get(nodeOf(self));
   return {
-    charter: CHARTER,
-    isAborted: false,
-    isAbortFinal: false,
-    isNextAbortFinal: () => false,
-    claim: null,
-    votes: () => votes,
-    doubleVoters: new Set(),
-    ownVote: own === undefined ? null : { value: own, isInTally: true },
-    ...more,
+    nowMs,
+    self: nodeOf(self),
+    charter,
+    canSign,
+    expireAfterMs: MONTH_MS,
+    preVotes,
+    trustees: charter.trustees.map(({ nodeId }, i) => ({
+      nodeId,
+      isOnline: true,
+      isBanned: false,
+      isFaulty: false,
+      isOutlier: false,
+      runsOldRelease: false,
+      ...scene.trustees?.[i + 1],
+    })),
+    attempt: {
+      charter,
+      isAborted: false,
+      isAbortFinal: false,
+      endsAtMs: null,
+      claim: null,
+      votes,
+      ownVote: own === undefined ? null : { value: own, isInTally: true },
+      ...scene.attempt,
+    },
   };
 }
 
-const aborted = (ballot: string, more: Partial<AttemptFacts> = {}): AttemptFacts =>
-  facts(ballot, { isAborted: true, isAbortFinal: true, ...more });
+/** Reviews until the question votes or waits. By default, every timed wait is over. */
+function review(from: Question, scene: Scene): { question: Question; does: string } {
+  for (let question = from; ;) {
+    const facts = factsOf(question, scene);
+    question = advanceQuestion(question, facts);
+    const step = nextStep(question, facts, () => scene.waitedMs ?? 1e9);
+    if (step.kind === "store") question = step.question;
+    else if (step.kind === "vote") return { question, does: `vote ${step.value}` };
+    else return { question, does: [step.wait.kind, ...step.wait.trustees].join(" ") };
+  }
+}
+const does = (question: Question, scene: Scene): string => review(question, scene).does;
+const after = (question: Question, scene: Scene): Question => review(question, scene).question;
 
-function ask(
-  stored: Question | undefined,
-  value: Value,
-  attempt?: number,
-  context: Partial<AskContext> = {},
-): ReturnType<typeof askQuestion> {
-  return askQuestion(
-    stored,
-    { name, value, attempt },
-    {
-      nowMs: 0,
-      expireAfterMs: MONTH_MS,
-      voteOn: () => null,
-      isAbortFinal: () => false,
-      records: () => [],
-      ...context,
-    },
-  );
+function afterAbort(question: Question, scene: Scene): Question {
+  const attempt = { isAborted: true, isAbortFinal: true };
+  return advanceQuestion(question, factsOf(question, { ...scene, attempt }));
 }
 
-const ASKED = unwrap(ask(undefined, OURS));
-const after = (...attempts: AttemptFacts[]): Question =>
-  attempts.reduce((question, one) => advanceQuestion(question, one, 0), ASKED);
-const voteAtMs = (question: Question, known: AttemptFacts): number | null =>
-  nextVote(question, known, SELF, 0)?.atMs ?? null;
-const TIMED_OUT = after(aborted("77--"));
-const DISPUTED = after(aborted("7788"));
+const READY = after(ASKED, { values: "7 7 7 -" });
+const HELD = after(ASKED, { values: "7 7 7 8" });
+const TIMED_OUT = afterAbort(READY, { values: "7 7 7 -", votes: "77--" });
+const OFFLINE = { isOnline: false };
+const BANNED = { isBanned: true };
+const OLD = { runsOldRelease: true };
 
-describe("names", () => {
-  test("the longest name has valid ids for all attempts, and a longer one is refused", () => {
-    const longest = unwrap(parseQuestionName("a".repeat(125)));
-    expect(attemptOf(attemptId(longest, 64))).toEqual({ name: longest, attempt: 64 });
-    expect(parseQuestionName("a".repeat(126))).toMatchObject({ error: { code: "NAME_INVALID" } });
+describe("when a node votes", () => {
+  test.each<[string, Scene]>([
+    ["values t-2 t-3 t-4", { values: "7 - - -" }],
+    ["values t-3 t-4", { values: "7 7 w -" }],
+    ["values t-3 t-4", { values: "7 7 7 -", preVotes: { 3: { hasGivenUp: true } } }],
+    ["connection t-3 t-4", { values: "7 7 - -", trustees: { 3: OFFLINE, 4: OFFLINE } }],
+    ["ban t-3 t-4", { values: "7 7 7 7", trustees: { 3: BANNED, 4: BANNED } }],
+    ["settling", { values: "7 7r 7r -", waitedMs: 0 }],
+    ["settling", { values: "7 7 7 7", waitedMs: 0, trustees: { 4: OFFLINE } }],
+    ["readiness t-3", { values: "7 7r 7 -" }],
+    ["readiness t-3", { values: "7 7r 7r -", preVotes: { 3: { attempt: 2 } } }],
+    ["connection t-3", { values: "7 7r 7r -", trustees: { 3: OFFLINE } }],
+    ["ownNode", { values: "7 7r 7r -", canSign: false }],
+    ["ban t-1", { values: "7 7r 7r 7r", canSign: false, trustees: { 1: BANNED } }],
+    ["vote 7", { values: "7 7r 7r -" }],
+    ["vote 7", { values: "7 7r - -", votes: "--7-", trustees: { 3: OFFLINE } }],
+    ["vote 7", { values: "7 7 7 7", waitedMs: 0 }],
+    ["votes t-2 t-3", { values: "7 7r 7r -", votes: "7---" }],
+    ["abort", { values: "7 7r 7r 7r", attempt: { isAborted: true } }],
+    ["chain", { values: "7 7 7 -", votes: "777-" }],
+  ])("%#: %s", (expected, scene) => {
+    expect(does(ASKED, scene)).toBe(expected);
   });
 
-  test("only the ids that `attemptId` writes are attempts", () => {
-    const read = (id: string) => attemptOf(unwrap(parseTxId(id)));
-    expect(read("a:1:2")).toEqual({ name: "a:1", attempt: 2 });
-    for (const id of ["a", "a:", "a:0", "a:01", "a:65", "a:1x", "a:1.0", `${"a".repeat(126)}:1`])
-      expect(read(id), id).toBeNull();
+  test("it never votes against t others, and joins t that have its value", () => {
+    expect(does(READY, { values: "7 7r 7r 7r", votes: "-888" })).toBe("chain");
+    expect(does(READY, { values: "7 7r 7r -", attempt: { claim: OTHER } })).toBe("chain");
+    expect(does(ASKED, { values: "7 - - -", votes: "-777", waitedMs: 0 })).toBe("vote 7");
   });
 
-  test("an earlier plain vote on the current attempt is adopted, and another value is refused", () => {
-    const context = {
+  test("later dissent does not take readiness back, but a correction and the attempt's end do", () => {
+    expect(does(READY, { values: "7 7r 7r 8" })).toBe("vote 7");
+    expect(unwrap(ask(READY, OTHER, OURS)).isReady).toBe(false);
+    expect(preVoteOf(withdrawQuestion(READY, null, 0))).toMatchObject({
+      value: null,
+      isReady: false,
+    });
+    expect(TIMED_OUT).toMatchObject({ attempt: 2, isReady: false });
+  });
+
+  test("a vote that the tally lacks is repeated only with t ready trustees", () => {
+    const attempt = { ownVote: { value: OURS, isInTally: false } };
+    expect(does(ASKED, { values: "7 7r 7r -", attempt })).toBe("vote 7");
+    expect(does(ASKED, { values: "7 - - -", attempt })).toBe("values t-2 t-3 t-4");
+    expect(does(ASKED, { values: "7 8r 8r 8r", attempt })).toBe("correction t-2 t-3 t-4");
+  });
+
+  test("whatever the others say, a new vote is for its own value, which t trustees have", async () => {
+    const word = fc.constantFrom("-", "w", "7", "7r", "8", "8r");
+    const scene = fc.record({
+      values: fc.array(word, { minLength: 4, maxLength: 4 }).map((words) => words.join(" ")),
+      votes: fc.stringMatching(/^-[-78]{3}$/),
+      charter: fc.constantFrom(FOUR, QUARANTINE),
+    });
+    await forAll(1_000, scene, (one) => {
+      const step = does(ASKED, one);
+      if (!step.startsWith("vote ")) return;
+      const has = (word: string, i: number): boolean =>
+        word.startsWith("7") || one.votes[i] === "7";
+      expect(step).toBe("vote 7");
+      expect(
+        one.values.split(" ").filter((word, i) => i === 0 || has(word, i)).length,
+      ).toBeGreaterThan(2);
+    });
+  });
+});
+
+describe("an early vote", () => {
+  const confirmed = (scene: Scene): string =>
+    does(confirmQuestion(after(ASKED, scene)) ?? ASKED, scene);
+
+  test("only t − 1 others vote beside it, by the charter's order", () => {
+    const scene = { values: "7r 7r 7r -", votes: "---8" };
+    expect([1, 2, 3].map((self) => confirmed({ ...scene, self, waitedMs: 1_000 }))).toEqual([
+      "vote 7",
+      "vote 7",
+      "timeout t-4",
+    ]);
+  });
+
+  test("a later trustee stands in, but only until the deadline has started", () => {
+    const scene = { values: "7r 7r 7r -", self: 3 };
+    expect(confirmed({ ...scene, votes: "---8" })).toBe("vote 7");
+    expect(confirmed({ ...scene, votes: "7--8" })).toBe("timeout t-4");
+    expect(confirmed({ ...scene, self: 1, votes: "-778" })).toBe("timeout t-4");
+  });
+
+  test("it is announced with a correction, and counts before the tally shows it", () => {
+    const corrected = unwrap(ask(READY, OTHER, OURS, { voteOn: () => OURS }));
+    expect(preVoteOf(corrected)).toMatchObject({ value: OTHER, earlyVote: OURS, correctedOn: 1 });
+    const preVotes = { 4: { earlyVote: OTHER } };
+    const scene = { values: "7r 7r 7r 7r", self: 3, preVotes, waitedMs: 1_000 };
+    expect(does(ASKED, scene)).toBe("timeout t-4");
+  });
+
+  test("on a retry it is protected only if more trustees have corrected than can be faulty", () => {
+    const retry = { ...TIMED_OUT, pausedAtMs: null };
+    const scene = { values: "7r 7r 7r 7r", votes: "77-8", self: 3 };
+    const corrected = { correctedOn: 2 };
+    expect(does(retry, { ...scene, preVotes: { 4: corrected } })).toBe("vote 7");
+    expect(does(retry, { ...scene, preVotes: { 1: corrected, 2: corrected } })).toBe("timeout t-4");
+  });
+});
+
+describe("disputes", () => {
+  test.each<[string, Scene]>([
+    ["hold t-4", { values: "7 7r 7r 8" }],
+    ["hold t-4", { values: "7 - - 8" }],
+    ["hold t-4", { values: "7 7r 7r -", votes: "---8" }],
+    ["agreement t-3 t-4", { values: "7 7 8 8" }],
+    ["correction t-2 t-3 t-4", { values: "7 8 8 8" }],
+    ["vote 7", { values: "7 7r 7r 8", charter: QUARANTINE }],
+  ])("%#: %s", (expected, scene) => {
+    const reviewed = review(ASKED, scene);
+    expect([stateOf(reviewed.question), reviewed.does]).toEqual(["disputed", expected]);
+  });
+
+  test("a hold ends when the dissenter agrees, withdraws, is removed or is proven faulty", () => {
+    const ends: Scene[] = [
+      { values: "7 7r 7r 7" },
+      { values: "7 7r 7r w" },
+      { values: "7 7r 7r", charter: charterOf(3, 3) },
+      { values: "7 7r 7r 8", trustees: { 4: { isBanned: true, isFaulty: true } } },
+    ];
+    for (const scene of ends) expect(does(HELD, scene)).toBe("vote 7");
+    expect(unwrap(ask(HELD, OTHER, OURS)).dissent).toEqual([]);
+  });
+
+  test("no absence, expiry, minority ban, older vote or new attempt ends it", () => {
+    const stays: Scene[] = [
+      { values: "7 7r 7r -", trustees: { 4: OFFLINE } },
+      { values: "7 7r 7r 8", preVotes: { 4: { hasGivenUp: true } } },
+      { values: "7 7r 7r -", trustees: { 4: BANNED } },
+      { values: "7 7r 7r -", votes: "---7" },
+    ];
+    for (const scene of stays) expect(does(HELD, scene)).toBe("hold t-4");
+    expect(holdersOf(afterAbort(HELD, { values: "7 7 7 -" }))).toEqual([nodeOf(4)]);
+  });
+
+  test("a confirmation needs a dispute, outlasts attempts and flips, and lapses with the value", () => {
+    expect(confirmQuestion(ASKED)).toBeNull();
+    const confirmed = confirmQuestion(HELD)!;
+    expect(confirmQuestion(confirmed)).toBe(confirmed);
+    expect(does(confirmed, { values: "7 7r 7r 9" })).toBe("vote 7");
+    expect(holdersOf(afterAbort(confirmed, { values: "7 7 7 8" }))).toEqual([]);
+    const changedTwice = unwrap(ask(unwrap(ask(confirmed, valueOf(9), OURS)), OURS, valueOf(9)));
+    expect(does(changedTwice, { values: "7 7r 7r 8" })).toBe("hold t-4");
+  });
+
+  test("a new dissenter holds a confirmed question again", () => {
+    const confirmed = confirmQuestion(after(ASKED, { values: "7 - - - - - 8", charter: SEVEN }))!;
+    expect(does(confirmed, { values: "7 7r 7r 7r 7r 9 8", charter: SEVEN })).toBe("hold t-6");
+  });
+
+  test("an outlier holds only the questions that were asked before it became one", () => {
+    const scene = { values: "7 7r 7r 8", trustees: { 4: { isOutlier: true } } };
+    const later = unwrap(ask(undefined, OURS, undefined, { outliers: [nodeOf(4)] }));
+    expect(does(ASKED, scene)).toBe("hold t-4");
+    expect(does(later, scene)).toBe("vote 7");
+    expect(does(later, { ...scene, values: "7 7r - 7r" })).toBe("vote 7");
+    const heldAgain = after(later, { values: scene.values });
+    expect(does(heldAgain, scene)).toBe("hold t-4");
+  });
+
+  test("a trustee becomes an outlier only against t equal values, also at its own node", () => {
+    const outliers = (scene: Scene) => outliersOn(after(ASKED, scene), factsOf(ASKED, scene));
+    expect(outliers({ values: "7 7 - 8" })).toEqual([]);
+    expect(outliers({ values: "7 7 7 8" })).toEqual([nodeOf(4)]);
+    expect(outliers({ values: "7 7 7 7", votes: "---8" })).toEqual([nodeOf(4)]);
+    expect(outliers({ values: "7 8 8 8" })).toEqual([nodeOf(1)]);
+    expect(blockersOf(HELD, nodeOf(1), 3)).toEqual([nodeOf(4)]);
+    expect(blockersOf(after(ASKED, { values: "7 8 8 8" }), nodeOf(1), 3)).toEqual([nodeOf(1)]);
+  });
+});
+
+describe("retries", () => {
+  test("only a final abort opens the next attempt, and the last one exhausts the question", () => {
+    expect(after(READY, { values: "7 7 7 -", attempt: { isAborted: true } }).attempt).toBe(1);
+    const last = afterAbort({ ...READY, attempt: 64 }, { values: "7 - - -" });
+    expect([stateOf(last), isAlarming(last)]).toEqual(["exhausted", true]);
+  });
+
+  test("a missing trustee's return ends a pause once, and so does a running deadline", () => {
+    const scene = { values: "7 7r 7r -" };
+    expect(does(TIMED_OUT, { ...scene, trustees: { 3: OFFLINE } })).toBe("pause");
+    const resumed = review(TIMED_OUT, scene);
+    expect(resumed.does).toBe("vote 7");
+    const again = afterAbort(resumed.question, { ...scene, votes: "77--" });
+    expect(does(again, scene)).toBe("pause");
+    expect(does(again, { ...scene, votes: "-77-" })).toBe("vote 7");
+    expect(does(again, { ...scene, nowMs: pauseMs(3, MONTH_MS) })).toBe("vote 7");
+    expect(does({ ...again, pausedAtMs: MONTH_MS }, scene)).toBe("vote 7");
+  });
+
+  test.each([60_000, MONTH_MS, 12 * MONTH_MS])(
+    "the pauses outlast %i ms, even without the sixteen longest",
+    (lifetimeMs) => {
+      const pauses = Array.from({ length: 47 }, (_, i) => pauseMs(i + 2, lifetimeMs));
+      expect(pauses.reduce((sum, ms) => sum + ms)).toBeGreaterThan(lifetimeMs);
+    },
+  );
+});
+
+describe("requests", () => {
+  test("a second value must name the one that it replaces, so an old request undoes nothing", () => {
+    const given = (value: Value) => ({ ok: false, error: { kind: "VALUE_GIVEN", value } });
+    expect(ask(ASKED, OTHER)).toEqual(given(OURS));
+    expect(ask(ASKED, OTHER, valueOf(9))).toEqual(given(OURS));
+    const corrected = unwrap(ask(ASKED, OTHER, OURS));
+    expect(unwrap(ask(corrected, OTHER, OURS))).toBe(corrected);
+    expect(ask(corrected, OURS)).toEqual(given(OTHER));
+  });
+
+  test("after the loss of the file, the newest vote counts as the given value", () => {
+    const votes = {
       isAbortFinal: (attempt: number) => attempt === 1,
       voteOn: (attempt: number) => (attempt === 2 ? OTHER : OURS),
     };
-    const refusal = { kind: "ALREADY_VOTED", value: OTHER, attempt: 2 };
-    expect(ask(undefined, OURS, undefined, context)).toEqual({ ok: false, error: refusal });
-    expect(ask(undefined, OTHER, undefined, context).ok).toBe(true);
-    expect(voteAtMs(TIMED_OUT, facts("7---"))).toBeNull();
+    expect(ask(undefined, OURS, undefined, votes)).toMatchObject({ error: { value: OTHER } });
+    expect(unwrap(ask(undefined, OTHER, undefined, votes)).correctedOn).toBe(1);
+    expect(unwrap(ask(undefined, OURS, OTHER, votes)).correctedOn).toBe(2);
+  });
+
+  test("a vote that is newer than the stored value replaces it, but no older vote does", () => {
+    const scene = { values: "7 - - -", votes: "8---" };
+    expect(after(ASKED, scene).value).toBe(OTHER);
+    expect(after({ ...ASKED, correctedOn: 1 }, scene).value).toBe(OURS);
+  });
+
+  test("asking again resumes a question that was withdrawn or has expired", () => {
+    for (const stopped of [withdrawQuestion(ASKED, null, 0), atTime(ASKED, MONTH_MS)]) {
+      const resumed = unwrap(ask(stopped, OURS, undefined, { nowMs: MONTH_MS }));
+      expect([stateOf(resumed), resumed.expiresAtMs]).toEqual(["waiting", 2 * MONTH_MS]);
+    }
+  });
+
+  test("an expiry raises an alarm, and ends with the clock's error", () => {
+    const expired = atTime(READY, 100 * MONTH_MS);
+    expect([stateOf(expired), isAlarming(expired)]).toEqual(["expired", true]);
+    expect(preVoteOf(expired)).toMatchObject({ value: OURS, hasGivenUp: true, isReady: false });
+    expect(stateOf(atTime(expired, 1_000))).toBe("waiting");
   });
 });
 
-describe("safety", () => {
-  test("an abort that is not final leads to no further vote", () => {
-    const known = facts("77--", { isAborted: true });
-    expect([after(known).attempt, voteAtMs(after(known), known)]).toEqual([1, null]);
-    expect(voteAtMs(ASKED, facts("-77-", { isAborted: true }))).toBeNull();
+describe("results", () => {
+  const ANSWERED = withRecord(ASKED, { attempt: 2, value: OURS }, 0);
+
+  test("the first record stays the result, and a second one raises an alarm", () => {
+    const twice = withRecord(ANSWERED, { attempt: 1, value: OTHER }, 0);
+    expect([twice.result, stateOf(twice)]).toEqual([ANSWERED.result, "answered"]);
+    expect([isAlarming(ANSWERED), isAlarming(twice)]).toEqual([false, true]);
   });
 
-  test("a record of any attempt ends the votes, and a second one is never the result", () => {
-    const [later, earlier] = [9, 1].map((attempt) => ({ attempt, value: OURS }));
-    const answered = unwrap(ask(undefined, OURS, undefined, { records: () => [later!] }));
-    expect([stateOf(answered), voteAtMs(answered, facts("----"))]).toEqual(["answered", null]);
-    expect([withRecord(answered, later!, 5), isAlarming(answered)]).toEqual([answered, false]);
-    const twice = withRecord(answered, earlier!, 5);
-    expect(twice).toMatchObject({ result: later, secondRecord: earlier, changedAtMs: 5 });
-    expect(isAlarming(twice)).toBe(true);
+  test("a correction ends an overruled value, also after a withdrawal", () => {
+    const withdrawn = withdrawQuestion(ASKED, null, 0);
+    const overruled = withRecord(withdrawn, { attempt: 1, value: OTHER }, 0);
+    expect([stateOf(overruled), preVoteOf(overruled).value]).toEqual(["overruled", null]);
+    const corrected = unwrap(ask(overruled, OTHER, OURS));
+    expect([stateOf(corrected), preVoteOf(corrected).value]).toEqual(["answered", OTHER]);
   });
 
-  test("a result with another value overrules, also after a withdrawal", () => {
-    const question = withRecord(withdrawQuestion(ASKED, 0), { attempt: 1, value: OTHER }, 5);
-    expect([stateOf(question), isAlarming(question)]).toEqual(["overruled", true]);
-  });
-
-  const twice = { doubleVoters: new Set([nodeOf(4)]) };
-  test.each([
-    ["all votes agree", aborted("77--"), null],
-    ["one vote differs", aborted("77-8"), "dissent"],
-    ["all others agree on another value", aborted("-88-"), "dissent"],
-    ["only a double voter differs", aborted("77-8", twice), null],
-    ["only a double voter has voted", aborted("---8", twice), null],
-    ["another trustee differs too", aborted("7-88", twice), "dissent"],
-    ["the votes are purged", aborted("----"), "unknown"],
-    ["only the proof of a double vote is left", aborted("----", twice), "unknown"],
-    ["too few votes are left for an abort", aborted("7---"), "unknown"],
-    ["the tally has lost the abort", aborted("77--", { isAborted: false }), "unknown"],
-  ])("the dispute after an abort in which %s", (_, known, dispute) => {
-    expect(after(known)).toMatchObject({ attempt: 2, dispute });
-  });
-
-  test("the verdict outlives the votes, and takes in dissent that is recorded late", () => {
-    const pending = (ballot: string) => facts(ballot, { isAborted: true });
-    expect(after(pending("77--"), aborted("----")).dispute).toBeNull();
-    expect(after(pending("77-8"), aborted("77--")).dispute).toBe("dissent");
-    expect(after(pending("77--"), aborted("77-8")).dispute).toBe("dissent");
-  });
-
-  test("only a value that names the next attempt ends a dispute", () => {
-    for (const attempt of [undefined, 1])
-      expect(unwrap(ask(DISPUTED, OURS, attempt))).toBe(DISPUTED);
-    expect(ask(DISPUTED, OTHER)).toMatchObject({ error: { kind: "ALREADY_VOTED", value: OURS } });
-    expect(ask(DISPUTED, OTHER, 3)).toMatchObject({ error: { nextAttempt: 2 } });
-    expect(advanceQuestion(DISPUTED, aborted("-77-"), 0).dispute).toBe("dissent");
-
-    const settled = unwrap(ask(DISPUTED, OTHER, 2));
-    expect(nextVote(settled, facts("----"), SELF, 0)).toEqual({ value: OTHER, atMs: 0 });
-    const again = advanceQuestion(settled, aborted("8877"), 0);
-    expect([stateOf(again), unwrap(ask(again, OTHER, 2))]).toEqual(["disputed", again]);
-  });
-
-  test("no value is taken for a future attempt, or in place of one that is not disputed", () => {
-    const invalid = { error: { kind: "ATTEMPT_INVALID", nextAttempt: null } };
-    expect(ask(undefined, OURS, 2)).toMatchObject(invalid);
-    expect(ask(TIMED_OUT, OURS, 3)).toMatchObject(invalid);
-    expect(ask(TIMED_OUT, OTHER, 2)).toMatchObject({ error: { kind: "ALREADY_VOTED" } });
-  });
-
-  test("a disputed node votes only against another value that is more than a lone vote", () => {
-    const ballots = ["----", "-77-", "---8", "-7-8", "--88", "-888"];
-    const votes = ballots.map((ballot) => voteAtMs(DISPUTED, facts(ballot)));
-    expect(votes).toEqual([null, null, null, null, 0, 0]);
-    expect(voteAtMs(DISPUTED, facts("-8-", { charter: charterOf(3, 2) }))).toBe(0);
-    expect(voteAtMs(DISPUTED, facts("-888", { claim: OTHER }))).toBeNull();
-  });
-
-  test("dissent binds its attempt, so a new value is for the one after", () => {
-    const voteOn = (attempt: number) => (attempt <= 2 ? OURS : null);
-    expect(nextAttemptOf(DISPUTED, voteOn)).toBe(3);
-    expect(ask(DISPUTED, OTHER, 2, { voteOn })).toMatchObject({ error: { kind: "ALREADY_VOTED" } });
-    const ahead = unwrap(ask(DISPUTED, OTHER, 3, { voteOn }));
-    const lost = facts("--88", { ownVote: { value: OURS, isInTally: false } });
-    expect(nextVote(ahead, lost, SELF, 0)?.value).toBe(OURS);
-    expect(voteAtMs(ahead, facts("--88"))).toBeNull();
-    expect(stateOf(advanceQuestion(ahead, aborted("7788"), 0))).toBe("waiting");
+  test("a late value that differs raises an alarm until it is corrected", () => {
+    const differing = withLateValue(ANSWERED, nodeOf(4), OTHER, 5);
+    expect([isAlarming(differing), differing.changedAtMs]).toEqual([true, 5]);
+    expect(withLateValue(differing, nodeOf(4), valueOf(9), 6).changedAtMs).toBe(5);
+    expect(withLateValue(differing, nodeOf(3), OTHER, 6).changedAtMs).toBe(6);
+    expect(isAlarming(withLateValue(differing, nodeOf(4), OURS, 6))).toBe(false);
+    expect(withLateValue(ANSWERED, nodeOf(4), OURS, 6)).toBe(ANSWERED);
   });
 });
 
-describe("a lost or older file", () => {
-  /** This trustee has voted these values on attempts that are all aborted. */
-  const voted = (...values: Value[]): Partial<AskContext> => ({
-    isAbortFinal: (attempt) => attempt <= values.length,
-    voteOn: (attempt) => values[attempt - 1] ?? null,
+describe("beside release 0.7.0", () => {
+  const trustees = { 3: OLD, 4: OLD };
+
+  test("every node votes on attempt 1 at once, also its dissent, until a value is claimed", () => {
+    expect(does(ASKED, { values: "7 - - -", trustees })).toBe("vote 7");
+    expect(does(ASKED, { values: "7 - - -", votes: "-888", trustees })).toBe("vote 7");
+    expect(does(ASKED, { values: "7 - - -", attempt: { claim: OTHER }, trustees })).toBe("chain");
   });
 
-  test("another value than that of the newest vote must name a later attempt", () => {
-    const corrected = voted(OTHER, OURS);
-    const refusal = { kind: "ALREADY_VOTED", value: OURS, attempt: 2 };
-    for (const attempt of [undefined, 2])
-      expect(ask(undefined, OTHER, attempt, corrected)).toEqual({ ok: false, error: refusal });
-    expect(unwrap(ask(undefined, OTHER, 3, corrected)).valueAttempt).toBe(3);
-  });
-
-  test("a corrected value that is given again has settled the attempts before it", () => {
-    const asked = unwrap(ask(undefined, OURS, undefined, voted(OTHER, OTHER, OURS)));
-    const passed = ["88--", "8877", "77--"].reduce(
-      (question, ballot) => advanceQuestion(question, aborted(ballot), 0),
-      asked,
+  test("after a timeout, its voter counts as ready while it is connected", () => {
+    const timedOut = afterAbort(ASKED, { values: "7 - - -", votes: "7-7-", trustees });
+    const scene = { values: "7 7r - -", nowMs: 1_000 };
+    expect(does(timedOut, { ...scene, trustees })).toBe("vote 7");
+    expect(does(timedOut, { ...scene, trustees: { 3: { ...OLD, ...OFFLINE } } })).toBe(
+      "connection t-3",
     );
-    expect(passed).toMatchObject({ value: OURS, attempt: 4, dispute: null });
   });
 
-  test("a vote that is newer than the stored value replaces it", () => {
-    const corrected = advanceQuestion(DISPUTED, facts("8---"), 0);
-    expect(corrected).toEqual(unwrap(ask(DISPUTED, OTHER, 2)));
-    expect(advanceQuestion(DISPUTED, facts("7---"), 0)).toBe(DISPUTED);
-  });
-});
-
-describe("progress", () => {
-  test("a trustee that was absent votes at once, and earlier voters once they are enough", () => {
-    expect(voteAtMs(after(aborted("-77-")), facts("----"))).toBe(0);
-    const ballots = ["----", "-7--", "--8-", "--7-"];
-    const votes = ballots.map((ballot) => voteAtMs(TIMED_OUT, facts(ballot)));
-    expect(votes).toEqual([HOUR_MS, HOUR_MS, HOUR_MS, 0]);
+  test("after differing votes, it counts only once it has voted again", () => {
+    const split = afterAbort(ASKED, { values: "7 7 - -", votes: "7778", trustees });
+    const scene = { values: "7 7r - -", nowMs: 1_000, trustees };
+    expect(does(split, scene)).toBe("hold t-4");
+    expect(does(confirmQuestion(split)!, scene)).toBe("oldRelease t-3");
+    expect(does(split, { ...scene, votes: "---7" })).toBe("vote 7");
   });
 
-  test("a waiting node joins an attempt whose deadline runs", () => {
-    const charter = charterOf(4, 4);
-    expect(voteAtMs(after(aborted("777-", { charter })), facts("-77-", { charter }))).toBe(0);
-  });
-
-  test("a late backend goes by the newest attempt if the votes of older ones are purged", () => {
-    const old = { isNextAbortFinal: () => true };
-    expect(after(aborted("----", old), aborted("-77-")).dispute).toBeNull();
-    expect(after(aborted("-78-", old), aborted("-77-")).dispute).toBe("dissent");
-    expect(after(aborted("77--"), aborted("----", old)).dispute).toBe("unknown");
-  });
-
-  /** Aborts every attempt as soon as this trustee votes on it. */
-  function burn(ballot: string): { readonly question: Question; readonly endMs: number } {
-    let [question, endMs] = [ASKED, 0];
-    while (stateOf(question) === "waiting") {
-      endMs = nextVote(question, facts("----"), SELF, endMs)?.atMs ?? expect.fail("no vote");
-      question = advanceQuestion(question, aborted(ballot), endMs);
-    }
-    return { question, endMs };
-  }
-
-  test("a month of waiting ends in expiry, with half of the attempts left", () => {
-    const { question } = burn("77--");
-    expect([stateOf(question), question.attempt]).toEqual(["expired", 35]);
-  });
-
-  test("retries with enough trustees back off too, and end after attempt 64", () => {
-    const { question, endMs } = burn("777-");
-    expect([stateOf(question), isAlarming(question)]).toEqual(["exhausted", true]);
-    expect(endMs).toBeGreaterThan(48 * HOUR_MS);
-  });
-
-  test("asking again resumes a question where it was withdrawn or has expired", () => {
-    const nowMs = MONTH_MS;
-    const stopped = [withdrawQuestion(DISPUTED, 0), advanceQuestion(DISPUTED, facts(""), nowMs)];
-    expect(stopped.map(stateOf)).toEqual(["withdrawn", "expired"]);
-    for (const question of stopped) expect(voteAtMs(question, facts("--88"))).toBeNull();
-    for (const question of [...stopped, DISPUTED]) {
-      const resumed = unwrap(ask(question, OURS, undefined, { nowMs }));
-      expect([stateOf(resumed), resumed.expiresAtMs]).toEqual(["disputed", 2 * MONTH_MS]);
-    }
-  });
-});
-
-const values = fc.constantFrom(OURS, OTHER);
-const attempts = fc.integer({ min: 1, max: 5 });
-const events = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ others: fc.stringMatching(/^[-778]{3}$/) }) },
-  { weight: 3, arbitrary: fc.record({ abort: fc.constantFrom("final", "pending", "purged") }) },
-  { weight: 3, arbitrary: fc.record({ ask: values, attempt: fc.option(attempts) }) },
-  { weight: 2, arbitrary: fc.record({ passMs: fc.constantFrom(1_000, 9 * HOUR_MS, MONTH_MS) }) },
-  { weight: 1, arbitrary: fc.record({ withdraw: fc.constant(true) }) },
-  { weight: 1, arbitrary: fc.record({ record: fc.record({ attempt: attempts, value: values }) }) },
-);
-
-test("whatever happens, each vote is justified, and the first record stays the result", async () => {
-  await forAll(500, fc.array(events, { maxLength: 40, size: "max" }), (history) => {
-    const own = new Map<number, Value>();
-    /** The attempts that were aborted for good, and whether all their votes had the node's value. */
-    const agreed = new Map<number, boolean>();
-    const given = new Map([[1, OURS]]);
-    const records: unknown[] = [];
-    let [question, nowMs, others] = [ASKED, 0, "---"];
-    let abort: string | null = null;
-
-    for (const event of history) {
-      const { attempt } = question;
-      if ("others" in event && abort === null) others = event.others;
-      else if ("abort" in event && abort !== "final" && abort !== "purged") abort = event.abort;
-      else if ("passMs" in event) nowMs += event.passMs;
-      else if ("withdraw" in event) question = withdrawQuestion(question, nowMs);
-      else if ("record" in event) {
-        records.push(event.record);
-        question = withRecord(question, event.record, nowMs);
-      } else if ("ask" in event) {
-        const context = { nowMs, voteOn: (one: number) => own.get(one) ?? null };
-        const asked = ask(question, event.ask, event.attempt ?? undefined, context);
-        if (asked.ok && asked.value.dispute !== question.dispute)
-          given.set(event.attempt ?? expect.fail("a dispute has ended by a repeat"), event.ask);
-        if (asked.ok) question = asked.value;
-      }
-
-      const ballot = `${own.get(attempt) ?? "-"}${others}`;
-      const isAbortFinal = abort === "final" || abort === "purged";
-      const shown = abort === "purged" ? "----" : ballot;
-      const known = facts(shown, { isAborted: abort !== null, isAbortFinal });
-      question = advanceQuestion(question, known, nowMs);
-      expect(question.result).toEqual(records[0] ?? null);
-      if (question.attempt !== attempt) {
-        expect([question.attempt, isAbortFinal]).toEqual([attempt + 1, true]);
-        agreed.set(attempt, !ballot.includes(question.value === OURS ? "8" : "7"));
-        [others, abort] = ["---", null];
-        continue;
-      }
-
-      const vote = nextVote(question, known, SELF, nowMs);
-      if (vote === null || vote.atMs > nowMs) continue;
-      expect([records, abort, question.stopped, own.get(attempt)]).toEqual([
-        [],
-        null,
-        null,
-        undefined,
-      ]);
-      const givenFor = Math.max(...given.keys());
-      expect([vote.value, givenFor <= attempt]).toEqual([given.get(givenFor), true]);
-      const isUndisputed = [...agreed].every(([one, isAgreed]) => one < givenFor || isAgreed);
-      const rivals = others.split("").filter((digit) => !["-", `${vote.value}`].includes(digit));
-      expect(isUndisputed || rivals.length >= 2).toBe(true);
-      own.set(attempt, vote.value);
-    }
+  test("a dispute that it stored stays held, under either policy, until all values are equal", () => {
+    const stored = { ...TIMED_OUT, pausedAtMs: null, isOldDispute: true };
+    const held = review(stored, { values: "7 7r 7r -", charter: QUARANTINE });
+    expect(held.does).toBe("hold t-4");
+    expect(does(held.question, { values: "7 7r 7r 7" })).toBe("vote 7");
   });
 });

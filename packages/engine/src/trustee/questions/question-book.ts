@@ -166,7 +166,7 @@ export class QuestionBook implements AskedQuestions {
     const { waiting, disputed } = this.store.counts();
     if (waiting + disputed === this.#open.size) return;
     throw new Error(
-      `the file of questions counts ${waiting + disputed} open questions, but lists ${this.#open.size}, so it is damaged. Stop the node, and move the file and its -wal file aside. Backends then give their values again`,
+      `the file of questions is damaged: it counts ${waiting + disputed} open questions, and its index lists ${this.#open.size}. Stop the node, and run "quorate doctor"`,
     );
   }
 
