@@ -11,6 +11,7 @@ export {
   lengthPrefixed,
   sha256,
   toBase64,
+  toBinary,
   u64,
   utf8,
 } from "./bytes.ts";

@@ -23,6 +23,7 @@ import { KnownResults } from "./trustee/outcomes/known-results.ts";
 import { MayCosign } from "./trustee/outcomes/may-cosign.ts";
 import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
+import { PreVoteExchange } from "./trustee/pre-votes/pre-vote-exchange.ts";
 import { questionResults, unfinishedAttempts } from "./trustee/questions/attempt-ids.ts";
 import { NameUses } from "./trustee/questions/name-uses.ts";
 import { QuestionBook } from "./trustee/questions/question-book.ts";
@@ -240,6 +241,12 @@ export function assembleNode(
     { clusterId, nodeId, peerId, runStartedAtMs: self.startedAtMs },
     { ...basics, store, signer, metrics: deps.metrics },
   );
+  /** Tells the other trustees this one's values, and follows theirs. */
+  const preVotes: PreVoteExchange = new PreVoteExchange(nodeId, {
+    ...basics,
+    link: deps.preVoteLink,
+    host: () => preVoteHost,
+  });
 
   // 4. Outcomes: signing them, and learning that they are final.
   /** The votes that this node has verified itself. */
@@ -522,6 +529,7 @@ export function assembleNode(
     response,
     accusations,
     receipts,
+    preVotes,
     seen,
     mayCosign,
     cosigner,
@@ -550,6 +558,7 @@ export function assembleNode(
       "outcome feed": outcomeFeed,
       aborts: missedAborts,
       receipts,
+      "pre-votes": preVotes,
       ...mode.tasks,
     },
   };

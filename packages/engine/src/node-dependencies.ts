@@ -4,6 +4,7 @@ import type {
   LostFile,
   MetricsFactory,
   OutcomeJournal,
+  PreVoteLink,
   ReviewFile,
   StaleMark,
   Tracer,
@@ -33,6 +34,7 @@ export interface TrusteeNodeDependencies
   extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
   readonly mode: OrderingMode;
   readonly charters: TrustedCharters;
+  readonly preVoteLink: PreVoteLink;
   /** Signs votes. */
   readonly signer: VoteSigner;
   /** Signs the documents that the contract verifies, with the trustee's EVM key. */

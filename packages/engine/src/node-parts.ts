@@ -17,6 +17,7 @@ import type { KnownResults } from "./trustee/outcomes/known-results.ts";
 import type { MayCosign } from "./trustee/outcomes/may-cosign.ts";
 import type { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import type { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
+import type { PreVoteExchange } from "./trustee/pre-votes/pre-vote-exchange.ts";
 import type { QuestionBook } from "./trustee/questions/question-book.ts";
 import type { QuestionDesk } from "./trustee/questions/question-desk.ts";
 import type { QuestionVoter } from "./trustee/questions/question-voter.ts";
@@ -53,6 +54,7 @@ export interface NodeParts {
   readonly response: ByzantineResponse;
   readonly accusations: Accusations;
   readonly receipts: ReceiptBook;
+  readonly preVotes: PreVoteExchange;
 
   readonly review: RecordReview;
   readonly outcomeFeed: OutcomeFeed;

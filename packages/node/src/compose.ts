@@ -200,6 +200,7 @@ export function composeNode(
       accusations: ports.accusations,
       charters,
       gossip,
+      preVoteLink: gossip.preVoteLink,
       certifier: trusteeSigner,
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),

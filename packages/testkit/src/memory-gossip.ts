@@ -19,6 +19,7 @@ import type {
   GossipVerdict,
 } from "@quorate/core/ports";
 import type { TestNode } from "./builders.ts";
+import { MemoryPreVoteLink } from "./memory-pre-vote-link.ts";
 import { Changes } from "./stand-in.ts";
 
 const TOPIC = "quorate/test/votes";
@@ -42,6 +43,8 @@ interface Link {
 interface MemoryNetworkOptions {
   /** Asked for each message and link; null for no fault. */
   readonly fault?: (link: Link) => GossipFault | null;
+  /** Asked in place of `fault` for each message with pre-votes. Those are never repeated. */
+  readonly preVoteFault?: (link: Link) => GossipFault | null;
   /** Whether two peers have a link at all; each pair does when absent. Must be symmetric. */
   readonly linked?: (one: PeerId, other: PeerId) => boolean;
   /**
@@ -71,6 +74,8 @@ export class MemoryNetwork {
   readonly peers = new Map<PeerId, MemoryGossip>();
   /** Of who is connected with whom. */
   readonly changes = new Changes();
+  /** How many peers have been created. */
+  starts = 0;
   #sequence = 0n;
 
   constructor(dependencies: { readonly clock: Clock }, options: MemoryNetworkOptions = {}) {
@@ -80,11 +85,21 @@ export class MemoryNetwork {
 
   /** Peers with which this one has a connection: both are up, and each admits the other. */
   neighbours(of: MemoryGossip): readonly MemoryGossip[] {
+    return [...this.peers.values()].filter((peer) => this.areNeighbours(of, peer));
+  }
+
+  /** @param peer must be one that runs */
+  areNeighbours(of: MemoryGossip, peer: MemoryGossip): boolean {
     const own = of.localPeerId;
-    if (this.peers.get(own) !== of) return [];
-    const isLinked = ({ localPeerId: other }: MemoryGossip): boolean =>
-      (this.options.linked?.(own, other) ?? true) && of.admits(other);
-    return [...this.peers.values()].filter((p) => p !== of && isLinked(p) && p.admits(own));
+    const other = peer.localPeerId;
+    if (peer === of || this.peers.get(own) !== of) return false;
+    return (this.options.linked?.(own, other) ?? true) && of.admits(other) && peer.admits(own);
+  }
+
+  /** Tells the peers of new and closed connections. Call it when `linked` answers differently. */
+  reconnect(): void {
+    for (const peer of this.peers.values()) peer.preVoteLink.reconnect();
+    this.changes.note();
   }
 
   /** A message in an author's name, with a new sequence number and a signature that verifies. */
@@ -111,11 +126,12 @@ export class MemoryNetwork {
   }
 }
 
-type Enter = (work: () => void) => void;
+export type Enter = (work: () => void) => void;
 
 /** One peer's gossip over a `MemoryNetwork`. */
 export class MemoryGossip implements Gossip {
   readonly localPeerId: PeerId;
+  readonly preVoteLink: MemoryPreVoteLink;
   readonly banned: Set<PeerId> = new Set();
   readonly #node: TestNode;
   readonly #network: MemoryNetwork;
@@ -133,6 +149,7 @@ export class MemoryGossip implements Gossip {
     this.localPeerId = node.peerId;
     this.#node = node;
     this.#network = network;
+    this.preVoteLink = new MemoryPreVoteLink(this, network, this.#enter);
   }
 
   async start({ signal }: AbortOptions = {}): Promise<void> {
@@ -142,7 +159,7 @@ export class MemoryGossip implements Gossip {
     this.#state = "started";
     this.#startedAtMs = this.#network.clock.nowMs();
     this.#network.peers.set(this.localPeerId, this);
-    this.#network.changes.note();
+    this.#network.reconnect();
   }
 
   async stop(): Promise<void> {
@@ -152,9 +169,9 @@ export class MemoryGossip implements Gossip {
   /** Ends it at once, as the end of its process does. */
   crash(): void {
     this.#state = "stopped";
-    const { peers, changes } = this.#network;
+    const { peers } = this.#network;
     if (peers.get(this.localPeerId) === this) peers.delete(this.localPeerId);
-    changes.note();
+    this.#network.reconnect();
   }
 
   setValidator(validator: GossipValidator): void {
@@ -163,7 +180,7 @@ export class MemoryGossip implements Gossip {
 
   setAuthors(authors: readonly PeerId[]): void {
     this.#authors = new Set(authors);
-    this.#network.changes.note();
+    this.#network.reconnect();
   }
 
   /** Peers in memory reach each other without addresses. */
@@ -239,12 +256,12 @@ export class MemoryGossip implements Gossip {
 
   ban(peer: PeerId): void {
     this.banned.add(peer);
-    this.#network.changes.note();
+    this.#network.reconnect();
   }
 
   unban(peer: PeerId): void {
     this.banned.delete(peer);
-    this.#network.changes.note();
+    this.#network.reconnect();
   }
 
   status(): GossipStatus {

@@ -121,6 +121,7 @@ export type {
   TallyRepairs,
   VoteRecorder,
 } from "./ordering/ordering.ts";
+export type { PreVoteLink, PreVoteListener } from "./pre-vote-link.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, RetentionStore } from "./retention.ts";
 export type { RetirementMark, TallyRetirement } from "./retirement.ts";

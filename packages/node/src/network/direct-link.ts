@@ -1,4 +1,4 @@
-import type { Connection, Stream } from "@libp2p/interface";
+import { type Connection, type Stream, UnsupportedProtocolError } from "@libp2p/interface";
 import type { ClusterId, PeerId } from "@quorate/core";
 import type { Clock, PeerLink } from "@quorate/core/ports";
 import { toPeerId } from "./identity.ts";
@@ -10,7 +10,8 @@ const MESSAGE_BYTES_MAX = 768 * 1_024;
 /** Maximum messages that are queued while their stream opens. Further ones are dropped. */
 const OPENING_MAX = 16;
 
-type OnMessage = Parameters<PeerLink["listen"]>[0];
+/** @returns the processing time that the message cost, in ms */
+type OnMessage = (from: PeerId, data: Uint8Array) => Promise<number> | number;
 
 /**
  * Point-to-point messages between trustees in BFT mode. Consensus has its own stream and rate
@@ -81,11 +82,13 @@ export class DirectLink implements PeerLink {
  * One libp2p protocol with its own rate limit per peer. Each side writes to one stream per
  * connection.
  */
-class Lane {
+export class Lane {
   readonly #protocol: string;
   readonly #reader: RpcReader;
   /** For each connection: the open stream, or the frames queued while it opens. */
   readonly #outbound = new WeakMap<Connection, Stream | Uint8Array[]>();
+  /** The connections to peers that lack the protocol, such as nodes of an older release. */
+  readonly #unsupported = new WeakSet<Connection>();
 
   constructor(protocol: string, clock: Clock) {
     this.#protocol = protocol;
@@ -113,7 +116,7 @@ class Lane {
         // The peer reads too slowly, and the write buffer overflowed. The next message opens a new
         // stream.
       }
-    else this.#open(connection, [frame]);
+    else if (!this.#unsupported.has(connection)) this.#open(connection, [frame]);
   }
 
   #open(connection: Connection, waiting: Uint8Array[]): void {
@@ -123,7 +126,10 @@ class Lane {
         for (const frame of waiting) this.write(connection, frame);
     };
     this.#outbound.set(connection, waiting);
-    connection.newStream(this.#protocol).then(flushTo, () => this.#outbound.delete(connection));
+    connection.newStream(this.#protocol).then(flushTo, (error: Error) => {
+      this.#outbound.delete(connection);
+      if (error.name === UnsupportedProtocolError.name) this.#unsupported.add(connection);
+    });
   }
 }
 
@@ -131,7 +137,7 @@ class Lane {
 const frames = new WeakMap<Uint8Array, Uint8Array>();
 
 /** Prefixes the data with its length as a varint. */
-function frameOf(data: Uint8Array): Uint8Array {
+export function frameOf(data: Uint8Array): Uint8Array {
   const known = frames.get(data);
   if (known !== undefined) return known;
   const length: number[] = [];

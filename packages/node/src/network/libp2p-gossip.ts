@@ -37,6 +37,7 @@ import { Connector } from "./peers/connector.ts";
 import { parseAddresses } from "./peers/dial.ts";
 import { DialBack } from "./peers/dial-back.ts";
 import { FrontDoor } from "./peers/front-door.ts";
+import { Libp2pPreVoteLink } from "./pre-vote-link.ts";
 import { messageOf } from "./router/envelope.ts";
 import { BY_FORM, type GuardRules } from "./router/router-guard.ts";
 import { RpcReader } from "./router/rpc-reader.ts";
@@ -70,6 +71,7 @@ export function createGossip(options: GossipOptions, deps: GossipDeps): Libp2pGo
 /** @see createGossip */
 export class Libp2pGossip implements Gossip {
   readonly localPeerId: PeerId;
+  readonly preVoteLink: Libp2pPreVoteLink;
   readonly link: DirectLink;
   /** Carries the status reports of each trustee's observers. */
   readonly notices: Notices;
@@ -107,6 +109,7 @@ export class Libp2pGossip implements Gossip {
     this.#clock = deps.clock;
     this.#cipher = deps.cipher;
     this.#logger = deps.logger;
+    this.preVoteLink = new Libp2pPreVoteLink(options.clusterId, deps.clock);
     this.#door = new FrontDoor((peer) => this.#mayConnect(peer), deps.clock);
     this.link = new DirectLink(options.clusterId, deps.clock, () => this.#refreshPeers());
     this.notices = new Notices(`/quorate/${options.clusterId}/routes/1`, {
@@ -271,6 +274,7 @@ export class Libp2pGossip implements Gossip {
     await this.notices.attach(node);
     await this.watchNotices.attach(node);
     await this.#clocks.attach(node);
+    await this.preVoteLink.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);
     this.#connector.start(node);

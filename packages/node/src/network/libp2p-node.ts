@@ -71,7 +71,7 @@ const WINDOW_BYTES = GOSSIP_LIMITS.windowBytes;
 const STORED_ADDRESSES_MAX = 64;
 const PROTOCOL_PREFIX = "ipfs";
 /** The protocols that `RpcReader` reads and rate-limits. */
-const PACED = /^\/meshsub\/|\/(log|consensus)\/1$/;
+const PACED = /^\/meshsub\/|\/(log|consensus|pre-votes)\/1$/;
 
 const nothing = (): void => {};
 const members = { error: nothing, trace: nothing, enabled: false, newScope: (): Logger => silent };

@@ -64,6 +64,8 @@ interface SimClusterOptions<Ports, Order extends NodeOrder> {
 
 /** What one node has in place of the defaults, which are new and in memory. */
 interface NodeParts extends Partial<TrusteePorts> {
+  /** It supplies the link for pre-votes too. */
+  readonly gossip?: MemoryGossip;
   readonly charterFile?: CharterFile;
   readonly questionStore?: QuestionStore | undefined;
 }
@@ -121,6 +123,7 @@ export class SimCluster<Ports, Order extends NodeOrder> {
       idlePace = NEVER_IDLE,
       tracer = noTracer,
       openOldIds = () => Promise.reject(new Error("this node has no list of old ids")),
+      gossip = new MemoryGossip(identity, this.gossipNetwork),
       ...own
     } = parts;
     const shared = {
@@ -141,7 +144,8 @@ export class SimCluster<Ports, Order extends NodeOrder> {
       signer: identity.signer,
       certifier: identity.certifier,
       charters: own.charters ?? this.chartersOf({ ...shared, store, repairs, file: charterFile }),
-      gossip: own.gossip ?? new MemoryGossip(identity, this.gossipNetwork),
+      gossip,
+      preVoteLink: gossip.preVoteLink,
       journal: memoryVoteJournal(),
       outcomes: memoryOutcomeJournal(),
       staleMark: memoryStaleMark(),

@@ -59,7 +59,10 @@ export class SimNetwork<Seat extends { readonly peerId: PeerId }> {
   readonly gossip: MemoryNetwork;
   /** Each is asked about two seats, in both directions. No connection crosses a cut. */
   readonly cuts = new Set<Cut<Seat>>();
-  /** Each returns how much longer a message takes, in ms. Infinity loses it. Frames have the kind "gossip". */
+  /**
+   * Each returns how much longer a message takes, in ms. Infinity loses it. Frames have the kind "gossip",
+   * and the messages of the exchange "pre-votes".
+   */
   readonly delays = new Set<Delay<Seat>>();
   /** By seat: what replaces each message that it sends. */
   readonly forgers = new Map<Seat, (data: Uint8Array, to: Seat) => Uint8Array[]>();
@@ -71,11 +74,18 @@ export class SimNetwork<Seat extends { readonly peerId: PeerId }> {
   constructor(dependencies: SimNetworkDependencies<Seat>) {
     const { random, seatOf } = dependencies;
     this.#deps = dependencies;
-    this.#random = prng(random.below(2 ** 32));
+    const seed = random.below(2 ** 32);
+    this.#random = prng(seed);
+    // Heartbeats must not change the latencies of the other messages.
+    const preVoteRandom = prng(seed + 1);
     this.gossip = new MemoryNetwork(dependencies, {
       linked: (one, other) => !this.#isCut(seatOf(one), seatOf(other)),
       fault: ({ from, to }) => {
         const delayMs = this.#latencyMs(seatOf(from), seatOf(to), "gossip");
+        return { delayMs, drop: delayMs === Infinity };
+      },
+      preVoteFault: ({ from, to }) => {
+        const delayMs = this.#latencyMs(seatOf(from), seatOf(to), "pre-votes", preVoteRandom);
         return { delayMs, drop: delayMs === Infinity };
       },
     });
@@ -132,6 +142,7 @@ export class SimNetwork<Seat extends { readonly peerId: PeerId }> {
 
   /** Opens and closes connections, after any change of who may reach whom. */
   reconnect(): void {
+    this.gossip.reconnect();
     for (const end of this.#ends) {
       for (const [peer, { to }] of end.streams)
         if (!this.#mayConnect(end, to)) end.streams.delete(peer);
@@ -156,8 +167,8 @@ export class SimNetwork<Seat extends { readonly peerId: PeerId }> {
     return this.cuts.values().some((separates) => separates(one, other) || separates(other, one));
   }
 
-  #latencyMs(from: Seat, to: Seat, kind: string): number {
-    let ms = 1 + this.#random.below(20);
+  #latencyMs(from: Seat, to: Seat, kind: string, random = this.#random): number {
+    let ms = 1 + random.below(20);
     for (const delayMs of this.delays) ms += delayMs(from, to, kind);
     return ms;
   }

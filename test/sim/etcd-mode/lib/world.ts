@@ -104,6 +104,10 @@ export class World extends SimCluster {
           const random = this.stream(`gossip/${from}/${to}`);
           return this.weather.gossip(random, this.placeOf(from), this.placeOf(to), plan.trustees);
         },
+        preVoteFault: ({ from, to }) => {
+          const random = this.stream(`pre-votes/${from}/${to}`);
+          return this.weather.gossip(random, this.placeOf(from), this.placeOf(to), plan.trustees);
+        },
         onVerdict: (delivery, message) => this.witness.judged(delivery, message),
       },
     );

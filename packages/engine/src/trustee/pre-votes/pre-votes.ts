@@ -12,8 +12,10 @@ export interface PreVotes {
   onLoaded(): void;
   /** Call when the backend asks or resumes these names. The node then gets all pre-votes on them. */
   onAsked(names: readonly QuestionName[]): void;
+  /** Call when these names are open again because their results were lost. All pre-votes are fetched anew. */
+  onReopened(names: readonly QuestionName[]): void;
   /**
-   * Call when the names have a record. The others' pre-votes on them are dropped, and this trustee's are
+   * Call when the names have a record, asked here or not. The others' pre-votes on them are dropped, and this trustee's are
    * no longer offered. A later `publish` of such a name is a late value, which is offered for a day.
    */
   onResults(names: readonly QuestionName[]): void;
@@ -31,17 +33,22 @@ export interface PreVotes {
   pending: Questions["pending"];
 }
 
-/** The questions, as the exchange uses them. The first two read the store, and may throw. */
+/** The questions, as the exchange uses them. All but `isOpen` and `onPresence` may throw. */
 export interface PreVoteHost {
   /** This trustee's pre-vote, in whatever state its question is. Null if the name was never asked. */
   own(name: QuestionName): PreVote | null;
   /** Whether the node knows a record of the name, asked here or not. */
   hasRecord(name: QuestionName): boolean;
-  /** Whether the question is waiting or disputed here. It reads only memory. */
+  /** Whether the name has a result that differs from this trustee's value. */
+  isOverruled(name: QuestionName): boolean;
+  /**
+   * Whether the question is waiting or disputed here. It reads only memory, and must be current when
+   * the question's pre-vote is published.
+   */
   isOpen(name: QuestionName): boolean;
   /**
-   * Called with each batch of a trustee's new pre-votes, once `on` shows them. That includes those on
-   * names with a record, which are passed on and not kept.
+   * Called with each batch of a trustee's pre-votes, once `on` shows them. That includes those on
+   * names with a record, which are passed on and not kept. If it throws, the batch comes again.
    */
   onPreVotes(nodeId: NodeId, preVotes: readonly PreVote[]): void;
   /** Called when a trustee goes online or offline, connects or disconnects. */

@@ -113,6 +113,11 @@ export class QuestionSharing implements PreVoteHost, Running {
     return this.#deps.book.hasRecord(name);
   }
 
+  isOverruled(name: QuestionName): boolean {
+    const question = this.#deps.book.find(name);
+    return question !== undefined && stateOf(question) === "overruled";
+  }
+
   isOpen(name: QuestionName): boolean {
     return this.#deps.book.peek(name) !== undefined;
   }

@@ -1,0 +1,52 @@
+import type { NodeId, PreVote, QuestionName, Value } from "@quorate/core";
+
+/** A pre-vote without its name, in half the memory. Authors with equal pre-votes share one. */
+export interface Body {
+  readonly value: Value | null;
+  readonly earlyVote: Value | null;
+  readonly heldBy: readonly NodeId[];
+  /** From the lowest bit: three flags, `attempt` in 7 bits, and `correctedOn`. */
+  readonly bits: number;
+}
+
+const NOBODY: readonly NodeId[] = [];
+
+export function bodyOf(preVote: PreVote): Body {
+  const { value, earlyVote, heldBy, attempt, correctedOn } = preVote;
+  const flags =
+    (preVote.hasGivenUp ? 1 : 0) | (preVote.isReady ? 2 : 0) | (preVote.isConfirmed ? 4 : 0);
+  return {
+    value,
+    earlyVote,
+    heldBy: heldBy.length === 0 ? NOBODY : [...heldBy],
+    bits: flags | (attempt << 3) | (correctedOn << 10),
+  };
+}
+
+export function named(name: QuestionName, { value, earlyVote, heldBy, bits }: Body): PreVote {
+  return {
+    name,
+    value,
+    hasGivenUp: (bits & 1) !== 0,
+    attempt: (bits >> 3) & 127,
+    isReady: (bits & 2) !== 0,
+    earlyVote,
+    correctedOn: bits >> 10,
+    heldBy,
+    isConfirmed: (bits & 4) !== 0,
+  };
+}
+
+export function isSameBody(a: Body, b: Body): boolean {
+  return (
+    a.bits === b.bits &&
+    a.value === b.value &&
+    a.earlyVote === b.earlyVote &&
+    (a.heldBy === b.heldBy || a.heldBy.join() === b.heldBy.join())
+  );
+}
+
+/** Whether the author has a value and would still vote for it. */
+export function isWaiting({ value, bits }: Body): boolean {
+  return value !== null && (bits & 1) === 0;
+}

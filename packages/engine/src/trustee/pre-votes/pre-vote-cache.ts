@@ -1,0 +1,229 @@
+import type { NodeId, PreVote, QuestionName } from "@quorate/core";
+import { type Body, bodyOf, isSameBody, isWaiting, named } from "./body.ts";
+import { SortedNames } from "./sorted-names.ts";
+
+/** A name's question at this node: open, ended without a record, or never asked. */
+export type Here = "open" | "ended" | "unasked";
+
+/** One trustee's part of the cache. Only the cache changes it. */
+export interface Author {
+  readonly nodeId: NodeId;
+  /** Its position in each row. */
+  readonly slot: number;
+  /** The names that count against its share, oldest first. */
+  readonly charged: Set<QuestionName>;
+  /** Whether one of its pre-votes found no room, or was evicted. */
+  isIncomplete: boolean;
+}
+
+/** The pre-votes on one name, by slot. It has at least one. */
+type Row = (Body | undefined)[];
+
+/** A name that is not open here. */
+interface Charge {
+  payer: Author;
+  readonly isUnasked: boolean;
+  isPending: boolean;
+}
+
+const NONE: ReadonlyMap<NodeId, PreVote> = new Map();
+
+/**
+ * The other trustees' newest pre-votes.
+ *
+ * Those on questions that are open here are always kept, so this node's own limit bounds them. Any other
+ * name is charged to one of the trustees that have it, and at most `namesMax` are kept. A trustee may use
+ * room that the others leave free. In a full cache, only the trustee with the most charged names loses
+ * pre-votes, so none can displace another's that are within an equal share.
+ */
+export class PreVoteCache {
+  readonly #namesMax: number;
+  readonly #authors: (Author | undefined)[] = [];
+  readonly #rows = new Map<QuestionName, Row>();
+  readonly #charges = new Map<QuestionName, Charge>();
+  /** The names that were never asked here, and on which another trustee waits. */
+  readonly pending = new SortedNames();
+
+  constructor(namesMax: number) {
+    this.#namesMax = namesMax;
+  }
+
+  /** How many names are cached. */
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  /** How many more names fit that are not open here. */
+  get room(): number {
+    return this.#namesMax - this.#charges.size;
+  }
+
+  addAuthor(nodeId: NodeId): Author {
+    const free = this.#authors.indexOf(undefined);
+    const slot = free === -1 ? this.#authors.length : free;
+    const author: Author = { nodeId, slot, charged: new Set(), isIncomplete: false };
+    this.#authors[slot] = author;
+    return author;
+  }
+
+  removeAuthor(author: Author): void {
+    this.clear(author);
+    this.#authors[author.slot] = undefined;
+  }
+
+  /** Drops all of an author's pre-votes. */
+  clear(author: Author): void {
+    for (const [name, row] of this.#rows)
+      if (row[author.slot] !== undefined) this.#remove(author, name, row);
+    author.isIncomplete = false;
+  }
+
+  has(name: QuestionName): boolean {
+    return this.#rows.has(name);
+  }
+
+  bodyOf(author: Author, name: QuestionName): Body | undefined {
+    return this.#rows.get(name)?.[author.slot];
+  }
+
+  on(name: QuestionName): ReadonlyMap<NodeId, PreVote> {
+    const row = this.#rows.get(name);
+    if (row === undefined) return NONE;
+    const preVotes = new Map<NodeId, PreVote>();
+    for (const author of this.#authors) {
+      const body = author && row[author.slot];
+      if (author !== undefined && body !== undefined)
+        preVotes.set(author.nodeId, named(name, body));
+    }
+    return preVotes;
+  }
+
+  /** The trustees that have a value for the name, and would still vote for it. */
+  waitingOn(name: QuestionName): readonly NodeId[] {
+    const row = this.#rows.get(name) ?? [];
+    const isWaitingOn = ({ slot }: Author): boolean =>
+      row[slot] !== undefined && isWaiting(row[slot]);
+    return this.#holdersOf(row)
+      .filter(isWaitingOn)
+      .map(({ nodeId }) => nodeId)
+      .toSorted();
+  }
+
+  /** Adds the first pre-vote on a name, if there is room for it. */
+  add(author: Author, preVote: PreVote, here: Here): void {
+    if (here !== "open" && !this.#makeRoom(author)) {
+      author.isIncomplete = true;
+      return;
+    }
+    // An array that is created with its length has no spare capacity.
+    const row: Row = this.#authors.map(() => undefined);
+    row[author.slot] = bodyOf(preVote);
+    this.#rows.set(preVote.name, row);
+    if (here !== "open") this.#charge(preVote.name, row, author, here === "unasked");
+  }
+
+  /** Sets an author's pre-vote on a name that is cached. */
+  replace(author: Author, preVote: PreVote): void {
+    const { name } = preVote;
+    const row = this.#rows.get(name) ?? [];
+    const body = bodyOf(preVote);
+    const shared = row.find((other) => other !== undefined && isSameBody(other, body));
+    row[author.slot] = shared ?? body;
+    const charge = this.#charges.get(name);
+    if (charge === undefined) return;
+    if (author.charged.size + 1 < charge.payer.charged.size) this.#transfer(name, charge, author);
+    this.#notePending(name, row, charge);
+  }
+
+  /** Call when the name's question is open here. */
+  open(name: QuestionName): void {
+    const row = this.#rows.get(name);
+    if (row === undefined || !this.#charges.has(name)) return;
+    this.delete(name);
+    // The key is now the question's own string, which saves a copy of each name.
+    this.#rows.set(name, row);
+  }
+
+  /** Call when the name's question has ended here. */
+  end(name: QuestionName): void {
+    const row = this.#rows.get(name);
+    if (row === undefined) return;
+    this.delete(name);
+    const payer = leastCharged(this.#holdersOf(row));
+    if (payer !== undefined && this.#makeRoom(payer)) {
+      this.#rows.set(name, row);
+      this.#charge(name, row, payer, false);
+    } else for (const holder of this.#holdersOf(row)) holder.isIncomplete = true;
+  }
+
+  delete(name: QuestionName): void {
+    this.#rows.delete(name);
+    const charge = this.#charges.get(name);
+    if (charge === undefined) return;
+    this.#charges.delete(name);
+    charge.payer.charged.delete(name);
+    if (charge.isPending) this.pending.delete(name);
+  }
+
+  #charge(name: QuestionName, row: Row, payer: Author, isUnasked: boolean): void {
+    const charge: Charge = { payer, isUnasked, isPending: false };
+    this.#charges.set(name, charge);
+    payer.charged.add(name);
+    this.#notePending(name, row, charge);
+  }
+
+  #transfer(name: QuestionName, charge: Charge, payer: Author): void {
+    charge.payer.charged.delete(name);
+    charge.payer = payer;
+    payer.charged.add(name);
+  }
+
+  #notePending(name: QuestionName, row: Row, charge: Charge): void {
+    const isPending = charge.isUnasked && row.some((body) => body !== undefined && isWaiting(body));
+    if (isPending === charge.isPending) return;
+    charge.isPending = isPending;
+    if (isPending) this.pending.add(name);
+    else this.pending.delete(name);
+  }
+
+  /** @returns whether the author may have one more charged name */
+  #makeRoom(author: Author): boolean {
+    while (this.room <= 0) {
+      const authors = this.#authors.filter((one) => one !== undefined);
+      const most = authors.reduce((a, b) => (b.charged.size > a.charged.size ? b : a));
+      const share = Math.floor(this.#namesMax / authors.length);
+      const excess = most.charged.size - Math.max(share, author.charged.size + 1);
+      if (excess <= 0) return false;
+      most.isIncomplete = true;
+      // Several go at once, because finding the oldest entry of a Set is slow after many deletions.
+      const count = Math.ceil(Math.min(excess / 2, this.#namesMax / 1_000));
+      for (const name of most.charged.values().take(count).toArray())
+        this.#remove(most, name, this.#rows.get(name) ?? []);
+    }
+    return true;
+  }
+
+  /** Drops one pre-vote. The others on its name stay. */
+  #remove(author: Author, name: QuestionName, row: Row): void {
+    row[author.slot] = undefined;
+    const next = leastCharged(this.#holdersOf(row));
+    if (next === undefined) return this.delete(name);
+    const charge = this.#charges.get(name);
+    if (charge === undefined) return;
+    if (charge.payer === author) this.#transfer(name, charge, next);
+    this.#notePending(name, row, charge);
+  }
+
+  #holdersOf(row: Row): readonly Author[] {
+    return this.#authors.filter(
+      (one): one is Author => one !== undefined && row[one.slot] !== undefined,
+    );
+  }
+}
+
+function leastCharged(authors: readonly Author[]): Author | undefined {
+  let least = authors[0];
+  for (const author of authors)
+    if (least === undefined || author.charged.size < least.charged.size) least = author;
+  return least;
+}
