@@ -40,7 +40,9 @@ export type {
   QuestionPage,
   QuestionState,
   QuestionSummary,
+  QuestionTrustee,
   QuestionView,
+  QuestionWait,
 } from "./questions/question.ts";
 export {
   type ErrorBody,

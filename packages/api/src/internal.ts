@@ -8,6 +8,7 @@ export {
 export { castBatch } from "./client/cast-batch.ts";
 export { ownRefusalIn } from "./client/own-refusal.ts";
 export { tokenRefusal } from "./client/plain-text.ts";
+export { isWaiting } from "./client/questions/question-error.ts";
 export { pauseAfter, retry } from "./client/retry.ts";
 export {
   DIAGNOSED_REMEDIES,
@@ -43,5 +44,15 @@ export type {
 export { LOSS_WORDS } from "./lost/loss-words.ts";
 export { namedOpenApiDocument } from "./openapi.ts";
 export { DETAILS_WITHHELD, publicCheck, publicProblem } from "./public-readiness.ts";
+export {
+  describeQuestion,
+  describeStandingVote,
+  describeStep,
+  dissentersOf,
+  groupByValue,
+  nextStepOf,
+  remarksOn,
+} from "./questions/question-words.ts";
 export type { SearchMatch, SearchResult } from "./search/search-route.ts";
+export { valueInFull } from "./value-text.ts";
 export { describeTrustees, THE_SUBMITTER, verdictOf } from "./verdict.ts";

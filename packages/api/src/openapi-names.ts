@@ -2,7 +2,14 @@ import type { z } from "zod";
 import * as events from "./event-messages.ts";
 import { NODE_API } from "./node-api.ts";
 import { outcomeEntry, outcomePage } from "./outcomes.ts";
-import { pendingEntry, pendingPage, question, questionPage } from "./questions/question.ts";
+import {
+  pendingEntry,
+  pendingPage,
+  question,
+  questionPage,
+  questionTrustee,
+  questionWait,
+} from "./questions/question.ts";
 
 const { routes } = NODE_API;
 
@@ -51,8 +58,15 @@ const ABORT = {
 
 const WAITING: z.input<typeof question> = {
   name: "invoice-17",
+  nodeId: "ada",
   state: "waiting",
   value: "42",
+  waitsFor: { kind: "values", trustees: ["bob", "eve"], until: null },
+  trustees: [
+    { nodeId: "ada", stance: "equal", value: "42" },
+    { nodeId: "bob", stance: "none", value: null },
+    { nodeId: "eve", stance: "none", value: null, offline: true },
+  ],
   attempt: 1,
   nextAttempt: null,
   awaited: ["bob", "eve"],
@@ -71,10 +85,12 @@ const { votes, violations } = routes.transaction.answer.shape;
  * names from here, so a released name must stay.
  */
 export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, SchemaName>([
-  named("QuestionValue", routes.ask.body, { value: "42" }, { value: "43", attempt: 2 }),
+  named("QuestionValue", routes.ask.body, { value: "42" }, { value: "43", replaces: "42" }),
   named("Question", question, WAITING, {
     ...WAITING,
     state: "answered",
+    waitsFor: null,
+    trustees: [{ nodeId: "ada", stance: "equal", value: "42" }],
     awaited: [],
     result: { attempt: 1, value: "42" },
     expiresAt: null,
@@ -82,6 +98,9 @@ export const SCHEMA_NAMES: ReadonlyMap<unknown, SchemaName> = new Map<unknown, S
   named("QuestionBatch", routes.askBatch.body, {
     questions: [{ name: "invoice-17", value: "42" }],
   }),
+  named("QuestionWait", questionWait),
+  named("QuestionTrustee", questionTrustee),
+  named("QuestionNames", routes.confirmBatch.body, { names: ["invoice-17", "invoice-18"] }),
   named("QuestionBatchAnswer", routes.askBatch.answer),
   named("BatchQuestionTaken", batchQuestion),
   named("BatchQuestionRefused", refusedQuestion),

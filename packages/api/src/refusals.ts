@@ -199,11 +199,20 @@ const QUESTIONS = {
     status: 409,
     code: "ALREADY_VOTED",
     message:
-      "this trustee has given {value} for {name}, and a second value could be a double vote. Only a disputed question without a result takes a new value, which must name the next attempt",
+      'this trustee has given {value} for {name}, so {wanted} was not stored. If that is a correction, run "quorate ask {name} {wanted} --replace", or send it with "replaces": "{value}"',
   },
   NAME_USED: detailed(409, "the name is a used id, or would be confused with one"),
   NAME_UNCHECKED: detailed(503, "the node can't tell now whether the name has another meaning"),
-  ATTEMPT_INVALID: detailed(409, "the value names an attempt that does not follow a dispute"),
+  ATTEMPT_INVALID: {
+    status: 409,
+    message:
+      'a value no longer names an attempt, so nothing was stored. To correct a value, run "quorate ask {name} VALUE --replace", or send the old one in "replaces". To keep it against a dissenter, run "quorate questions confirm {name}", or POST /v1/questions/{name}/confirm',
+  },
+  NOT_DISPUTED: {
+    status: 409,
+    message:
+      '{name} is {state}, and only a disputed question can be confirmed: nothing was stored. See "quorate status {name}"',
+  },
   QUESTIONS_FULL: {
     status: 503,
     message:

@@ -84,9 +84,11 @@ export type { Standing } from "./trustee/outcomes/known-results.ts";
 export type { FinalEvents } from "./trustee/outcomes/final-events.ts";
 export type {
   Asked,
+  Confirmed,
   NameUse,
   Questions,
   QuestionView,
+  TrusteeView,
 } from "./trustee/questions/questions.ts";
 export { ReceiptBook, receiptMetrics } from "./trustee/receipts/receipt-book.ts";
 export type { CastOutcome } from "./trustee/receipts/refusal.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type Json, text, time, txId, txStatus, value, whole } from "../fields.ts";
+import { flag, type Json, text, time, txId, txStatus, value, whole } from "../fields.ts";
 
 // They are core's limits. test/repo/architecture/api-words.test.ts checks that they match.
 const nameCharsMax = 125;
@@ -26,32 +26,100 @@ export const questionState = z.enum([
 ]);
 export type QuestionState = Json<typeof questionState>;
 
+const SINCE = "Nodes before 0.8.0 omit it.";
+
+export const questionWait = z.object({
+  kind: z
+    .enum([
+      "values",
+      "hold",
+      "agreement",
+      "correction",
+      "connection",
+      "ban",
+      "oldRelease",
+      "settling",
+      "pause",
+      "readiness",
+      "ownNode",
+      "votes",
+      "timeout",
+      "abort",
+      "chain",
+    ])
+    .describe(
+      "values: more of `trustees` must give a value. hold: `trustees` have another value, so this node does not vote until they correct it or this trustee confirms its own. agreement: no value has enough trustees, and `trustees` have other values. correction: `trustees` agree on another value, and are enough for a result. connection: this node can't reach `trustees`. ban: `trustees` are needed, and banned. oldRelease: `trustees` run 0.7.0, and must give a value for `attempt`. settling: the node waits for any dissent. pause: the next attempt has yet to begin. readiness: `trustees` agree, but are not ready to vote. ownNode: this node can't sign. votes: the votes of `trustees` are due. timeout: `trustees` voted for an earlier value, so the attempt must time out. abort: an abort is not final yet. chain: the result is not final yet.",
+    ),
+  trustees: z.array(text),
+  until: time.nullable().describe("Null if the wait has no known end."),
+});
+/** What an open question waits for. */
+export type QuestionWait = Json<typeof questionWait>;
+
+/** A flag that is left out unless it is true, because a batch has thousands of them. */
+const mark = (meaning: string) => flag.optional().describe(`Only if ${meaning}.`);
+
+export const questionTrustee = z.object({
+  nodeId: text,
+  stance: z
+    .enum(["equal", "differs", "withdrawn", "none"])
+    .describe("How its value relates to this trustee's. none: no value is known."),
+  value: value
+    .nullable()
+    .describe("Null if it is not known. A dry run shows no other trustee's before the result."),
+  vote: value.optional().describe("Only if it has voted on the current attempt."),
+  ready: mark("it votes once enough trustees are ready"),
+  corrected: mark("it has replaced an earlier value"),
+  confirmed: mark("it has confirmed its value against a dissenter"),
+  holds: mark("its dissent keeps this node from voting"),
+  heldBy: z.array(text).optional().describe("Only if it reports that dissenters hold its node."),
+  offline: mark("the question is open, and this node can't reach that trustee's"),
+  oldRelease: mark("it runs release 0.7.0, whose values are known only from its votes"),
+});
+/** Where one trustee stands on a question, as far as this node knows. */
+export type QuestionTrustee = Json<typeof questionTrustee>;
+
 export const question = z.object({
   name: questionName,
+  nodeId: text.optional().describe(`This trustee. ${SINCE}`),
   state: questionState.describe(
-    "waiting: the node votes and retries. disputed: an attempt was aborted with another value or unknown votes, so give a value for `nextAttempt`. answered: the result equals this trustee's value. overruled: it differs. withdrawn, expired: the node casts no further vote, but still reports a result. exhausted: every attempt was aborted.",
+    "waiting: there is no result yet. disputed: there is no result yet, and the known values differ. answered: the result equals this trustee's value. overruled: it differs. withdrawn, expired: the node casts no further vote, but still reports a result. exhausted: every attempt was aborted.",
   ),
   value: value.describe("This trustee's latest value, in decimal."),
+  waitsFor: questionWait
+    .nullish()
+    .describe(`Null unless the question is waiting or disputed, and has had no result. ${SINCE}`),
+  trustees: z
+    .array(questionTrustee)
+    .optional()
+    .describe(
+      `Every trustee while the question is waiting or disputed. Afterwards this one, and those whose value differs. ${SINCE}`,
+    ),
+  standingVote: value
+    .optional()
+    .describe(
+      "Only if this trustee has voted for an earlier value on the current attempt. That vote stands, and can still become the result.",
+    ),
   attempt: attempt.describe(
-    "The current attempt, whose id is NAME:ATTEMPT. In a dispute it is the aborted one.",
+    "The result's attempt, or else the current one. Its id is NAME:ATTEMPT.",
   ),
-  nextAttempt: attempt
-    .nullable()
-    .describe("The `attempt` that a new value must name. Null unless the question is disputed."),
+  // The client of 0.7.0 refuses an answer that lacks this field.
+  nextAttempt: attempt.nullable().meta({
+    deprecated: true,
+    description: "Null since 0.8.0, because no value has to name an attempt.",
+  }),
   dispute: z
     .enum(["dissent", "unknown"])
     .optional()
     .describe(
-      "Only in a dispute. dissent: a trustee voted for another value. unknown: the node could not verify the aborted attempt's votes.",
+      "Only in a dispute. dissent: a trustee has another value. unknown: release 0.7.0 stored the dispute, and the other values are not known yet.",
     ),
   awaited: z
     .array(text)
-    .describe("The trustees without a vote on the current attempt. Empty unless it is waiting."),
+    .describe("The trustees that the question waits for. `waitsFor` gives the reason."),
   retryAt: time
     .nullable()
-    .describe(
-      "When the node votes again after a timeout, unless enough trustees do so earlier. Otherwise null.",
-    ),
+    .describe("When the next attempt begins, during the pause after an abort. Otherwise null."),
   result: z
     .object({ attempt, value })
     .nullable()
@@ -110,7 +178,8 @@ export const questionSummary = z.object({
 export type QuestionSummary = Json<typeof questionSummary>;
 
 export const pendingEntry = z.object({
-  txId,
+  txId: txId.describe("The id. For a question without any vote, its first attempt."),
+  isQuestion: mark("other trustees' backends have asked `question`, so this is no plain id"),
   question: questionName
     .nullable()
     .describe(
@@ -122,15 +191,20 @@ export const pendingEntry = z.object({
   ),
   openedAt: time.nullable(),
   deadlineAt: time.nullable().describe("Null until enough trustees have voted to start it."),
-  voters: z.array(text).describe("The trustees that have voted. Their values are left out."),
+  voters: z
+    .array(text)
+    .describe("The trustees that have voted or given a value. Their values are left out."),
 });
-/** An id on which other trustees have voted, and this one has not. */
+/** A question or an id for which other trustees have a value, and this one has none. */
 export type PendingEntry = Json<typeof pendingEntry>;
 
 export const pendingPage = z.object({
   nodeId: text,
-  total: whole.describe("How many ids await this trustee, on all pages."),
-  pending: z.array(pendingEntry).describe("The earliest deadline first."),
+  total: whole.describe("How many entries there are, on all pages."),
+  complete: flag
+    .optional()
+    .describe(`False if more may await this trustee than all pages list. ${SINCE}`),
+  pending: z.array(pendingEntry).describe("The earliest deadline first, and then by name."),
   next: text.nullable().describe("The `after` of the next page. Null on the last one."),
 });
 export type PendingPage = Json<typeof pendingPage>;

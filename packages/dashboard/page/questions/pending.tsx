@@ -19,6 +19,7 @@ export function Pending({ status, address }: { status: NodeStatus; address: Addr
     <Section id="pending" title={TITLE} aside={page?.total || ""}>
       <Progress polled={polled} what="the ids" />
       {page && <PendingTable rows={page.pending} status={status} />}
+      {page?.complete === false && <p class="note">This list may be incomplete.</p>}
       <Pages address={address} next={page?.next} what="ids" />
     </Section>
   );
@@ -44,10 +45,10 @@ function PendingTable({ rows, status }: { rows: readonly PendingEntry[]; status:
       empty="No id awaits this trustee's vote."
       attributesOf={({ txId }) => ({ key: txId, "data-pending": txId })}
       columns={{
-        Id: ({ txId }) => <IdLink txId={txId} />,
+        Id: ({ txId, question, openedAt }) => (openedAt === null && question !== null ? question : <IdLink txId={txId} />),
         Status: (entry) =>
           entry.status === "ABORTED_BYZANTINE" ? <><Badge tone="warn">timed out</Badge> <small>ask {entry.question}</small></> : <Status code={entry.status} />,
-        Voted: ({ voters }) => someNames(voters),
+        "Has a value": ({ voters }) => someNames(voters),
         Awaited: ({ voters }) => someNames(trustees.filter((nodeId) => !voters.includes(nodeId))),
         Deadline: ({ deadlineAt }) => (deadlineAt === null ? "none yet" : clockTime(deadlineAt)),
       }}

@@ -1,4 +1,5 @@
 import type { QuestionView, TransactionView } from "@quorate/api";
+import { groupByValue, nextStepOf } from "@quorate/api/internal";
 import { hashOf } from "../shared/address.ts";
 import { segmentOf } from "../shared/api.ts";
 import { Copyable } from "../shared/copyable.tsx";
@@ -31,7 +32,7 @@ export function QuestionDetail({ name }: { name: string }) {
         <>
           <Facts facts={factsOf(question)} />
           <p class="meaning">{meaningOf(question)}</p>
-          {question.state === "disputed" && <Facts facts={commandsOf(question)} />}
+          <Facts facts={commandsOf(question)} />
           <Attempts question={question} />
         </>
       )}
@@ -45,18 +46,19 @@ function factsOf(question: QuestionView): Fact[] {
     ["State", <Badge tone={toneOfQuestion(question)}>{state}</Badge>],
     ...(awaited.length > 0 ? [["Awaited", awaited.join(", ")] as const] : []),
     ["Own value", <Copyable text={valueInFull(value)} />],
+    ...groupByValue(question)
+      .filter(({ stance }) => stance === "differs")
+      .map(({ label, trustees }): Fact => [`Value of ${trustees.map(({ nodeId }) => nodeId).join(", ")}`, <Copyable text={label} />]),
     ["Result", result === null ? "none yet" : <Copyable text={valueInFull(result.value)} />],
     ["Asked", clockTime(askedAt)],
     ...(expiresAt === null ? [] : [["Expires", clockTime(expiresAt)] as const]),
   ];
 }
 
-/** The commands that end a dispute. The page only reads, so it has no button for them. */
-function commandsOf({ name, nextAttempt }: QuestionView): Fact[] {
-  return [
-    ["Give a value", <Copyable text={`quorate ask ${name} VALUE --attempt ${nextAttempt}`} />],
-    ["Withdraw", <Copyable text={`quorate questions withdraw ${name}`} />],
-  ];
+/** The command that this trustee needs. The page only reads, so it has no button for it. */
+function commandsOf(question: QuestionView): Fact[] {
+  const { command } = nextStepOf(question);
+  return command === null ? [] : [["Command", <Copyable text={command} />]];
 }
 
 function Attempts({ question: { name, attempt, result } }: { question: QuestionView }) {

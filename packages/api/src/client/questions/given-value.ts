@@ -8,8 +8,8 @@ import { ApiError } from "../request.ts";
 export interface GivenValue {
   readonly name: string;
   readonly value: string;
-  /** Only after a dispute: the question's `nextAttempt`. */
-  readonly attempt?: number | undefined;
+  /** Only in a correction: the value that this trustee has given before. */
+  readonly replaces?: string | undefined;
 }
 
 export type GivenBatch = Answer<typeof QUESTION_ROUTES.askBatch>;
@@ -33,11 +33,21 @@ export function checkName(name: string): void {
  * questions of its batch. The node checks whether the value fits the cluster.
  * @throws ApiError NAME_INVALID or VALUE_INVALID
  */
-export function checkGiven({ name, value }: GivenValue): void {
+export function checkGiven({ name, value, replaces = value }: GivenValue): void {
   checkName(name);
-  if (votedValue.safeParse(value).success) return;
-  const message = `the value of ${name} must be a string with a whole number of at most 256 bits, such as "7" or "0xff"`;
+  if ([value, replaces].every((one) => votedValue.safeParse(one).success)) return;
+  const message = `a value of ${name} must be a string with a whole number of at most 256 bits, such as "7" or "0xff"`;
   throw new ApiError("VALUE_INVALID", message, { retryable: false });
+}
+
+/**
+ * Refuses the option `attempt` of release 0.7.0. Ignoring it would leave a dispute open unnoticed.
+ * @throws ApiError ATTEMPT_INVALID
+ */
+export function refuseAttempt(name: string, options: object): void {
+  if (!("attempt" in options) || options.attempt === undefined) return;
+  const message = `a value no longer names an attempt, so nothing was sent for ${name}. To correct a value, pass the old one as the option "replaces". To keep it against a dissenter, call confirm(name)`;
+  throw new ApiError("ATTEMPT_INVALID", message, { retryable: false });
 }
 
 /**
@@ -46,13 +56,13 @@ export function checkGiven({ name, value }: GivenValue): void {
  * @throws ApiError NOT_A_NODE, which is retryable
  */
 export function checkBatchAnswered(
-  values: readonly GivenValue[],
+  names: readonly string[],
   { results }: GivenBatch,
   url: string,
 ): void {
-  const isAnswered = ({ name }: GivenValue, at: number): boolean =>
+  const isAnswered = (name: string, at: number): boolean =>
     results[at]?.name === name || results[at]?.name === null;
-  if (results.length === values.length && values.every(isAnswered)) return;
+  if (results.length === names.length && names.every(isAnswered)) return;
   throw new ApiError(
     "NOT_A_NODE",
     `the answer from ${url} is about other questions than were sent. A proxy in front of the node must not cache answers`,

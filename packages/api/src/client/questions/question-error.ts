@@ -1,4 +1,6 @@
-import type { QuestionState, QuestionView } from "../../questions/question.ts";
+import type { QuestionView } from "../../questions/question.ts";
+import { describeQuestion, describeStep, nextStepOf } from "../../questions/question-words.ts";
+import { valueInFull } from "../../value-text.ts";
 import { ApiError } from "../request.ts";
 
 /** A question whose result is the value that was given. */
@@ -7,8 +9,9 @@ export type AnsweredQuestion = QuestionView & {
 };
 
 /**
- * A question has stopped waiting, and this call's value is not its result. The `code` is DISPUTED,
- * OVERRULED, WITHDRAWN, EXPIRED, EXHAUSTED, or LOST if the chain has lost the result.
+ * A question has stopped waiting, and this call's value is not its result. The `code` is DISPUTED if
+ * t other trustees agree on another value. Otherwise it is OVERRULED, WITHDRAWN, EXPIRED,
+ * EXHAUSTED, or LOST if the chain has lost the result.
  * @example
  * ```ts
  * import { createNodeClient, QuestionError } from "quorate/client";
@@ -18,7 +21,7 @@ export type AnsweredQuestion = QuestionView & {
  *   await node.ask("invoice-17", "42");
  * } catch (error) {
  *   if (!(error instanceof QuestionError && error.code === "DISPUTED")) throw error;
- *   console.error(`check the value, and give it for attempt ${error.question.nextAttempt}`);
+ *   console.error("check the value, because the others differ:", error.question.trustees);
  * }
  * ```
  */
@@ -30,23 +33,18 @@ export class QuestionError extends ApiError {
   }
 }
 
-/** Why a question has no result, and what to do. */
-const WITHOUT_RESULT: Partial<Record<QuestionState, (question: QuestionView) => string>> = {
-  disputed: ({ attempt, dispute, nextAttempt }) =>
-    `is disputed: attempt ${attempt} was aborted, and ${dispute === "dissent" ? "a trustee voted for another value" : "this node can't verify the votes"}. Find out which value is right, and give it for attempt ${nextAttempt}. Trustees whose value changes go first`,
-  withdrawn: () => "was withdrawn at this node. It can still get a result: ask again to resume it",
-  expired: () => "has expired at this node. It can still get a result: ask again to resume it",
-  exhausted: () => "has used up its attempts, and gets no result: agree on another name",
-};
-
-/** Whether a call should go on waiting. Like a dispute, a lost result ends only if a person acts. */
-export function isWaiting({ state, lost }: QuestionView): boolean {
+/**
+ * Whether a call should go on waiting. A dispute can end without this trustee, unless t others agree
+ * on another value. At a node of 0.7.0, which omits `waitsFor`, it can't.
+ */
+export function isWaiting({ state, lost, waitsFor }: QuestionView): boolean {
+  if (state === "disputed") return waitsFor !== undefined && waitsFor?.kind !== "correction";
   return state === "waiting" && lost !== "missing";
 }
 
 /**
  * Compares with the caller's own value, and not with the state, because another caller may have
- * given the node a new value after a dispute.
+ * corrected the node's value.
  * @throws QuestionError unless `value` is the question's result
  */
 export function requireResult(question: QuestionView, value: string): AnsweredQuestion {
@@ -59,10 +57,10 @@ export function requireResult(question: QuestionView, value: string): AnsweredQu
     throw new QuestionError("LOST", `the chain has lost the result of ${name}. ${next}`, question);
   }
   if (result === null) {
-    const why = WITHOUT_RESULT[state]?.(question) ?? "has no result";
-    throw new QuestionError(state.toUpperCase(), `${name} ${why}`, question);
+    const message = `${name} is ${state}: ${describeQuestion(question)}. ${describeStep(nextStepOf(question))}`;
+    throw new QuestionError(state.toUpperCase(), message, question);
   }
   if (BigInt(result.value) === BigInt(value)) return { ...question, result };
-  const message = `${name} has the result ${result.value}, and not the given value ${value}. Do not act on that value, and find out why they differ`;
+  const message = `${name} has the result ${valueInFull(result.value)}, and not the given value ${valueInFull(value)}. Do not act on that value, and find out why they differ`;
   throw new QuestionError("OVERRULED", message, question);
 }

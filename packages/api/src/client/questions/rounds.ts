@@ -1,23 +1,17 @@
 import { API_LIMITS } from "../../fields.ts";
-import type { QuestionState, QuestionView } from "../../questions/question.ts";
-import { QUESTION_ROUTES } from "../../questions/question-routes.ts";
-import { ApiError, type connect } from "../request.ts";
+import type { QuestionView } from "../../questions/question.ts";
+import { ApiError } from "../request.ts";
 import { sleep } from "../retry.ts";
 import { type GiveBatch, giveOnce } from "./given-value.ts";
 import { isWaiting } from "./question-error.ts";
+import { readNamed, readOne, type Server } from "./reads.ts";
 import type { OpenCall, Round } from "./shared-calls.ts";
 
-type Server = ReturnType<typeof connect>;
-
 const BATCH_MAX = API_LIMITS.votesPerFrameMax;
-/** A node's maximum page size for questions. */
-const PAGE = 1_000;
 /** How long a round waits for the oldest question, in ms. The others are read that often. */
 const WAIT_MS = 2_000;
 /** The pause between two rounds of waiting, in ms. A node that is stopping ends each wait early. */
 const PAUSE_MS = 250;
-/** The states in which a question may still get a result. */
-const UNFINISHED: readonly QuestionState[] = ["waiting", "disputed", "withdrawn", "expired"];
 
 /** Gives the oldest values in one batch. A call ends once the node has stored or refused its value. */
 export const givingRound =
@@ -32,16 +26,16 @@ export const givingRound =
  * Reads the questions whose values the node has stored. A call ends once its question no longer waits.
  *
  * Giving a value again would resume a question that an operator has withdrawn. So it is done only
- * for one that the node does not report as unfinished. That fetches many results in one request, and
- * restores a question that the node has lost.
+ * for one that the node has lost.
  */
 export const waitingRound =
   (server: Server, giveBatch: GiveBatch): Round =>
   async (open, signal) => {
     const calls = [...open];
-    const names = calls.map(({ given }) => given.name).sort();
-    const read = await readOldest(server, calls[0]?.given.name ?? "", signal);
-    if (calls.length > 1) await readUnfinished(server, names, read, signal);
+    const [oldest = "", ...others] = calls.map(({ given }) => given.name);
+    const first = await readOne(server, oldest, { waitMs: WAIT_MS, signal });
+    const read = await readNamed(server, others, { signal });
+    if (first !== null) read.set(oldest, first);
     const unread: OpenCall[] = [];
     for (const call of calls.filter((one) => open.has(one))) {
       const question = read.get(call.given.name);
@@ -78,37 +72,4 @@ async function giveAll(
     }
   }
   if (transient !== null) throw transient;
-}
-
-/** Waits for a question to change. The map is empty if the node does not know it. */
-async function readOldest(
-  server: Server,
-  name: string,
-  signal: AbortSignal,
-): Promise<Map<string, QuestionView>> {
-  const call = { params: { name }, query: { waitMs: WAIT_MS }, waitMs: WAIT_MS, signal };
-  try {
-    return new Map([[name, await server.ask(QUESTION_ROUTES.question, call)]]);
-  } catch (error) {
-    if (error instanceof ApiError && error.code === "QUESTION_UNKNOWN") return new Map();
-    throw error;
-  }
-}
-
-/** Adds the unfinished questions from the first to the last of these sorted names. */
-async function readUnfinished(
-  server: Server,
-  names: readonly string[],
-  read: Map<string, QuestionView>,
-  signal: AbortSignal,
-): Promise<void> {
-  const last = names.at(-1) ?? "";
-  // A name's prefix sorts before it.
-  let after = names[0]?.slice(0, -1) || undefined;
-  do {
-    const query = { state: UNFINISHED, after, limit: PAGE };
-    const page = await server.ask(QUESTION_ROUTES.questions, { query, signal });
-    for (const question of page.questions) read.set(question.name, question);
-    after = page.next ?? undefined;
-  } while (after !== undefined && after < last);
 }

@@ -1,7 +1,7 @@
 import { type ApiError, type NodeClient, QuestionError, type QuestionView } from "@quorate/api";
 import { formatValue } from "@quorate/core";
 import { describeError } from "../../shell/failure.ts";
-import { describeQuestion } from "./render.ts";
+import { describeQuestion } from "@quorate/api/internal";
 
 /** A value for a question, from the command line or from a row of a file. */
 export interface Row {

@@ -39,7 +39,7 @@ import {
   valueTextOf,
 } from "../voting/value-inputs.ts";
 import { askNode, countsOf, type Row, type RowReport } from "./ask-node.ts";
-import { describeQuestion } from "./render.ts";
+import { describeQuestion } from "@quorate/api/internal";
 
 const INPUTS = {
   name: argument<string | undefined>("[name]", "the question: 1 to 125 of A-Z a-z 0-9 . _ : -"),

@@ -1,9 +1,10 @@
 import type { NodeClient, QuestionView, TransactionView } from "@quorate/api";
+import { describeQuestion } from "@quorate/api/internal";
 import { attemptOf, type TxId } from "@quorate/core";
 import { CliError } from "../../shell/failure.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { lookUp } from "../voting/look-up.ts";
-import { describeQuestion, renderQuestion } from "./render.ts";
+import { renderQuestion } from "./render.ts";
 
 /** Describes the question of this attempt. Null for a plain id, or if the node can't say. */
 export async function describeAttempt(client: NodeClient, txId: TxId): Promise<string | null> {

@@ -1,4 +1,12 @@
 import type { QuestionState, QuestionView } from "@quorate/api";
+import {
+  describeQuestion,
+  describeStandingVote,
+  describeStep,
+  groupByValue,
+  nextStepOf,
+  remarksOn,
+} from "@quorate/api/internal";
 import { formatValue } from "@quorate/core";
 import { COMMAND } from "../../shell/command-name.ts";
 import { fields } from "../../shell/table.ts";
@@ -9,53 +17,41 @@ export function paintState(state: QuestionState, style: Style): string {
   return state === "waiting" || state === "withdrawn" ? style.warn(state) : style.bad(state);
 }
 
-const LOSSES = {
-  checking:
-    "the chain may have gone back, and the node is checking whether it still has the result",
-  missing: `the chain has lost its result, which must be delivered again. Do not ask it under a new name. See: ${COMMAND} status`,
-  dropped: "the chain has lost its result, and an operator has given it up. Settle it by hand",
-} as const;
+/** One line: the question's state, what it waits for, and the command that this trustee needs. */
+export function summaryOf(question: QuestionView): string {
+  const { name, state } = question;
+  const said = `${name} is ${state}: ${describeQuestion(question)}`;
+  if (state === "answered") return said;
+  return [`${said}.`, describeStandingVote(question), stepOf(question)].filter(Boolean).join(" ");
+}
 
-/** Says what a question waits for, or how it has ended and what to do. */
-export function describeQuestion(question: QuestionView): string {
-  const { name, state, attempt, nextAttempt, awaited, retryAt, result } = question;
-  if (question.lost !== undefined) return LOSSES[question.lost];
-  const value = formatValue(question.value);
-  switch (state) {
-    case "waiting": {
-      const what = awaited.length === 0 ? "its final outcome" : awaited.join(", ");
-      // Just after a dispute has ended, the vote is due and its time has passed.
-      const isPausing = retryAt !== null && Date.parse(retryAt) > Date.now();
-      const retry = isPausing ? `. Without them, the node votes again at ${retryAt}` : "";
-      return `attempt ${attempt} waits for ${what}${retry}`;
-    }
-    case "answered":
-      return `attempt ${attempt} has recorded ${value}`;
-    case "overruled":
-      return `the result is ${formatValue(result?.value ?? question.value)}, and not this trustee's ${value}. Do not act on that value, and find out why they differ`;
-    case "disputed": {
-      const why =
-        question.dispute === "dissent"
-          ? "a trustee voted for another value"
-          : "this node can't verify the votes";
-      return `attempt ${attempt} was aborted, and ${why}. Find out which value is right. Trustees whose value changes give it first, and then the others: ${COMMAND} ask ${name} VALUE --attempt ${nextAttempt}`;
-    }
-    case "withdrawn":
-    case "expired":
-      return `the node casts no further vote, but a result can still come. To resume: ${COMMAND} ask ${name} ${value}`;
-    case "exhausted":
-      return "every attempt was aborted. Agree on another name with the other trustees";
-  }
+/** A line for each value, with the trustees that have it. */
+export function valueLines(question: QuestionView): readonly string[] {
+  return groupByValue(question).map(({ label, trustees }) => {
+    const names = trustees.map((trustee) => {
+      const remarks = remarksOn(trustee, question).join(", ");
+      return remarks === "" ? trustee.nodeId : `${trustee.nodeId} (${remarks})`;
+    });
+    return `${label}: ${names.join(", ")}`;
+  });
 }
 
 export function renderQuestion(question: QuestionView, style: Style): string {
   const { name, state, value, result, askedAt, expiresAt } = question;
+  const values = (question.trustees?.length ?? 0) > 1 ? valueLines(question) : [];
   return fields([
     ["question", style.bold(name)],
     ["state", `${paintState(state, style)}: ${describeQuestion(question)}`],
     ["own value", formatValue(value)],
-    ["result", result && `${formatValue(result.value)}, under the id ${name}:${result.attempt}`],
+    ["own vote", describeStandingVote(question)],
+    ...values.map((line, at) => [at === 0 ? "values" : "", line] as const),
+    ["result", result && formatValue(result.value)],
     ["asked", askedAt],
     ["expires", expiresAt],
+    ["next", state === "answered" ? null : stepOf(question)],
   ]);
+}
+
+function stepOf(question: QuestionView): string {
+  return describeStep(nextStepOf(question, COMMAND));
 }

@@ -164,4 +164,6 @@ export interface Questions {
     readonly total: number;
     readonly isComplete: boolean;
   };
+  /** Whether `pending` lists the name. */
+  isPending(name: QuestionName): boolean;
 }

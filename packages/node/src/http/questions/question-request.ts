@@ -3,7 +3,6 @@
 import { type Refusal, refuse } from "@quorate/api";
 import {
   isRecord,
-  LIMITS,
   parseQuestionName,
   parseValueInput,
   type QuestionName,
@@ -23,7 +22,8 @@ export function readRequest(
 ): QuestionRequest | Refusal {
   const name = readName(given);
   if (typeof name !== "string") return name;
-  const { value: input, attempt, ...others } = isRecord(body) ? body : {};
+  const { value: input, replaces, attempt, ...others } = isRecord(body) ? body : {};
+  if (attempt !== undefined) return refuse("ATTEMPT_INVALID", { name });
   const value = parseValueInput(input, bits);
   if (!value.ok) return refuse("VALUE_INVALID", { why: value.error.message });
   const [unknown] = Object.keys(others);
@@ -31,9 +31,10 @@ export function readRequest(
     const why = `the question has the unknown field ${JSON.stringify(unknown)}, which would be neither signed nor stored`;
     return refuse("BODY_INVALID", { why });
   }
-  if (attempt === undefined || isAttempt(attempt)) return { name, value: value.value, attempt };
-  const why = `attempt must be a whole number from 1 to ${LIMITS.questionAttemptsMax}`;
-  return refuse("BODY_INVALID", { why });
+  if (replaces === undefined) return { name, value: value.value };
+  const old = parseValueInput(replaces, bits);
+  if (!old.ok) return refuse("VALUE_INVALID", { why: `replaces: ${old.error.message}` });
+  return { name, value: value.value, replaces: old.value };
 }
 
 export function readBatchEntry(entry: unknown, bits: ValueBits): QuestionRequest | Refusal {
@@ -41,11 +42,7 @@ export function readBatchEntry(entry: unknown, bits: ValueBits): QuestionRequest
   return readRequest(name, body, bits);
 }
 
-/** The name in an entry of a batch, or null if it has no valid one. */
-export function nameIn(entry: unknown): QuestionName | null {
-  const name = parseQuestionName(isRecord(entry) ? entry["name"] : undefined);
-  return name.ok ? name.value : null;
+/** The name in an entry of a batch, which may be invalid. */
+export function nameIn(entry: unknown): unknown {
+  return isRecord(entry) ? entry["name"] : undefined;
 }
-
-const isAttempt = (input: unknown): input is number =>
-  Number.isInteger(input) && Number(input) >= 1 && Number(input) <= LIMITS.questionAttemptsMax;
