@@ -1,5 +1,5 @@
 import type { SenderView, SubmissionDetailView, SubmissionPage, SubmissionView, SubmitterStatusView } from "@quorate/api";
-import { reasonInWords } from "@quorate/api/internal";
+import { reasonInWords, valueInFull } from "@quorate/api/internal";
 import { Plots } from "./cluster/plots.tsx";
 import { Submitter } from "./cluster/submitter.tsx";
 import { SearchBox } from "./search-box.tsx";
@@ -10,7 +10,6 @@ import { Dialog } from "./shared/dialog.tsx";
 import { clockTime } from "./shared/format.ts";
 import { IdLink } from "./shared/id-link.tsx";
 import { Pages, Progress } from "./shared/lists.tsx";
-import { valueInFull } from "./shared/meaning.ts";
 import { Facts, Section, ShortValue, Status, Table } from "./shared/parts.tsx";
 import { type Polled, usePolled } from "./shared/use-polled.ts";
 import { Timeline } from "./votes/timeline.tsx";

@@ -1,5 +1,5 @@
 import type { QuestionView, TransactionView } from "@quorate/api";
-import { groupByValue, nextStepOf } from "@quorate/api/internal";
+import { groupByValue, nextStepOf, valueInFull } from "@quorate/api/internal";
 import { hashOf } from "../shared/address.ts";
 import { segmentOf } from "../shared/api.ts";
 import { Copyable } from "../shared/copyable.tsx";
@@ -7,7 +7,7 @@ import { Dialog } from "../shared/dialog.tsx";
 import { clockTime } from "../shared/format.ts";
 import { IdLink } from "../shared/id-link.tsx";
 import { Progress } from "../shared/lists.tsx";
-import { outcomeOf, valueInFull } from "../shared/meaning.ts";
+import { outcomeOf } from "../shared/meaning.ts";
 import { Badge, type Fact, Facts, Outcome } from "../shared/parts.tsx";
 import { usePolled } from "../shared/use-polled.ts";
 import { Voters } from "../shared/voters.tsx";

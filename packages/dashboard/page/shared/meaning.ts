@@ -1,5 +1,5 @@
 import type { Check, NodeStatus, TransactionUpdate } from "@quorate/api";
-import { LOSS_WORDS, reasonInWords } from "@quorate/api/internal";
+import { LOSS_WORDS, reasonInWords, valueInFull } from "@quorate/api/internal";
 import { type Tone, toneOf, words } from "./format.ts";
 
 // Translates the API's codes into plain words. Unknown codes are shown unchanged.
@@ -118,13 +118,4 @@ export function checkInWords({ name, ok, detail }: Check): string {
   return name === "ledger" && !ok
     ? `voting continues, but the ledger has a fault: ${detail}`
     : detail;
-}
-
-/**
- * Formats a value in decimal if it is below 2^128 (an amount), and otherwise in hexadecimal (a
- * hash). The command line uses the same threshold.
- */
-export function valueInFull(decimal: string): string {
-  if (!/^\d+$/.test(decimal) || BigInt(decimal) < 2n ** 128n) return decimal;
-  return `0x${BigInt(decimal).toString(16).padStart(64, "0")}`;
 }

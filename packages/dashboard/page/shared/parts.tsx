@@ -1,9 +1,10 @@
 import type { Check, TransactionUpdate } from "@quorate/api";
+import { valueInFull } from "@quorate/api/internal";
 import type { ComponentChildren, JSX, TargetedMouseEvent } from "preact";
 import { splitAtCode } from "./code-spans.ts";
 import { Abbreviated } from "./copyable.tsx";
 import { type Tone, toneOf, words } from "./format.ts";
-import { checkInWords, type Guard, outcomeOf, valueInFull } from "./meaning.ts";
+import { checkInWords, type Guard, outcomeOf } from "./meaning.ts";
 
 export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return <span class={`badge ${tone}`}>{children}</span>;

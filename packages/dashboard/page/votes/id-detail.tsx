@@ -1,5 +1,5 @@
 import type { EvidencePage, QuestionView, SubmissionDetailView, TransactionView } from "@quorate/api";
-import { describeAbortFinality, reasonInWords, type SearchMatch, type SearchResult } from "@quorate/api/internal";
+import { describeAbortFinality, reasonInWords, type SearchMatch, type SearchResult, valueInFull } from "@quorate/api/internal";
 import { hashOf, linkToDetail } from "../shared/address.ts";
 import { type ApiError, pathWith, segmentOf } from "../shared/api.ts";
 import { ChainTransaction, Copyable } from "../shared/copyable.tsx";
@@ -7,7 +7,7 @@ import { Dialog } from "../shared/dialog.tsx";
 import { clockTime, words } from "../shared/format.ts";
 import { QuestionLink } from "../shared/id-link.tsx";
 import { Failure, Progress } from "../shared/lists.tsx";
-import { outcomeOf, valueInFull } from "../shared/meaning.ts";
+import { outcomeOf } from "../shared/meaning.ts";
 import { Badge, type Fact, Facts, Outcome } from "../shared/parts.tsx";
 import type { State } from "../shared/state.ts";
 import { usePolled } from "../shared/use-polled.ts";

@@ -1,6 +1,6 @@
 import type { EvidenceSummary, SubmissionDetailView, TransactionView } from "@quorate/api";
+import { valueInFull } from "@quorate/api/internal";
 import { clockTime, words } from "../shared/format.ts";
-import { valueInFull } from "../shared/meaning.ts";
 
 interface Sources {
   readonly tx: TransactionView | null;

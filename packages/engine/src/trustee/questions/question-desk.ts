@@ -33,7 +33,7 @@ export interface DeskDependencies {
   readonly facts: FactsReader;
   readonly roster: Pick<Roster, "outliers">;
   readonly nameUses: NameUses;
-  readonly preVotes: Pick<PreVotes, "pending">;
+  readonly preVotes: Pick<PreVotes, "on" | "pending">;
   readonly outcomes: Pick<OutcomeJournal, "get">;
   readonly lost: Pick<LostResults, "lossOfAnswer" | "txIds" | "isChecking">;
   readonly waitedOf: (name: QuestionName) => Waited;
@@ -151,6 +151,12 @@ export class QuestionDesk implements Questions {
   pending(after: QuestionName | null, limit: number): ReturnType<Questions["pending"]> {
     this.#deps.book.requireRunning();
     return this.#deps.preVotes.pending(after, limit);
+  }
+
+  isPending(name: QuestionName): boolean {
+    const { book, preVotes } = this.#deps;
+    const others = preVotes.on(name).values();
+    return others.some(({ value, hasGivenUp }) => value !== null && !hasGivenUp) && !book.has(name);
   }
 
   nextChange(name: QuestionName, options: Options): Promise<void> {
