@@ -241,7 +241,7 @@ export {
 } from "./question/ask.ts";
 export { attemptId, attemptIds, attemptOf } from "./question/attempt-id.ts";
 export type { AttemptFacts, QuestionFacts, TrusteeFacts } from "./question/facts.ts";
-export { nextStep, type Step, type Waited } from "./question/next-step.ts";
+export { nextStep, type Step } from "./question/next-step.ts";
 export { blockersOf, type Outlier, outliersOn } from "./question/outliers.ts";
 export { isSamePreVote, type PreVote, preVoteOf } from "./question/pre-vote.ts";
 export {

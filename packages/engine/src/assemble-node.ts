@@ -479,7 +479,7 @@ export function assembleNode(
       isRecorded: (txId) => results.wasEverRecorded(txId),
       isVoting: (txId) => intake.isUnderWay(txId),
     }),
-    waitedOf: (name) => voter.waitedOf(name),
+    settledMs: (name) => voter.settledMs(name),
   });
   /** Publishes this trustee's pre-votes, and passes on the others'. */
   const preVoteHost: QuestionSharing = new QuestionSharing(nodeId, {

@@ -6,10 +6,7 @@ import { convictsMinority } from "../evidence/evidence.ts";
 import { votersForClock } from "../tally/clock.ts";
 import type { QuestionFacts } from "./facts.ts";
 import type { Question } from "./question.ts";
-import type { Standing } from "./standings.ts";
-
-/** How long each trustee after the first t − 1 waits for the one before it to vote, in ms. */
-const TURN_MS = 10_000;
+import { isSupporter, type Standing } from "./standings.ts";
 
 /** The trustees that a result on the current attempt would get banned, and that are protected. */
 export function earlyVoters(
@@ -33,18 +30,21 @@ export function earlyVoters(
 }
 
 /**
- * How long this node waits before it votes beside an early vote, in ms. The first t − 1 other trustees
- * of the charter vote at once. The rest follow one by one, but only until the deadline has started.
- * @returns null if it must not vote
+ * Whether this node may vote beside an early vote. Such votes only serve to start the deadline. At
+ * most t − 1 are cast, by the first trustees in the charter's order that could cast one.
  */
-export function turnInMs(
+export function mayVoteBeside(
   { value }: Question,
   { self, attempt: { charter, votes } }: QuestionFacts,
-  others: readonly Standing[],
-): number | null {
-  const places = charter.threshold - 1;
-  if ([...votes.values()].filter((voted) => voted === value).length >= places) return null;
-  const place = others.findIndex(({ trustee }) => trustee.nodeId === self);
-  if (place < places) return 0;
-  return votes.size < votersForClock(charter) ? (place - places + 1) * TURN_MS : null;
+  standings: readonly Standing[],
+  early: readonly Standing[],
+): boolean {
+  if (votes.size >= votersForClock(charter)) return false;
+  const ownPlace = standings.findIndex(({ trustee }) => trustee.nodeId === self);
+  const mayVote = (one: Standing): boolean =>
+    isSupporter(one) && one.trustee.isOnline && !early.includes(one) && !one.preVote?.heldBy.length;
+  const voters = standings.filter(
+    (one, place) => one.vote === value || (place <= ownPlace && mayVote(one)),
+  );
+  return voters.length < charter.threshold;
 }

@@ -5,12 +5,12 @@
 //   all trustees have the value ──────────────────────────────────────────────────────────────► vote
 
 import type { Value } from "../ids.ts";
-import { earlyVoters, turnInMs } from "./early-vote.ts";
+import { earlyVoters, mayVoteBeside } from "./early-vote.ts";
 import type { AttemptFacts, QuestionFacts } from "./facts.ts";
 import { pauseEndMs, withReturn } from "./pause.ts";
 import { holdersOf, type Question } from "./question.ts";
 import { isSupporter, type Standing, standingsOf } from "./standings.ts";
-import { lackOfSupport, type Wait, type WaitKind, waitFor } from "./wait.ts";
+import { lackOfSupport, type Wait, waitFor } from "./wait.ts";
 
 export type Step =
   /** Vote on the current attempt, provided that no attempt has a record. */
@@ -20,25 +20,23 @@ export type Step =
   /** Nothing is due until the facts change, or `reviewInMs` has passed. */
   | { readonly kind: "wait"; readonly wait: Wait; readonly reviewInMs: number | null };
 
-/** For how long the question has had a wait of this kind without a break, in ms. */
-export type Waited = (kind: WaitKind) => number;
-
 interface Review {
   readonly question: Question;
   readonly facts: QuestionFacts;
   readonly standings: readonly Standing[];
-  readonly waited: Waited;
+  readonly settledMs: number;
 }
 
 /**
  * Decides what an open question does on its current attempt, which is the only one that it ever votes
  * on. `advanceQuestion` must have nothing left to change. The first line that matches decides.
+ * @param settledMs for how long its value has had the wait `settling` without a break
  */
-export function nextStep(question: Question, facts: QuestionFacts, waited: Waited): Step {
+export function nextStep(question: Question, facts: QuestionFacts, settledMs: number): Step {
   const { attempt, trustees } = facts;
   const { ownVote } = attempt;
   const standings = standingsOf(question, facts);
-  const review = { question, facts, standings, waited };
+  const review = { question, facts, standings, settledMs };
   const value = ownVote?.value ?? question.value;
 
   if (attempt.isAborted || attempt.isAbortFinal)
@@ -61,7 +59,7 @@ export function nextStep(question: Question, facts: QuestionFacts, waited: Waite
 }
 
 function towardsReadiness(review: Review): Step {
-  const { question, facts, standings, waited } = review;
+  const { question, facts, standings, settledMs } = review;
   const lack = lackOfSupport(question, facts, standings);
   const holders = holdersOf(question);
   const isSplit = lack?.kind === "correction" || lack?.kind === "agreement";
@@ -76,29 +74,30 @@ function towardsReadiness(review: Review): Step {
     if (resumed !== null) return { kind: "store", question: resumed };
     return waiting(waitFor("pause", [], endMs), endMs - facts.nowMs);
   }
-  const leftMs = facts.charter.rules.settleMs - waited("settling");
+  const leftMs = facts.charter.rules.settleMs - settledMs;
   if (leftMs > 0) return waiting(waitFor("settling", [], facts.nowMs + leftMs), leftMs);
   return { kind: "store", question: { ...question, isReady: true } };
 }
 
 function towardsVote(review: Review, early: readonly Standing[]): Step {
-  const { question, facts, standings, waited } = review;
+  const { question, facts, standings } = review;
+  const { value } = question;
   const { ownVote, endsAtMs } = facts.attempt;
   const committed = standings.filter((one) => willVote(one, question));
   if (committed.length < facts.charter.threshold) return waiting(lackOfVoters(review, committed));
 
-  // A vote is binding, so one that the tally lacks is cast again with its own value. It waits until
-  // here, because the others may have corrected their values while this node was down.
-  const isProtected = early.some(({ trustee }) => trustee.nodeId === facts.self);
-  if (ownVote?.isInTally === false && (ownVote.value === question.value || isProtected))
-    return voting(ownVote.value, review);
   if (early.length > 0) {
-    const others = standings.filter((one) => !early.includes(one));
-    const turnMs = ownVote === null ? turnInMs(question, facts, others) : null;
-    const leftMs = turnMs === null ? null : turnMs - waited("timeout");
-    if (leftMs === null || leftMs > 0) return waiting(waitFor("timeout", early, endsAtMs), leftMs);
+    // An own vote for an earlier value is repeated only if the others know that they must spare it.
+    const isKnown = early.some(({ trustee }) => trustee.nodeId === facts.self);
+    const isDue = ownVote === null || (!ownVote.isInTally && (isKnown || ownVote.value === value));
+    if (isDue && mayVoteBeside(question, facts, standings, early))
+      return voting(ownVote?.value ?? value, review);
+    return waiting(waitFor("timeout", early, endsAtMs));
   }
-  if (ownVote === null) return voting(question.value, review);
+  // A vote that the tally lacks is repeated only here, because the others may have corrected their
+  // values while this node was down.
+  if (ownVote === null || (!ownVote.isInTally && ownVote.value === value))
+    return voting(value, review);
   const due = committed.filter(({ vote }) => vote === null);
   return waiting(waitFor("votes", due, endsAtMs));
 }

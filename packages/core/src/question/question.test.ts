@@ -46,7 +46,7 @@ interface Scene extends Partial<Pick<QuestionFacts, "charter" | "nowMs" | "canSi
   readonly attempt?: Partial<AttemptFacts>;
   readonly trustees?: Record<number, Partial<TrusteeFacts>>;
   readonly preVotes?: Record<number, Partial<PreVote>>;
-  readonly waitedMs?: number;
+  readonly settledMs?: number;
 }
 
 function factsOf(question: Question, scene: Scene): QuestionFacts {
@@ -95,12 +95,12 @@ function factsOf(question: Question, scene: Scene): QuestionFacts {
   };
 }
 
-/** Reviews until the question votes or waits. By default, every timed wait is over. */
+/** Reviews until the question votes or waits. By default, the settle window is over. */
 function review(from: Question, scene: Scene): { question: Question; does: string } {
   for (let question = from; ;) {
     const facts = factsOf(question, scene);
     question = advanceQuestion(question, facts);
-    const step = nextStep(question, facts, () => scene.waitedMs ?? 1e9);
+    const step = nextStep(question, facts, scene.settledMs ?? 1e9);
     if (step.kind === "store") question = step.question;
     else if (step.kind === "vote") return { question, does: `vote ${step.value}` };
     else return { question, does: [step.wait.kind, ...step.wait.trustees].join(" ") };
@@ -128,8 +128,8 @@ describe("when a node votes", () => {
     ["values t-3 t-4", { values: "7 7 7 -", preVotes: { 3: { hasGivenUp: true } } }],
     ["connection t-3 t-4", { values: "7 7 - -", trustees: { 3: OFFLINE, 4: OFFLINE } }],
     ["ban t-3 t-4", { values: "7 7 7 7", trustees: { 3: BANNED, 4: BANNED } }],
-    ["settling", { values: "7 7r 7r -", waitedMs: 0 }],
-    ["settling", { values: "7 7 7 7", waitedMs: 0, trustees: { 4: OFFLINE } }],
+    ["settling", { values: "7 7r 7r -", settledMs: 0 }],
+    ["settling", { values: "7 7 7 7", settledMs: 0, trustees: { 4: OFFLINE } }],
     ["readiness t-3", { values: "7 7r 7 -" }],
     ["readiness t-3", { values: "7 7r 7r -", preVotes: { 3: { attempt: 2 } } }],
     ["connection t-3", { values: "7 7r 7r -", trustees: { 3: OFFLINE } }],
@@ -137,7 +137,7 @@ describe("when a node votes", () => {
     ["ban t-1", { values: "7 7r 7r 7r", canSign: false, trustees: { 1: BANNED } }],
     ["vote 7", { values: "7 7r 7r -" }],
     ["vote 7", { values: "7 7r - -", votes: "--7-", trustees: { 3: OFFLINE } }],
-    ["vote 7", { values: "7 7 7 7", waitedMs: 0 }],
+    ["vote 7", { values: "7 7 7 7", settledMs: 0 }],
     ["votes t-2 t-3", { values: "7 7r 7r -", votes: "7---" }],
     ["abort", { values: "7 7r 7r 7r", attempt: { isAborted: true } }],
     ["chain", { values: "7 7 7 -", votes: "777-" }],
@@ -148,7 +148,7 @@ describe("when a node votes", () => {
   test("it never votes against t others, and joins t that have its value", () => {
     expect(does(READY, { values: "7 7r 7r 7r", votes: "-888" })).toBe("chain");
     expect(does(READY, { values: "7 7r 7r -", attempt: { claim: OTHER } })).toBe("chain");
-    expect(does(ASKED, { values: "7 - - -", votes: "-777", waitedMs: 0 })).toBe("vote 7");
+    expect(does(ASKED, { values: "7 - - -", votes: "-777", settledMs: 0 })).toBe("vote 7");
   });
 
   test("later dissent does not take readiness back, but a correction and the attempt's end do", () => {
@@ -194,25 +194,25 @@ describe("an early vote", () => {
 
   test("only t − 1 others vote beside it, by the charter's order", () => {
     const scene = { values: "7r 7r 7r -", votes: "---8" };
-    expect([1, 2, 3].map((self) => confirmed({ ...scene, self, waitedMs: 1_000 }))).toEqual([
+    expect([1, 2, 3].map((self) => confirmed({ ...scene, self }))).toEqual([
       "vote 7",
       "vote 7",
       "timeout t-4",
     ]);
   });
 
-  test("a later trustee stands in, but only until the deadline has started", () => {
-    const scene = { values: "7r 7r 7r -", self: 3 };
-    expect(confirmed({ ...scene, votes: "---8" })).toBe("vote 7");
-    expect(confirmed({ ...scene, votes: "7--8" })).toBe("timeout t-4");
-    expect(confirmed({ ...scene, self: 1, votes: "-778" })).toBe("timeout t-4");
+  test("a later trustee stands in for one that can't vote, until the deadline has started", () => {
+    const scene = { values: "- 7r 7r 7r 7r 7r -", votes: "------8", self: 5, charter: SEVEN };
+    expect(confirmed(scene)).toBe("vote 7");
+    expect(confirmed({ ...scene, values: "7 7r 7r 7r 7r 7r -" })).toBe("timeout t-7");
+    expect(confirmed({ ...scene, votes: "-77---8" })).toBe("timeout t-7");
   });
 
   test("it is announced with a correction, and counts before the tally shows it", () => {
     const corrected = unwrap(ask(READY, OTHER, OURS, { voteOn: () => OURS }));
     expect(preVoteOf(corrected)).toMatchObject({ value: OTHER, earlyVote: OURS, correctedOn: 1 });
     const preVotes = { 4: { earlyVote: OTHER } };
-    const scene = { values: "7r 7r 7r 7r", self: 3, preVotes, waitedMs: 1_000 };
+    const scene = { values: "7r 7r 7r 7r", self: 3, preVotes };
     expect(does(ASKED, scene)).toBe("timeout t-4");
   });
 

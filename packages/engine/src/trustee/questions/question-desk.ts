@@ -13,7 +13,6 @@ import {
   type QuestionRequest,
   type QuestionState,
   type TxId,
-  type Waited,
   withdrawQuestion,
   withRecord,
 } from "@quorate/core";
@@ -36,7 +35,8 @@ export interface DeskDependencies {
   readonly preVotes: Pick<PreVotes, "on" | "pending">;
   readonly outcomes: Pick<OutcomeJournal, "get">;
   readonly lost: Pick<LostResults, "lossOfAnswer" | "txIds" | "isChecking">;
-  readonly waitedOf: (name: QuestionName) => Waited;
+  /** For how long the question has been in its settle window, in ms. */
+  readonly settledMs: (name: QuestionName) => number;
 }
 
 /** A question with all that the node knows about it at this moment. */
@@ -245,7 +245,7 @@ export class QuestionDesk implements Questions {
 
   #viewOf({ question, facts }: Compared): QuestionView {
     const { name, result } = question;
-    const view = viewOf(question, facts, this.#deps.waitedOf(name));
+    const view = viewOf(question, facts, this.#deps.settledMs(name));
     const lost =
       result && this.#deps.lost.lossOfAnswer(attemptId(name, result.attempt), result.value);
     return lost === null ? view : withLoss(view, lost);

@@ -12,7 +12,6 @@ import {
   standingsOf,
   stateOf,
   type Wait,
-  type Waited,
 } from "@quorate/core";
 import type { Loss } from "../outcomes/known-results.ts";
 import type { QuestionView, TrusteeView } from "./questions.ts";
@@ -20,7 +19,7 @@ import type { QuestionView, TrusteeView } from "./questions.ts";
 const OWN_VOTE: Wait = { kind: "ownNode", trustees: [], untilMs: null };
 const CHAIN: Wait = { kind: "chain", trustees: [], untilMs: null };
 
-export function viewOf(question: Question, facts: QuestionFacts, waited: Waited): QuestionView {
+export function viewOf(question: Question, facts: QuestionFacts, settledMs: number): QuestionView {
   const { name, value, result, secondRecord, askedAtMs, expiresAtMs, changedAtMs } = question;
   const isOpen = isOpenQuestion(question);
   const holders = isOpen ? holdersOf(question) : [];
@@ -32,7 +31,7 @@ export function viewOf(question: Question, facts: QuestionFacts, waited: Waited)
     state: stateOf(question),
     value,
     attempt: result?.attempt ?? attemptIn(question),
-    wait: isOpen ? waitOf(question, facts, waited) : null,
+    wait: isOpen ? waitOf(question, facts, settledMs) : null,
     trustees: standingsOf(question, facts)
       .filter(isShown)
       .map((one) => trusteeView(one, question.attempt, holders)),
@@ -61,9 +60,9 @@ export function withoutOthersValues(view: QuestionView, self: NodeId): QuestionV
   return { ...view, trustees };
 }
 
-function waitOf(question: Question, facts: QuestionFacts, waited: Waited): Wait {
-  const step = nextStep(question, facts, waited);
-  if (step.kind === "store") return waitOf(step.question, facts, waited);
+function waitOf(question: Question, facts: QuestionFacts, settledMs: number): Wait {
+  const step = nextStep(question, facts, settledMs);
+  if (step.kind === "store") return waitOf(step.question, facts, settledMs);
   return step.kind === "wait" ? step.wait : OWN_VOTE;
 }
 

@@ -17,7 +17,6 @@ import {
   type TxId,
   type TxSnapshot,
   type Value,
-  type Waited,
 } from "@quorate/core";
 import type { OutcomeJournal, TallyFeed, VoteJournal } from "@quorate/core/ports";
 import { eachInBatches, type Running, runTogether } from "@quorate/core/runtime";
@@ -55,7 +54,7 @@ interface Casts {
 
 /** A wait that ends with time. `tally` is a final abort's wait for the tally to show it. */
 interface TimedWait {
-  readonly kind: Parameters<Waited>[0] | "tally";
+  readonly kind: "settling" | "tally";
   /** By the monotonic clock. */
   readonly sinceMs: number;
 }
@@ -107,8 +106,9 @@ export class QuestionVoter implements Running {
     return this.#caster.castingValue(txId);
   }
 
-  waitedOf(name: QuestionName): Waited {
-    return (kind) => this.#waitedMs(name, kind);
+  /** For how long the question has been in its settle window, in ms. */
+  settledMs(name: QuestionName): number {
+    return this.#waitedMs(name, "settling");
   }
 
   onChanged({ question, before }: QuestionChange): void {
@@ -292,7 +292,7 @@ export class QuestionVoter implements Running {
     if (advanced !== question) return advanced;
 
     this.#requestMissing(question, facts);
-    const step = nextStep(question, facts, this.waitedOf(name));
+    const step = nextStep(question, facts, this.settledMs(name));
     if (step.kind === "store") return step.question;
     this.#plan(question, facts, step);
     return question;
@@ -327,7 +327,7 @@ export class QuestionVoter implements Running {
 
     if (step.kind === "wait") {
       this.#caster.remove(name);
-      this.#noteWait(name, step.reviewInMs === null ? null : kind);
+      this.#noteWait(name, kind === "settling" ? kind : null);
       if (step.reviewInMs !== null) this.#queue.addAfter(name, step.reviewInMs);
       return;
     }
