@@ -1,13 +1,12 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import type { DatabaseSync, SQLInputValue } from "node:sqlite";
+import type { DatabaseSync } from "node:sqlite";
 import {
   assert,
   isAlarming,
   messageOf,
   NewerFormatError,
   parseQuestionName,
-  type Question,
   type QuestionState,
   stateOf,
   unwrap,
