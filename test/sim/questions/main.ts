@@ -6,12 +6,13 @@ import {
   say,
   wholeNumberFrom,
 } from "../../kit/command-line.ts";
+import { runFairWeather } from "./lib/fair-weather.ts";
 import { MODES, type ModeName } from "./lib/modes.ts";
-import { FAILING, runScene, SCENES } from "./lib/scenes.ts";
+import { runScene, SCENES } from "./lib/scenes.ts";
 import { runStorm } from "./lib/storm.ts";
 import type { Run } from "./lib/world.ts";
 
-/** One seed in five runs a scene. The others run a storm. */
+/** One seed in five runs a scene, and one runs in fair weather. The others run a storm. */
 const SCENE_EVERY = 5;
 /** The first seed and every hundredth after it run twice, and must give the same trace. */
 const REPEAT_EVERY = 100;
@@ -27,8 +28,9 @@ interface Options {
 
 function runSeed(seed: number, mode: ModeName, { scene, trace }: Partial<Options>): Promise<Run> {
   const options = { seed, mode, say: trace ? say : undefined };
+  if (scene === undefined && seed % SCENE_EVERY === 1) return runFairWeather(options);
   if (scene === undefined && seed % SCENE_EVERY !== 0) return runStorm(options);
-  const scenes = Object.keys(SCENES[mode]).filter((name) => !FAILING[mode].includes(name));
+  const scenes = Object.keys(SCENES[mode]);
   return runScene(scene ?? scenes[(seed / SCENE_EVERY) % scenes.length]!, options);
 }
 

@@ -1,5 +1,6 @@
 import { valueOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { runFairWeather } from "./lib/fair-weather.ts";
 import { forgeVotes } from "./lib/faulty.ts";
 import { LAWS } from "./lib/laws.ts";
 import { runScene } from "./lib/scenes.ts";
@@ -9,11 +10,14 @@ import { inWorld } from "./lib/world.ts";
 // The short version of `npm run sim -- questions`.
 
 const SEEDS = [14, 17, 3];
+const FAIR_SEEDS = [1, 6, 11];
 /** What the storms of each mode must have had between them. */
 const EVENTS = [
   "agreed questions",
   "results after a retry",
-  "ended disputes",
+  "corrections",
+  "confirmations",
+  "withdrawals",
   "votes of recipes",
   "forged frames",
   "crashes",
@@ -33,16 +37,30 @@ describe.each([
     expect(await runStorm({ mode, seed: SEEDS[0] })).toEqual(runs[0]);
   });
 
+  test("in fair weather no trustee is banned, however corrections cross the votes", async () => {
+    const runs = [];
+    for (const seed of FAIR_SEEDS) runs.push(await runFairWeather({ mode, seed }));
+    expect(runs.filter(({ broken }) => broken.length > 0)).toEqual([]);
+    expect(runs.some(({ counts }) => counts["results after a retry"])).toBe(true);
+  });
+
   test.for([
-    ["a late backend's value gives the result on the second attempt", "late backends"],
+    ["a late backend's value gives the result on the first attempt", "late backends"],
+    ["no node votes while a ready trustee is offline", "offline supporter"],
     ["a late vote leaves no attempt without an outcome", "late vote"],
-    ["only a value that names the next attempt ends a dispute", "dispute"],
-    ["a verdict outlasts the votes, and a dispute needs none", "purged votes"],
-    ["a proven double voter causes no dispute", "double voter"],
+    ["a question gets its result after two charters in a row", "two charters"],
+    ["a hold lasts until the dissenter corrects or withdraws its value", "correction"],
+    ["t confirmations overrule a dissenter", "confirmations"],
+    ["one trustee that is always wrong holds no later question", "outlier"],
+    ["every node reports a late value that differs", "late dissent"],
+    ["an early vote costs one attempt, and no ban", "early vote"],
+    ["an abort that becomes final after a purge leads to a retry", "purged votes"],
+    ["a proven double voter holds nothing", "double voter"],
+    ["false readiness does not use up the attempts before the expiry", "false readiness"],
     ["the first record is the result, whichever attempt has it", "plain votes"],
     ["questions get their results beside the recipe of 0.6.0", "recipes"],
     ["votes on every attempt use up none, and fill no store", "malicious trustee"],
-    ["a trustee that exhausts a question is banned", "double votes on every attempt"],
+    ["double votes on every attempt use up none", "double votes on every attempt"],
   ])("%s", async ([, scene]) => {
     expect((await runScene(scene, { mode, seed: 1 })).broken).toEqual([]);
   });
@@ -50,20 +68,9 @@ describe.each([
 
 test.for([
   ["a rollback of etcd gives no aborted attempt a result", "rollback"],
-  ["a vote that was altered in etcd is not taken for agreement", "altered vote"],
-  ["a question gets its result after two charters in a row", "two charters"],
+  ["a vote that was altered in etcd is not taken for dissent", "altered vote"],
 ])("%s", async ([, scene]) => {
   expect((await runScene(scene, { mode: "etcd", seed: 1 })).broken).toEqual([]);
-});
-
-// The log keeps a lone id under its expired charter for a day, and refuses the votes under the
-// current one. Once that is fixed, run this scene in both modes above, and delete the `FAILING`
-// lists of this simulator and of BFT mode's, and the README's section.
-test("known fault: in bft mode, two charters in a row strand a question", async () => {
-  const { broken } = await runScene("two charters", { mode: "bft", seed: 1 });
-  expect(broken).toEqual([
-    `${LAWS.progress}: first:1 at node-001 is lone, although 4 trustees have voted`,
-  ]);
 });
 
 test("the laws notice a double vote in an honest trustee's name", async () => {

@@ -3,7 +3,6 @@ import {
   type AttemptRecord,
   attemptId,
   attemptOf,
-  type NodeId,
   parseQuestionName,
   type QuestionName,
   recordKeyOf,
@@ -15,21 +14,28 @@ import type { Change, QuestionWrites } from "@quorate/core/ports";
 import { PROGRESS_LAW, ProgressLaw } from "../../../kit/progress.ts";
 import { readFrame, readVote } from "../../../kit/signed-bytes.ts";
 import { ALL_ATTEMPTS } from "./faulty.ts";
+import { Holds } from "./holds.ts";
 import type { Seat } from "./seat.ts";
 import { DAY_MS, type World } from "./world.ts";
 
 export const LAWS = {
   one: "no question has two results",
-  result: "a question on which t honest trustees agree, without dissent, gets its result",
+  result: "a question on which t honest trustees agree, and that nothing holds, gets its result",
+  ban: "without faults, no trustee is banned",
+  oneAttempt: "without faults and corrections, a question uses one attempt",
+  hold: "a node that holds a question does not vote on it",
+  compare: "a node votes only for a value that t trustees have had",
+  wait: "a question says truly what it waits for",
+  cause: "removing the cause of a wait moves the question",
+  seen: "every node reports a disagreement",
+  undo: "a repeated request undoes no correction",
   progress: PROGRESS_LAW,
   answer: "a node reports the first record, and whether it overrules the trustee",
   final: "a node votes on an attempt only after every earlier abort is final",
   recorded: "a node votes on no attempt once another has a record",
-  consent: "a node retries after dissent only with a value that names a later attempt",
-  dissent: "a disputed node casts its dissent",
   double: "no honest trustee votes twice",
   durable: "an accepted value survives a crash",
-  attempts: "a faulty trustee can't use up a question's attempts quickly",
+  attempts: "a faulty trustee can't use up a question's attempts",
   store: "a node stores only its own backend's questions, and the contract's records",
   ends: "the cluster recovers from each fault",
   bug: "nothing throws",
@@ -37,8 +43,6 @@ export const LAWS = {
 
 /** A node learns of a record within this many blocks, also if the chain is unreachable for a while. */
 export const RECORD_LAG_BLOCKS = 15;
-/** No run is long enough for honest retries to reach a later attempt. */
-const ATTEMPTS_MAX = 24;
 
 interface ChainRecord extends AttemptRecord {
   readonly block: bigint;
@@ -47,8 +51,12 @@ interface ChainRecord extends AttemptRecord {
 /** Judges the honest nodes by the contract, the tally's changes, and their own votes and files. */
 export class Laws {
   readonly broken: string[] = [];
-  /** The questions that a script gives a second record on purpose, or exhausts. */
+  /** The questions that a script gives a second record on purpose. */
   readonly exempt = new Set<QuestionName>();
+  readonly holds: Holds;
+  forbidsBans = false;
+  /** Lets a script act just when a question's vote is signed. */
+  onNewVote: (seat: Seat, name: QuestionName) => void = () => {};
   readonly #world: World;
   readonly #progress = new ProgressLaw();
   readonly #attempts = new Map<string, Attempt>();
@@ -57,16 +65,12 @@ export class Laws {
   #nextBlock = 0n;
   /** Each trustee's first signed value, by id. */
   readonly #signed = new Map<string, Map<string, bigint>>();
-  readonly #doubleVoters = new Set<string>();
-  /** The votes that the tally has recorded for each id, until it was aborted. */
-  readonly #tallied = new Map<TxId, Map<NodeId, Value>>();
   readonly #aborted = new Set<TxId>();
   readonly #purged = new Set<TxId>();
-  /** The ids whose votes a rollback of etcd may have changed. Nodes may have seen either set. */
-  readonly #rolledBack = new Set<TxId>();
 
   constructor(world: World) {
     this.#world = world;
+    this.holds = new Holds(world);
   }
 
   accuse(law: keyof typeof LAWS, text: string): void {
@@ -98,22 +102,10 @@ export class Laws {
     return this.#purged.has(attemptId(name, attempt));
   }
 
-  /** Call when etcd is copied. @returns what to call when it is rolled back to that copy */
-  onCopy(): () => void {
-    const kept = new Set(this.#aborted);
-    return () => {
-      for (const txId of this.#tallied.keys()) if (!kept.has(txId)) this.#rolledBack.add(txId);
-    };
-  }
-
   onChanges(changes: readonly Change[]): void {
     for (const change of changes) {
-      if (change.kind !== "vote" || this.#aborted.has(change.txId)) continue;
-      const { nodeId, value } = change.vote.vote;
-      const votes = this.#tallied.get(change.txId) ?? new Map();
-      this.#tallied.set(change.txId, votes.set(nodeId, value));
-    }
-    for (const change of changes) {
+      if (change.kind === "ban" && change.ban !== null && this.forbidsBans)
+        this.accuse("ban", `${change.ban.nodeId} is banned for a ${change.ban.reason}`);
       if (change.kind === "archived") this.#purged.add(change.txId);
       if (change.kind !== "decision" || change.decision?.kind !== "ABORT") continue;
       if (this.#aborted.has(change.txId)) continue;
@@ -129,7 +121,6 @@ export class Laws {
       this.#signed.set(txId, signed);
       if (!signed.has(name)) signed.set(name, value);
       if (signed.get(name) === value) continue;
-      this.#doubleVoters.add(name);
       if (isHonest) this.accuse("double", `${name} signs a second value for ${txId}`);
     }
   }
@@ -139,7 +130,7 @@ export class Laws {
     const what = `${seat.name} votes ${value} on ${txId}`;
     this.#world.note(seat.recipe === null ? "votes" : "votes of recipes", what);
     const { name, attempt } = attemptOf(txId)!;
-    if (seat.recipe !== null || !seat.backend.given.has(name)) return;
+    if (!seat.isHonest || seat.recipe !== null || !seat.backend.given.has(name)) return;
 
     const earlier = ALL_ATTEMPTS.slice(0, attempt - 1).map((one) => attemptId(name, one));
     const open = earlier.find((one) => !this.#isFinalAbort(one));
@@ -150,19 +141,17 @@ export class Laws {
     if (other !== undefined && other.block < knownBlock)
       this.accuse("recorded", `${what} although attempt ${other.attempt} has a record`);
 
-    const sinceNamed = earlier.slice((seat.backend.named.get(name) ?? 1) - 1);
-    // A late backend retries nothing. It needs only the votes of the newest attempt.
-    const isSkipped = (one: TxId): boolean =>
-      one !== earlier.at(-1) && this.#purged.has(one) && seat.votes.get(one) === undefined;
-    const disputed = sinceNamed.find((one) => !isSkipped(one) && this.#hasDissent(one, value));
-    const isDissent = this.#signed
-      .get(txId)
-      ?.values()
-      .some((one) => one !== value);
-    if (disputed !== undefined && !isDissent)
-      this.accuse("consent", `${what} after another value on ${disputed}`);
+    const { seats, charter } = this.#world;
+    const having = seats.filter(
+      (one) => !one.isHonest || one.backend.history.get(name)?.has(value),
+    );
+    if (having.length < charter.threshold) this.accuse("compare", what);
 
-    if (attempt > ATTEMPTS_MAX) this.accuse("attempts", what);
+    // A vote that joins t others changes nothing.
+    const equal = [...(this.#signed.get(txId)?.values() ?? [])].filter((one) => one === value);
+    const holder = equal.length < charter.threshold && this.holds.holderOf(seat, name, value);
+    if (holder) this.accuse("hold", `${what} although ${holder.name} holds it`);
+    this.onNewVote(seat, name);
   }
 
   onWrites({ name: trustee, backend }: Seat, writes: QuestionWrites): void {
@@ -176,7 +165,7 @@ export class Laws {
   /** Call after each step. */
   async check(): Promise<void> {
     await this.#readContract();
-    for (const seat of this.#world.seats)
+    for (const seat of this.#world.seats.filter(({ isHonest }) => isHonest))
       for (const [name, value] of seat.backend.accepted) this.#checkAnswer(seat, name, value);
   }
 
@@ -220,8 +209,7 @@ export class Laws {
   #checkAnswer({ name: trustee, backend }: Seat, name: QuestionName, value: Value): void {
     const view = backend.view(name);
     if (view === null) this.accuse("durable", `${trustee} has forgotten ${name}`);
-    if (view?.state === "exhausted" && !this.exempt.has(name))
-      this.accuse("attempts", `${name} is exhausted at ${trustee}`);
+    if (view?.state === "exhausted") this.accuse("attempts", `${name} is exhausted at ${trustee}`);
     if (!view?.result) return;
     const { state, result } = view;
     const first = this.resultOf(name);
@@ -236,10 +224,5 @@ export class Laws {
       const outcome = outcomes.kept.get(txId);
       return isHonest && outcome?.kind === "abort" && outcome.final;
     });
-  }
-
-  #hasDissent(txId: TxId, own: Value): boolean {
-    const votes = this.#rolledBack.has(txId) ? [] : [...(this.#tallied.get(txId) ?? [])];
-    return votes.some(([nodeId, value]) => value !== own && !this.#doubleVoters.has(nodeId));
   }
 }

@@ -93,7 +93,6 @@ export class EtcdServers implements Servers {
   copy(): () => void {
     const world = this.#world;
     const rollBack = this.#tally.copyData();
-    const onRollback = world.laws.onCopy();
     return () => {
       world.note("rollbacks", "etcd is rolled back");
       for (const machine of world.machines) machine.crash();
@@ -101,7 +100,6 @@ export class EtcdServers implements Servers {
       this.#etcd.stop();
       rollBack();
       this.#etcd.start();
-      onRollback();
     };
   }
 

@@ -1,10 +1,16 @@
-import { attemptId, type QuestionName, type QuestionState, type Value } from "@quorate/core";
-import { valueOf } from "@quorate/testkit";
+import {
+  attemptId,
+  type QuestionName,
+  type QuestionState,
+  type Value,
+  type WaitKind,
+} from "@quorate/core";
 import { ALL_ATTEMPTS, forgeVotes } from "./faulty.ts";
 import { type LAWS, RECORD_LAG_BLOCKS } from "./laws.ts";
-import type { EtcdServers, ModeName } from "./modes.ts";
+import type { EtcdServers } from "./modes.ts";
 import { Recipe } from "./recipe.ts";
 import type { Seat } from "./seat.ts";
+import { RIGHT, timedWaitMs, WRONG, waitsIn, whyUntrue } from "./waits.ts";
 import {
   DAY_MS,
   DEADLINE_MS,
@@ -18,144 +24,251 @@ import {
 // Fixed scripts for four trustees and a threshold of three. Each reaches a rule that a storm seldom
 // does, and expects more than the laws can. The seed draws the latencies, and who has which part.
 
-const [RIGHT, WRONG] = [valueOf(7), valueOf(8)];
 /** Long enough for a node that wrongly retries to do so. */
 const RETRY_MS = 3 * DEADLINE_MS;
 
 type Four = readonly [Seat, Seat, Seat, Seat];
 
 const COMMON_SCENES = {
-  /** Two backends answer at once, the third after a power cut, and the fourth after the result. */
+  /** Two backends answer at once. The third follows ten deadlines, new keys and a power cut. */
   async "late backends"(world: World, [a, b, c, d]: Four) {
     const names = await begin(world);
     ask([a, b], names, RIGHT);
     await world.pass(10 * DEADLINE_MS);
+    await untilWait(world, [a, b], names, "values");
+    const newcomer = world.addSeat();
+    await world.changeCharter([a, b, c, newcomer]);
     for (const machine of world.machines) machine.crash();
+    d.crash(Infinity);
     await world.pass(DEADLINE_MS);
     ask([c], names, RIGHT);
-    await world.pass(DEADLINE_MS);
-    expectAttempt(world, names, 2);
     await untilState(world, "result", [a, b, c], names, "answered");
-    ask([d], names, RIGHT);
-    await untilState(world, "result", [d], names, "answered");
+    expectAttempt(world, names, 1);
+    ask([newcomer], names, RIGHT);
+    await untilState(world, "result", [newcomer], names, "answered");
+  },
+
+  /** The third value is at a node that is down. The others must not vote and time out meanwhile. */
+  async "offline supporter"(world: World, [a, b, c, d]: Four) {
+    const names = await begin(world);
+    ask([d], names, WRONG);
+    ask([a, b, c], names, RIGHT);
+    await untilWait(world, [a, b, c], names, "hold");
+    confirm([c], names);
+    await untilWait(world, [c], names, "readiness");
+    c.crash(Infinity);
+    await world.pass(5 * DEADLINE_MS);
+    confirm([a, b], names);
+    await untilWait(world, [a, b], names, "connection");
+    await world.pass(RETRY_MS);
+    await world.startAll();
+    await untilState(world, "result", [a, b, c], names, "answered");
+    expectAttempt(world, names, 1);
   },
 
   /** Attempt 1 times out, and then gets its third vote. Two nodes restart meanwhile, and one lags. */
   async "late vote"(world: World, [a, b, c, d]: Four) {
     const names = await begin(world);
     const catchUp = world.servers.lag(d);
-    ask([a, b], names, RIGHT);
+    vote([a, b], names, 1, RIGHT);
     await world.pass(DEADLINE_MS / 2);
     for (const seat of [a, b]) seat.crash(Infinity);
     await world.pass(2 * DEADLINE_MS);
-    // A question would skip an attempt that its node has seen aborted, so this is a plain vote.
-    for (const name of names) void c.service?.cast(attemptId(name, 1), RIGHT);
+    vote([c], names, 1, RIGHT);
     await world.pass(DEADLINE_MS);
-    ask([c], names, RIGHT);
+    ask([a, b, c], names, RIGHT);
     catchUp();
     await world.startAll();
     await world.laws.checkProgress();
     await untilState(world, "result", [a, b, c], names, "answered");
   },
 
-  /** One backend is early, and two charters follow each other before the others answer. */
+  /** One trustee has voted, and two charters follow each other before the others answer. */
   async "two charters"(world: World, [a, b, c, d]: Four) {
     const names = await begin(world);
-    ask([a], names, RIGHT);
+    vote([a], names, 1, RIGHT);
     await world.pass(DEADLINE_MS);
     await world.changeCharter();
     await world.changeCharter();
-    ask([b, c, d], names, RIGHT);
+    ask([a, b, c, d], names, RIGHT);
     await world.pass(DEADLINE_MS);
     await world.laws.checkProgress();
     await untilState(world, "result", [a, b, c, d], names, "answered");
   },
 
-  /** The abort's reason is a timeout, although two values had votes. */
-  async dispute(world: World, [a, b, c, d]: Four) {
-    const names = await begin(world);
-    ask([a], names, RIGHT);
-    ask([d], names, WRONG);
-    await untilState(world, "consent", [a, d], names, "disputed");
+  /** One backend is wrong, and no node may vote. Its correction or withdrawal is all that it takes. */
+  async correction(world: World, [a, b, c, d]: Four) {
+    const [corrected, withdrawn] = (await begin(world)).map((name) => [name]);
+    const names = [...corrected, ...withdrawn];
+    world.laws.forbidsBans = true;
+    // The wrong value comes last, within the settle window.
     ask([a, b, c], names, RIGHT);
-    await world.pass(RETRY_MS);
-    await untilState(world, "consent", [a, b, c, d], names, "disputed");
+    for (const seat of [a, b, c]) seat.step();
+    await world.clock.advance(200);
+    ask([d], names, WRONG);
+    await untilWait(world, [a, b, c], names, "hold");
+    await untilWait(world, [d], names, "correction");
 
-    for (const { backend } of [a, b]) for (const name of names) backend.endDispute(name, RIGHT);
-    await world.until("dissent", () => {
-      const name = names.find((one) => d.votes.get(attemptId(one, 2))?.value !== WRONG);
-      return name === undefined ? null : `${d.name} has no vote on ${name}:2`;
-    });
-    await untilState(world, "consent", [a, b], names, "disputed");
-    for (const { backend } of [a, b, c, d])
-      for (const name of names) backend.endDispute(name, RIGHT);
-    await untilState(world, "result", [a, b, c, d], names, "answered");
-    expectAttempt(world, names, 3);
+    // The hold outlasts the dissenter's absence and everyone's restart.
+    for (const machine of world.machines) machine.crash();
+    d.crash(Infinity);
+    await world.pass(RETRY_MS);
+    await untilWait(world, [a, b, c], names, "hold");
+
+    // The dissenter restarts again before the third node is back, so that node must ask for its news.
+    await world.startAll();
+    c.crash(Infinity);
+    ask([d], corrected, RIGHT);
+    d.backend.withdraw(withdrawn[0]!);
+    await untilState(world, "result", [a, b, d], corrected, "answered");
+    d.backend.repeat(corrected[0]!, WRONG);
+    await world.pass(DEADLINE_MS);
+    d.crash();
+    await world.startAll();
+    await untilState(world, "result", [a, b, c], names, "answered");
+    expectAttempt(world, names, 1);
+    await untilQuiet(world, [a, b, c]);
   },
 
-  /** A trustee is replaced, so aborts become final only after a day, when their votes are purged. */
+  /** The wrong backend does nothing. Three confirmations overrule it, and two do not. */
+  async confirmations(world: World, [a, b, c, d]: Four) {
+    const names = await begin(world);
+    world.laws.forbidsBans = true;
+    ask([d], names, WRONG);
+    ask([a, b, c], names, RIGHT);
+    await untilWait(world, [a, b, c], names, "hold");
+    confirm([a, b], names);
+    await world.pass(RETRY_MS);
+    await untilWait(world, [a, b], names, "readiness");
+    confirm([c], names);
+    await untilState(world, "result", [a, b, c], names, "answered");
+    await untilState(world, "answer", [d], names, "overruled");
+    expectAttempt(world, names, 1);
+  },
+
+  /** One backend is wrong every time. It holds only the first questions, until it has corrected them. */
+  async outlier(world: World, [a, b, c, d]: Four) {
+    const names = await begin(world);
+    const [later, agreed, last] = ["later", "agreed", "last"].map((text) => [
+      world.laws.newName(text),
+    ]);
+    ask([d], [...names, ...later], WRONG);
+    ask([a, b, c], names, RIGHT);
+    await untilWait(world, [a, b, c], names, "hold");
+    await untilOutliers(world, [d]);
+    for (const seat of [a, b, c]) seat.crash();
+    await world.startAll();
+    ask([a, b, c], later, RIGHT);
+    await untilState(world, "result", [a, b, c], later, "answered");
+
+    // Its equal values count. But it stays an outlier while it holds a question.
+    ask([a, b, d], agreed, RIGHT);
+    await untilState(world, "result", [a, b, d], agreed, "answered");
+    await world.pass(RETRY_MS);
+    await untilOutliers(world, [d]);
+    await untilWait(world, [a, b, c], names, "hold");
+    ask([d], names, RIGHT);
+    await untilOutliers(world, []);
+    ask([d], last, WRONG);
+    ask([a, b, c], last, RIGHT);
+    await untilWait(world, [a, b, c], last, "hold");
+  },
+
+  /** A value that differs comes after the result. Every node reports it, until it is corrected. */
+  async "late dissent"(world: World, [a, b, c, d]: Four) {
+    const names = await begin(world);
+    ask([a, b, c], names, RIGHT);
+    await untilState(world, "result", [a, b, c], names, "answered");
+    ask([d], names, WRONG);
+    for (const seat of [a, b, c, d]) await untilAlarms(world, seat, names);
+    ask([d], names, RIGHT);
+    await untilQuiet(world, [a, b, c, d]);
+  },
+
+  /** A program has voted for another value. The others overrule it, and it is not banned. */
+  async "early vote"(world: World, [a, b, c, d]: Four) {
+    const names = await begin(world);
+    world.laws.forbidsBans = true;
+    vote([d], names, 1, WRONG);
+    await world.pass(DEADLINE_MS);
+    ask([a, b, c], names, RIGHT);
+    await untilWait(world, [a, b, c], names, "hold");
+    confirm([a, b, c], names);
+    await untilState(world, "result", [a, b, c], names, "answered");
+    expectAttempt(world, names, 2);
+  },
+
+  /** A trustee is replaced, so an abort becomes final only after a day, when its votes are purged. */
   async "purged votes"(world: World, [a, b, c, d]: Four) {
-    const [early, late] = (await begin(world)).map((name) => [name]);
-    const split = [world.laws.newName("split")];
+    const names = await begin(world);
     const newcomer = world.addSeat();
     await world.changeCharter([a, b, c, newcomer]);
     d.crash(Infinity);
-    ask([a, b], [...early, ...late], RIGHT);
-    ask([a], split, RIGHT);
-    ask([b], split, WRONG);
-    await world.pass(2 * DEADLINE_MS);
-    ask([c], early, RIGHT);
-    await world.pass(DEADLINE_MS);
-    a.crash(Infinity);
+    vote([a, b], names, 1, RIGHT);
+    await untilAborted(world, names, 1);
+    ask([a, b, newcomer], names, RIGHT);
+    await world.pass(RETRY_MS);
+    await untilWait(world, [a, b, newcomer], names, "abort");
+    newcomer.crash(Infinity);
+    await world.pass(5 * DEADLINE_MS);
     await world.skip(DAY_MS);
     const unpurged = (): string | null =>
-      [...early, ...late, ...split].every((name) => world.laws.isPurged(name, 1))
-        ? null
-        : "the votes are not purged";
+      names.every((name) => world.laws.isPurged(name, 1)) ? null : "the votes are not purged";
     // The collector of etcd mode runs once an hour.
     if ((await world.wait(unpurged, RETRY_MS)) !== null) await world.skip(HOUR_MS);
     await world.until("ends", unpurged);
     // No process may remember the votes.
-    for (const seat of world.members) seat.crash();
-    await untilState(world, "result", [a, b, c], early, "answered");
-    await untilState(world, "result", [a, b], late, "waiting");
-
-    // The earlier voters retry after an hour. Once that abort is final, a late backend goes by it.
-    await world.skip(HOUR_MS);
-    await untilAborted(world, late, 2);
-    await world.pass(RETRY_MS);
-    ask([c], late, RIGHT);
-    await untilState(world, "result", [a, b, c], late, "answered");
-    ask([c, newcomer], split, RIGHT);
-    await untilState(world, "consent", [a, b, c, newcomer], split, "disputed");
+    for (const seat of [a, b, c]) seat.crash();
+    ask([c], names, RIGHT);
+    await untilState(world, "result", [a, b, c], names, "answered");
+    expectAttempt(world, names, 2);
   },
 
-  /** The other value of a proven double voter is no dissent. */
+  /** The other value of a proven double voter holds nothing. */
   async "double voter"(world: World, [a, b, c, d]: Four) {
     d.isHonest = false;
     const names = await begin(world);
     forgeVotes(world, d, names, WRONG, [1]);
-    ask([a, b], names, RIGHT);
-    await world.pass(1_000);
+    ask([a, b, c], names, RIGHT);
+    await untilWait(world, [a, b, c], names, "hold");
     forgeVotes(world, d, names, RIGHT, [1]);
-    await untilAborted(world, names, 1);
-    ask([c], names, RIGHT);
     await untilState(world, "result", [a, b, c], names, "answered");
+  },
+
+  /** A faulty trustee says that it is ready and never votes, for a month. Then an honest one is back. */
+  async "false readiness"(world: World, [a, b, c, d]: Four) {
+    d.isHonest = false;
+    d.isMute = true;
+    const [kept, expiring] = (await begin(world)).map((name) => [name]);
+    ask([a, b, d], [...kept, ...expiring], RIGHT);
+    const startMs = world.clock.nowMs();
+    const passUntil = async (days: number): Promise<void> => {
+      for (let round = 0; world.clock.nowMs() < startMs + days * 24 * HOUR_MS; round++) {
+        if (round > 200)
+          return world.laws.accuse("attempts", "the attempts follow without a pause");
+        await world.pass(2 * DEADLINE_MS);
+        if (world.laws.broken.length > 0) return;
+        await world.skip(timedWaitMs(world) ?? (waitsIn(world).length > 0 ? 0 : HOUR_MS));
+      }
+    };
+    await passUntil(2);
+    await untilWait(world, [a, b], kept, "pause");
+    ask([c], kept, RIGHT);
+    await untilState(world, "result", [a, b, c], kept, "answered");
+    await passUntil(30);
+    await untilState(world, "attempts", [a, b], expiring, "expired");
+    await untilAlarms(world, a, expiring);
   },
 
   /** Three trustees ignore the rules, and record first a later attempt and then an earlier one. */
   async "plain votes"(world: World, [a, b, c, d]: Four) {
     const names = await begin(world);
     const [agreed, overruled] = names.map((name) => [name]);
-    const voteOn = (attempt: number, value: Value, seats = [a, b, c], some = names): void => {
-      for (const { service } of seats)
-        for (const name of some) void service?.cast(attemptId(name, attempt), value);
-    };
     // Only an earlier abort makes a later record count as a retry.
     const hour = world.laws.newName("rate-T12");
-    voteOn(2, RIGHT, [a, b]);
+    vote([a, b], names, 2, RIGHT);
     await untilAborted(world, names, 2);
-    voteOn(3, RIGHT, [a, b, c], [...names, hour]);
+    vote([a, b, c], [...names, hour], 3, RIGHT);
     await world.pass((RECORD_LAG_BLOCKS + 5) * 1_000);
     ask([d], [hour], RIGHT);
     ask([d], agreed, RIGHT);
@@ -167,7 +280,7 @@ const COMMON_SCENES = {
       world.laws.accuse("answer", `${d.name} takes the plain id ${hour}:3 for a result`);
 
     for (const name of names) world.laws.exempt.add(name);
-    voteOn(1, WRONG);
+    vote([a, b, c], names, 1, WRONG);
     await untilAlarms(world, d, names);
   },
 
@@ -193,23 +306,21 @@ const COMMON_SCENES = {
     await world.pass(10 * DEADLINE_MS);
     ask([b, c], names, RIGHT);
     await untilState(world, "result", [a, b, c], names, "answered");
-    expectAttempt(world, names, 2);
+    expectAttempt(world, names, 1);
   },
 
-  /** Under `strict-abort` this does exhaust a question. It takes a permanent ban, and raises an alarm. */
+  /** A faulty trustee votes twice on all attempts of a name before it is asked. That uses up none. */
   async "double votes on every attempt"(world: World, [a, b, c, d]: Four) {
     d.isHonest = false;
     const [target, other] = (await begin(world)).map((name) => [name]);
-    world.laws.exempt.add(target[0]!);
     for (const value of [RIGHT, WRONG]) {
       forgeVotes(world, d, target, value, ALL_ATTEMPTS);
       await world.pass(DEADLINE_MS);
     }
     forgeVotes(world, d, other, WRONG, ALL_ATTEMPTS);
     ask([a, b, c], [...target, ...other], RIGHT);
-    await untilAlarms(world, a, target);
-    await untilState(world, "result", [a, b, c], other, "answered");
-    expectAttempt(world, other, 1);
+    await untilState(world, "result", [a, b, c], [...target, ...other], "answered");
+    expectAttempt(world, [...target, ...other], 1);
   },
 };
 
@@ -218,12 +329,12 @@ const ETCD_SCENES = {
   async rollback(world: World, [a, b, c, d]: Four) {
     d.isHonest = false;
     const names = await begin(world);
-    ask([a, b], names, RIGHT);
+    vote([a, b], names, 1, RIGHT);
     await world.pass(1_000);
     const servers = world.servers as EtcdServers;
     const rollBack = servers.copy();
     await untilAborted(world, names, 1);
-    ask([c], names, RIGHT);
+    ask([a, b, c], names, RIGHT);
     await untilState(world, "result", [a, b, c], names, "answered");
     rollBack();
     // Only the trustees' journals still know of the abort.
@@ -236,26 +347,24 @@ const ETCD_SCENES = {
     await untilState(world, "result", [a, b, c], next, "answered");
   },
 
-  /** A writer of etcd makes a dissenting vote agree, before an offline node has seen it. */
+  /** A writer of etcd makes a program's vote differ, before an offline node has seen it. */
   async "altered vote"(world: World, [a, b, c, d]: Four) {
     const names = await begin(world);
     c.crash(Infinity);
-    ask([a], names, RIGHT);
-    ask([b], names, WRONG);
-    await untilState(world, "consent", [a, b], names, "disputed");
+    vote([b], names, 1, RIGHT);
+    await world.pass(DEADLINE_MS);
+    b.crash(Infinity);
     for (const name of names)
-      (world.servers as EtcdServers).alterVote(attemptId(name, 1), b, RIGHT);
-    await world.startAll();
-    ask([c, d], names, RIGHT);
-    await untilState(world, "consent", [c, d], names, "disputed");
+      (world.servers as EtcdServers).alterVote(attemptId(name, 1), b, WRONG);
+    c.release();
+    ask([a, c, d], names, RIGHT);
+    await untilState(world, "result", [a, c, d], names, "answered");
+    expectAttempt(world, names, 1);
   },
 };
 
 /** The scenes of each ordering mode. */
 export const SCENES = { etcd: { ...COMMON_SCENES, ...ETCD_SCENES }, bft: COMMON_SCENES };
-
-/** The product has a known fault in these, so no seed draws them. */
-export const FAILING: Record<ModeName, readonly string[]> = { etcd: [], bft: ["two charters"] };
 
 export function runScene(
   scene: string,
@@ -264,6 +373,7 @@ export function runScene(
   const script = SCENES[options.mode][scene];
   return inWorld(options, async (world) => {
     await script(world, world.random.shuffled(world.seats));
+    await world.until("wait", () => whyUntrue(world));
     await world.laws.checkProgress();
   });
 }
@@ -275,6 +385,58 @@ async function begin(world: World): Promise<QuestionName[]> {
 
 function ask(seats: readonly Seat[], names: readonly QuestionName[], value: Value): void {
   for (const { backend } of seats) for (const name of names) backend.ask(name, value);
+}
+
+function confirm(seats: readonly Seat[], names: readonly QuestionName[]): void {
+  for (const { backend } of seats) for (const name of names) backend.confirm(name);
+}
+
+/** Casts plain votes, as a program may on a name that its backend has not asked. */
+function vote(
+  seats: readonly Seat[],
+  names: readonly QuestionName[],
+  attempt: number,
+  value: Value,
+) {
+  for (const { service } of seats)
+    for (const name of names) void service?.cast(attemptId(name, attempt), value);
+}
+
+async function untilWait(
+  world: World,
+  seats: readonly Seat[],
+  names: readonly QuestionName[],
+  expected: WaitKind,
+): Promise<void> {
+  for (const seat of seats)
+    for (const name of names)
+      await world.until("wait", () => {
+        const kind = seat.backend.view(name)?.wait?.kind;
+        return kind === expected
+          ? null
+          : `${name} waits for ${kind} at ${seat.name}, not ${expected}`;
+      });
+  await world.until("wait", () => whyUntrue(world));
+}
+
+async function untilOutliers(world: World, expected: readonly Seat[]): Promise<void> {
+  for (const { name, service } of world.members)
+    await world.until("seen", () => {
+      const outliers = service?.questions
+        .outliers()
+        .map(({ nodeId }) => nodeId)
+        .join();
+      const isRight = outliers === expected.map(({ identity }) => identity.nodeId).join();
+      return isRight ? null : `the outliers at ${name} are "${outliers}"`;
+    });
+}
+
+async function untilQuiet(world: World, seats: readonly Seat[]): Promise<void> {
+  for (const { name, service } of seats)
+    await world.until("seen", () => {
+      const [alarm] = service?.questions.alarmsSince(0, 1) ?? [];
+      return alarm === undefined ? null : `${name} still raises an alarm for ${alarm.name}`;
+    });
 }
 
 async function untilState(
@@ -300,7 +462,7 @@ async function untilAborted(world: World, names: readonly QuestionName[], attemp
 }
 
 async function untilAlarms(world: World, seat: Seat, names: readonly QuestionName[]) {
-  await world.until("answer", () => {
+  await world.until("seen", () => {
     const alarms = seat.service?.questions?.alarmsSince(0, 10) ?? [];
     const name = names.find((one) => !alarms.some((alarm) => alarm.name === one));
     return name === undefined ? null : `${seat.name} raises no alarm for ${name}`;

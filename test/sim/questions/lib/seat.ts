@@ -1,4 +1,4 @@
-import type { PeerId, QuestionName } from "@quorate/core";
+import type { PeerId, Question, QuestionName, Value } from "@quorate/core";
 import type { CharterProposals, QuestionStore, VoteJournal } from "@quorate/core/ports";
 import { overriding, recoverOnce, type TrusteeNode, verifyOnce } from "@quorate/engine";
 import {
@@ -32,6 +32,10 @@ export class Seat extends Machine<TrusteeNode> {
   recipe: Recipe | null = null;
   /** The laws hold for honest trustees only. */
   isHonest = true;
+  /** While set, the node tells the others that it is ready, and then signs no vote. */
+  isMute = false;
+  /** The questions that were written since the last sync. */
+  readonly unsynced = new Map<QuestionName, Question>();
   /** Holds the outcome feed, the review of records and the sender's store. */
   readonly disk = new LossyDisk();
   readonly votes = memoryVoteJournal();
@@ -57,9 +61,9 @@ export class Seat extends Machine<TrusteeNode> {
     if (this.service !== null) (this.recipe ?? this.backend).step(this.service);
   }
 
-  /** Whether the question would survive a power cut now. */
-  hasSynced(name: QuestionName): boolean {
-    return this.#questions.restarted().get(name) !== undefined;
+  /** The value that would survive a power cut now. */
+  syncedValue(name: QuestionName): Value | undefined {
+    return this.#questions.restarted().get(name)?.value;
   }
 
   /** Only the file of questions is lost. The backend then asks everything again. */
@@ -67,6 +71,7 @@ export class Seat extends Machine<TrusteeNode> {
     this.world.note("lost files", `${this.name} loses its file of questions`);
     this.crash();
     this.#questions = memoryQuestionStore();
+    this.world.laws.holds.forget(this);
     this.backend.askAgain();
   }
 
@@ -84,6 +89,7 @@ export class Seat extends Machine<TrusteeNode> {
       gossip.crash();
       disk.powerCut((unsynced) => world.jitter.below(unsynced + 1));
       this.#questions = this.#questions.restarted();
+      this.unsynced.clear();
     });
     const { node, order } = world.assemble(identity, ports, {
       ...this.#files,
@@ -128,6 +134,7 @@ export class Seat extends Machine<TrusteeNode> {
   #watchedJournal({ clock }: SimProcess): VoteJournal {
     return overriding(this.votes, {
       append: async (entries) => {
+        if (this.isMute) throw new Error("a faulty node signs nothing");
         for (const { txId, value } of entries)
           if (this.votes.get(txId) === undefined) this.world.laws.onVote(this, txId, value);
         await this.votes.append(entries);
@@ -142,8 +149,15 @@ export class Seat extends Machine<TrusteeNode> {
       write: (writes) => {
         this.world.laws.onWrites(this, writes);
         store.write(writes);
+        for (const question of writes.questions ?? []) this.unsynced.set(question.name, question);
       },
-      sync: () => clock.sleep(SYNC_MS).then(() => store.sync()),
+      sync: async () => {
+        await clock.sleep(SYNC_MS);
+        for (const question of this.unsynced.values())
+          this.world.laws.holds.onSynced(this, question);
+        this.unsynced.clear();
+        await store.sync();
+      },
     });
   }
 }

@@ -1,11 +1,11 @@
-import { LIMITS, type QuestionName } from "@quorate/core";
-import { prng, valueOf } from "@quorate/testkit";
+import type { QuestionName } from "@quorate/core";
+import { prng } from "@quorate/testkit";
 import { pick } from "../../../kit/pick.ts";
 import { ALL_ATTEMPTS, forgeVotes } from "./faulty.ts";
 import { EtcdServers } from "./modes.ts";
 import { Recipe } from "./recipe.ts";
-import { FAILING } from "./scenes.ts";
 import type { Seat } from "./seat.ts";
+import { RIGHT, removeCauses, timedWaitMs, WRONG, waitsIn, whyUntrue } from "./waits.ts";
 import {
   DAY_MS,
   DEADLINE_MS,
@@ -17,7 +17,7 @@ import {
 } from "./world.ts";
 
 /** Trustees and thresholds. They allow 1, 1, 0, 2 and 2 faulty trustees. */
-const SHAPES = [
+export const SHAPES = [
   [4, 3],
   [4, 3],
   [5, 3],
@@ -28,13 +28,11 @@ const ROUNDS = 3;
 const ROUND_MS = 4 * DEADLINE_MS;
 const QUESTIONS_A_ROUND = 4;
 const FAULTS_A_ROUND = 3;
-/**
- * The pauses of the calm. The first outlasts a back-off, but not the hourly retry. The others are
- * allowed only after a change of charter, because aborts and lone ids may then wait for a day.
- */
-const WAITS_MS = [HOUR_MS / 4, DAY_MS, 2 * HOUR_MS, DAY_MS, 2 * HOUR_MS];
+/** How often the calm lets a pause or an abort pass that a question names. */
+const CALM_ROUNDS = 12;
+/** The longest back-off of a refused vote. No question names it. */
+const BACK_OFF_MS = HOUR_MS / 12;
 const CALM_MS = 30_000;
-const [RIGHT, WRONG] = [valueOf(7), valueOf(8)];
 
 /** One seed's rounds of questions and faults. Then the faults end, and the results must come. */
 export function runStorm(options: Pick<WorldOptions, "mode" | "seed" | "say">): Promise<Run> {
@@ -47,9 +45,6 @@ export function runStorm(options: Pick<WorldOptions, "mode" | "seed" | "say">): 
     await world.startAll();
     for (let round = 1; round <= ROUNDS; round++) await storm.runRound(round);
     await storm.calm();
-    // A known fault: two charters in a row strand a lone id until its day is over.
-    const mayStrand = FAILING[options.mode].includes("two charters") && world.charter.epoch > 2;
-    if (mayStrand) await world.skip(DAY_MS);
     await world.laws.checkProgress();
   });
 }
@@ -64,8 +59,6 @@ class Storm {
   readonly #names: QuestionName[] = [];
   /** The questions on which no trustee ever has another value. */
   readonly #undisputed = new Set<QuestionName>();
-  /** The questions whose votes may have been rolled back or purged before a node saw them. */
-  readonly #unverifiable = new Set<QuestionName>();
 
   constructor(world: World) {
     this.#world = world;
@@ -89,29 +82,44 @@ class Storm {
       this.#after(random.below(ROUND_MS), pick(random, faults));
     this.#after(random.below(ROUND_MS), () => this.#endSomeDisputes());
     await this.#follow(ROUND_MS);
-    if (random.next() < 0.5) await this.#skip(pick(random, [HOUR_MS, HOUR_MS, DAY_MS]));
+    if (random.next() < 0.5) await this.#world.skip(pick(random, [HOUR_MS, HOUR_MS, DAY_MS]));
   }
 
-  /** The faults end. Operators lift bans and raise the recipes' limits, and then everyone waits. */
+  /**
+   * The faults end. The agreed questions must get their results without any request. The others must
+   * say what they wait for, and get their results once the backends remove those causes.
+   */
   async calm(): Promise<void> {
     const world = this.#world;
     while (this.#plan.length > 0) await this.#follow(DEADLINE_MS);
     world.trace.note("the faults end");
+    for (const seat of world.seats) seat.isMute = false;
     await world.startAll();
     const agreed = [...this.#undisputed].filter((name) => this.#hasEnoughValues(name));
     world.counts["agreed questions"] = agreed.length;
-    const missing = (): string | null => {
-      this.#giveValuesAgain();
-      return agreed.map((name) => this.#whyNoResult(name)).find(Boolean) ?? null;
-    };
-    for (const waitMs of WAITS_MS) {
+    await this.#await(
+      "result",
+      () => agreed.map((name) => this.#whyNoResult(name)).find(Boolean) ?? null,
+    );
+    await this.#await("wait", () => whyUntrue(world));
+    if (this.#honest.length < world.charter.threshold) return;
+    await this.#await("cause", () => {
+      removeCauses(world);
+      const [open] = waitsIn(world);
+      return open ? `${open.view.name} at ${open.seat.name} waits for ${open.wait.kind}` : null;
+    });
+  }
+
+  /** Operators lift bans and raise the recipes' limits, and everyone waits as long as the nodes say. */
+  async #await(law: "result" | "wait" | "cause", missing: () => string | null): Promise<void> {
+    const world = this.#world;
+    for (let round = 0; round < CALM_ROUNDS && world.laws.broken.length === 0; round++) {
       if (this.#isHonestBanned()) await world.changeCharter();
       for (const { recipe } of world.seats) recipe?.resume();
       if ((await world.wait(missing, CALM_MS)) === null) return;
-      if (waitMs >= HOUR_MS && world.charter === world.first) break;
-      await this.#skip(waitMs);
+      await world.skip(timedWaitMs(world) ?? BACK_OFF_MS);
     }
-    await world.until("result", missing, CALM_MS);
+    await world.until(law, missing, CALM_MS);
   }
 
   #after(ms: number, act: () => unknown): void {
@@ -142,10 +150,11 @@ class Storm {
       const atMs = startMs + random.below(isLate ? 1.5 * ROUND_MS : 1_000);
       this.#after(atMs, () => backend.ask(name, value));
       // A backend that has restarted repeats its request.
-      if (random.next() < 0.3) this.#after(atMs + ROUND_MS, () => backend.ask(name, value));
+      if (random.next() < 0.3) this.#after(atMs + ROUND_MS, () => backend.repeat(name, value));
     }
     const faulty = members.filter(({ isHonest }) => !isHonest);
     for (const seat of faulty) {
+      if (random.next() < 0.6) this.#planFlips(seat, name, isDisputed);
       // Several trustees may be enough to start a deadline, and could then abort every attempt.
       const attempts = ALL_ATTEMPTS.slice(0, seat === faulty[0] ? pick(random, [0, 1, 4, 30]) : 2);
       const values = isDisputed ? pick(random, [[RIGHT], [WRONG], [WRONG, RIGHT]]) : [RIGHT];
@@ -154,6 +163,21 @@ class Storm {
           const some = values.length > 1 ? attempts.slice(0, 2) : attempts;
           forgeVotes(this.#world, seat, [name], value, some);
         });
+    }
+  }
+
+  /** A faulty trustee keeps changing and withdrawing its pre-vote. Its node may say "ready" and not vote. */
+  #planFlips(seat: Seat, name: QuestionName, isDisputed: boolean): void {
+    const { random } = this.#world;
+    const { backend } = seat;
+    const values = isDisputed ? [RIGHT, WRONG, null] : [RIGHT, RIGHT, null];
+    for (let flips = 1 + random.below(6); flips > 0; flips--) {
+      const [value, isMute] = [pick(random, values), random.next() < 0.5];
+      this.#after(random.below(ROUND_MS), () => {
+        seat.isMute = isMute;
+        if (value === null) backend.withdraw(name);
+        else backend.ask(name, value);
+      });
     }
   }
 
@@ -206,6 +230,7 @@ class Storm {
       this.#world.note("upgrades", `${seat.name} moves from the recipe to questions`);
       seat.recipe = null;
       seat.crash();
+      seat.backend.askAgain();
     },
 
     /** The charter is renewed, or a newcomer replaces a trustee and asks all its questions. */
@@ -226,34 +251,26 @@ class Storm {
       const { servers, random } = this.#world;
       if (!(servers instanceof EtcdServers)) return this.#faults.crash();
       const rollBack = servers.copy();
-      this.#after(random.below(3 * DEADLINE_MS), () => {
-        rollBack();
-        this.#noteLostVotes();
-      });
+      this.#after(random.below(3 * DEADLINE_MS), rollBack);
     },
   };
-
-  async #skip(ms: number): Promise<void> {
-    await this.#world.skip(ms);
-    if (this.#world.clock.monotonicMs() >= LIMITS.loneTransactionMs) this.#noteLostVotes();
-  }
-
-  #noteLostVotes(): void {
-    for (const name of this.#names) this.#unverifiable.add(name);
-  }
 
   #endSomeDisputes(): void {
     const { random } = this.#world;
     for (const name of this.#names.filter((one) => !this.#undisputed.has(one)))
-      for (const { backend } of this.#honest)
-        if (random.next() < 0.6) backend.endDispute(name, RIGHT);
-  }
-
-  /** A node that could not verify an abort's votes asks its backend, which gives the same value. */
-  #giveValuesAgain(): void {
-    for (const name of this.#undisputed.intersection(this.#unverifiable))
-      for (const { backend } of this.#honest)
-        if (backend.view(name)?.dispute === "unknown") backend.endDispute(name, RIGHT);
+      for (const { backend } of this.#honest.filter((seat) => seat.backend.given.has(name))) {
+        const choice = pick(random, [
+          "correct",
+          "correct",
+          "confirm",
+          "confirm",
+          "withdraw",
+          "wait",
+        ]);
+        if (choice === "correct") backend.ask(name, RIGHT);
+        if (choice === "confirm") backend.confirm(name);
+        if (choice === "withdraw") backend.withdraw(name);
+      }
   }
 
   #hasEnoughValues(name: QuestionName): boolean {
