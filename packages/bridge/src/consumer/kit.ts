@@ -11,6 +11,9 @@ export {
   questionResultOf,
   resultOf,
   resultsOf,
+  type VerificationCode,
+  VerificationError,
+  verifyResult,
 } from "@quorate/evm/consumer";
 export {
   attemptIdOf,

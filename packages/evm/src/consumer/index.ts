@@ -4,3 +4,4 @@
 export type { Block, Cluster, Provider } from "./cluster.ts";
 export { keyOf, questionIdOf } from "./ids.ts";
 export { type QuestionResult, questionResultOf, resultOf, resultsOf } from "./results.ts";
+export { type VerificationCode, VerificationError, verifyResult } from "./verify-result.ts";

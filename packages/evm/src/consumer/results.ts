@@ -6,7 +6,7 @@ import type { Reading } from "./result-reader.ts";
 
 /** A question's result, and the attempt that recorded it. */
 export interface QuestionResult {
-  /** From 1 to 64. A consumer contract takes it from its caller. */
+  /** From 1 to 64. A consumer needs only the name and the value. */
   readonly attempt: number;
   readonly value: bigint;
 }
@@ -22,7 +22,7 @@ export interface QuestionResult {
  * const rpc = ["https://a.example", "https://b.example"];
  * const cluster = { rpc, recorder: "0x…", clusterId: "billing" };
  * const result = await questionResultOf(cluster, "invoice-17", "finalized");
- * if (result !== null) console.log(`${result.value}, on attempt ${result.attempt}`);
+ * if (result !== null) console.log(result.value);
  * ```
  */
 export async function questionResultOf(

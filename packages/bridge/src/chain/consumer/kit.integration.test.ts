@@ -25,6 +25,7 @@ import {
   questionResultOf,
   resultOf,
   resultsOf,
+  verifyResult,
 } from "../../consumer/kit.ts";
 import { payoutAbi } from "../setup/bridge.generated.ts";
 import { deployBridge } from "../setup/deploy-bridge.ts";
@@ -58,6 +59,12 @@ const built = compileWithKit(
     }
     function resultOf(address recorder, string memory clusterId, string memory name, uint256 attempt) external view returns (bool, uint256) {
       return QuorateQuestions.resultOf(recorder, clusterId, name, attempt);
+    }
+    function resultOf(address recorder, string memory clusterId, string memory name) external view returns (bool, uint256) {
+      return QuorateQuestions.resultOf(recorder, clusterId, name);
+    }
+    function spend(address recorder, string memory clusterId, string memory name, uint256 value) external {
+      QuorateQuestions.spendResult(spent, recorder, clusterId, name, value);
     }
     function spend(address recorder, string memory clusterId, string memory name, uint256 attempt, uint256 value) external {
       QuorateQuestions.spendResult(spent, recorder, clusterId, name, attempt, value);
@@ -214,7 +221,9 @@ describe.each([narrow, wide, mock])("reading $name", ({ recorder, record, valueM
     // Neither id is one of its attempts.
     for (const id of [name, `${name}:65`]) await record(id, 7n);
     expect(await questionResultOf(cluster, name, "latest")).toBeNull();
+    expect(await questions.read("resultOf", recorder, clusterId, name)).toEqual([false, 0n]);
     await record(`${name}:${attempt}`, value);
+    expect(await questions.read("resultOf", recorder, clusterId, name)).toEqual([true, value]);
     expect(await questionResultOf(cluster, name, "latest")).toEqual({ attempt, value });
     expect(await questionResultOf(cluster, name, "finalized")).toBeNull();
     expect(await read(attempt)).toEqual([true, value]);
@@ -245,6 +254,52 @@ test("a question's second record is an error, not a second answer", async () => 
   await expect(questionResultOf(cluster, "twice", "latest")).rejects.toThrow("attempts 1, 3");
 });
 
+test("a contract takes the lowest recorded attempt, whichever came first", async () => {
+  const args = [mock.recorder, clusterId, "lowest"];
+  await mock.record("lowest:3", 30n);
+  expect(await questions.read("resultOf", ...args)).toEqual([true, 30n]);
+  await mock.record("lowest:2", 20n);
+  await mock.record("lowest:4", 40n);
+  expect(await questions.read("resultOf", ...args)).toEqual([true, 20n]);
+  for (const value of [30n, 40n])
+    await expect(questions.read("spend", ...args, value)).rejects.toThrow("WrongValue");
+});
+
+test("a name is spent once, with an attempt's number or without", async () => {
+  const spend = (...rest) => questions.write("spend", mock.recorder, clusterId, ...rest);
+  const tryToSpend = (...rest) => questions.read("spend", mock.recorder, clusterId, ...rest);
+  for (const id of ["one:1", "one:2", "other:1", "other:2"]) await mock.record(id, 5n);
+  await expect(tryToSpend("one", 3, 5n)).rejects.toThrow("NotRecorded");
+  await expect(tryToSpend("one", 2, 6n)).rejects.toThrow("WrongValue");
+  await spend("one", 2, 5n);
+  await spend("other", 5n);
+  for (const name of ["one", "other"])
+    for (const attempt of [[], [1], [2]])
+      await expect(tryToSpend(name, ...attempt, 5n)).rejects.toThrow("AlreadySpent");
+});
+
+test("a question without a result is not spent as zero", async () => {
+  await expect(questions.read("spend", mock.recorder, clusterId, "none", 0n)).rejects.toThrow(
+    "NotRecorded",
+  );
+});
+
+test("a program verifies a result by name and value", async () => {
+  const cluster = { rpc: rpcUrl, recorder: mock.recorder, clusterId };
+  const hash = keccak256("0x01");
+  const verify = (value, block = "latest") => verifyResult(cluster, "verified", value, block);
+  await expect(verify(0n)).rejects.toMatchObject({ code: "NOT_RECORDED" });
+  await mock.record("verified:2", BigInt(hash));
+  for (const value of [hash, BigInt(hash), BigInt(hash).toString()]) await verify(value);
+  await expect(verify(hash, "finalized")).rejects.toMatchObject({ code: "NOT_RECORDED" });
+  await expect(verify(7n)).rejects.toMatchObject({
+    code: "WRONG_VALUE",
+    message: `the result of verified is ${hash}, not 7`,
+  });
+  for (const value of ["", " 7", "1e3", -1n, 2n ** 256n, undefined])
+    await expect(verify(value)).rejects.toThrow(TypeError);
+});
+
 test("a name stays spent under another cluster", async () => {
   for (const id of ["old", "new"]) await mockContract.write("setResult", id, "moved:1", 5n);
   expect(await questions.read("isSpent", "moved")).toBe(false);
@@ -265,41 +320,37 @@ describe("the manual's contract", () => {
       const payload = encodeAbiParameters(FIELDS, [wallet.chainId, invoices.address, to, amount]);
       return write("setResult", "billing", id, BigInt(keccak256(payload)));
     };
-    const cluster = { rpc: rpcUrl, recorder, clusterId: "billing" };
-    return { invoices, confirm, cluster, to: keccak256(invoices.address).slice(0, 42) };
+    return { invoices, confirm, to: keccak256(invoices.address).slice(0, 42) };
   }
 
-  test("pays an invoice on the attempt that the kit finds, and only as confirmed", async () => {
-    const { invoices, confirm, cluster, to } = await funded();
-    for (const id of ["invoice-0:2", "invoice-0:65"]) await confirm(id, to, 5n);
-    const { attempt } = await questionResultOf(cluster, "invoice-0", "latest");
-    await expect(invoices.read("pay", 0n, 1, to, 5n)).rejects.toThrow("NotRecorded");
-    await expect(invoices.read("pay", 1n, attempt, to, 5n)).rejects.toThrow("NotRecorded");
-    await expect(invoices.read("pay", 0n, 65, to, 5n)).rejects.toThrow("InvalidAttempt");
-    await expect(invoices.read("pay", 0n, attempt, to, 6n)).rejects.toThrow("WrongValue");
-    await invoices.write("pay", 0n, attempt, to, 5n);
+  test("pays an invoice on any attempt, and only as confirmed", async () => {
+    const { invoices, confirm, to } = await funded();
+    for (const id of ["invoice-0:2", "invoice-1:65"]) await confirm(id, to, 5n);
+    await expect(invoices.read("pay", 1n, to, 5n)).rejects.toThrow("NotRecorded");
+    await expect(invoices.read("pay", 0n, to, 6n)).rejects.toThrow("WrongValue");
+    await invoices.write("pay", 0n, to, 5n);
     expect(await getBalance(wallet.client, { address: to })).toBe(5n);
   });
 
   test("pays each name once, even if two of its attempts have a record", async () => {
     const { invoices, confirm, to } = await funded();
-    for (const id of ["invoice-17:1", "invoice-17:2", "invoice-18:2"]) await confirm(id, to, 5n);
-    await invoices.write("pay", 17n, 2, to, 5n);
-    for (const attempt of [1, 2])
-      await expect(invoices.read("pay", 17n, attempt, to, 5n)).rejects.toThrow("AlreadySpent");
-    await invoices.write("pay", 18n, 2, to, 5n);
+    for (const id of ["invoice-17:2", "invoice-18:2"]) await confirm(id, to, 5n);
+    await invoices.write("pay", 17n, to, 5n);
+    await confirm("invoice-17:1", to, 6n);
+    await expect(invoices.read("pay", 17n, to, 6n)).rejects.toThrow("AlreadySpent");
+    await invoices.write("pay", 18n, to, 5n);
     expect(await getBalance(wallet.client, { address: to })).toBe(10n);
   });
 
-  test("pays a recipient once that calls back with another attempt", async () => {
+  test("pays a recipient once that calls back", async () => {
     const { invoices, confirm } = await funded();
     const recipient = await deploy("CallsBack");
     const { abi } = built.Invoices;
     const to = recipient.address;
     for (const id of ["invoice-17:1", "invoice-17:2"]) await confirm(id, to, 5n);
-    const again = encodeFunctionData({ abi, functionName: "pay", args: [17n, 2n, to, 5n] });
+    const again = encodeFunctionData({ abi, functionName: "pay", args: [17n, to, 5n] });
     await recipient.write("prepare", again);
-    await invoices.write("pay", 17n, 1, to, 5n);
+    await invoices.write("pay", 17n, to, 5n);
     const data = await recipient.read("answer");
     expect(decodeErrorResult({ abi, data }).errorName).toBe("AlreadySpent");
     expect(await getBalance(wallet.client, { address: to })).toBe(5n);
