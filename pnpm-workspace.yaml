@@ -26,6 +26,7 @@ packageExtensions:
       "@multiformats/multiaddr": 13.0.3
       "@noble/hashes": 2.5.1
       "@openzeppelin/contracts": 5.7.0
+      "@openzeppelin/merkle-tree": 1.0.8
       "@quorate/api": workspace:*
       "@quorate/bft-mode": workspace:*
       "@quorate/bridge": workspace:*

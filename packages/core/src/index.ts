@@ -227,6 +227,36 @@ export {
 } from "./ids.ts";
 export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
+export {
+  type CellInput,
+  compareKeys,
+  type ListRow,
+  numberMistakeIn,
+  parseCell,
+  parseListRow,
+} from "./list/cells.ts";
+export {
+  amountColumnsOf,
+  LIST_LIMITS,
+  type ListType,
+  PAYOUT_TYPES,
+  parseListTypes,
+  showCell,
+} from "./list/list-types.ts";
+export {
+  findPublishedRow,
+  type ListManifest,
+  PUBLISHED_PATHS,
+  type WantedRow,
+} from "./list/published-list.ts";
+export {
+  isRowOf,
+  type ListSummary,
+  leafOfRow,
+  type ProvenRow,
+  parentOf,
+  rootOfRow,
+} from "./list/row-proof.ts";
 export { LogPace } from "./log-pace.ts";
 export { messageOf } from "./message-of.ts";
 export { advanceQuestion, withdrawQuestion, withRecord } from "./question/advance.ts";
