@@ -120,6 +120,7 @@ export type {
   TallyRepairs,
   VoteRecorder,
 } from "./ordering/ordering.ts";
+export { PEER_REQUEST_BYTES_MAX, type PeerAnswer, type PeerRequests } from "./peer-requests.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, RetentionStore } from "./retention.ts";
 export type { RetirementMark, TallyRetirement } from "./retirement.ts";

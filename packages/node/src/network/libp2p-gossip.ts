@@ -32,6 +32,7 @@ import {
   SHARES,
   voteTopic,
 } from "./options.ts";
+import { PacedRequests } from "./paced-requests.ts";
 import { PeerClocks } from "./peer-clocks.ts";
 import { Connector } from "./peers/connector.ts";
 import { parseAddresses } from "./peers/dial.ts";
@@ -75,6 +76,8 @@ export class Libp2pGossip implements Gossip {
   readonly notices: Notices;
   /** Carries the status reports of each trustee's watches. */
   readonly watchNotices: Notices;
+  /** Carries the documents of questions. */
+  readonly documents: PacedRequests;
   readonly #options: GossipOptions;
   readonly #topic: string;
   readonly #clock: Clock;
@@ -118,6 +121,10 @@ export class Libp2pGossip implements Gossip {
       admits: (peer) => this.#admits(peer),
       // This size limit fits 32 watch reports, once the full text of announced calls is removed.
       bytesMax: 64 * 1_024,
+    });
+    this.documents = new PacedRequests(`/quorate/${options.clusterId}/documents/1`, {
+      clock: deps.clock,
+      admits: (peer) => this.#admits(peer),
     });
     this.#clocks = new PeerClocks(`/quorate/${options.clusterId}/clock/1`, deps.clock);
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
@@ -270,6 +277,7 @@ export class Libp2pGossip implements Gossip {
     await this.link.attach(node);
     await this.notices.attach(node);
     await this.watchNotices.attach(node);
+    await this.documents.attach(node);
     await this.#clocks.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);

@@ -70,8 +70,8 @@ const WINDOW_BYTES = GOSSIP_LIMITS.windowBytes;
 /** Maximum addresses that libp2p may store for one trustee. */
 const STORED_ADDRESSES_MAX = 64;
 const PROTOCOL_PREFIX = "ipfs";
-/** The protocols that `RpcReader` reads and rate-limits. */
-const PACED = /^\/meshsub\/|\/(log|consensus)\/1$/;
+/** The protocols that `RpcReader` or `PacedRequests` reads and rate-limits. */
+const PACED = /^\/meshsub\/|\/(log|consensus|documents)\/1$/;
 
 const nothing = (): void => {};
 const members = { error: nothing, trace: nothing, enabled: false, newScope: (): Logger => silent };
