@@ -5,6 +5,7 @@ import { writeBridgeFile } from "./lib/bridge-file.ts";
 import { writeClusterFile, writeDatedCard, writeUnusedMarker } from "./lib/cluster-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
 import { writeEtcdSize } from "./lib/etcd-size.ts";
+import { writeDocumentStore } from "./lib/document-store.ts";
 import { writeFeedFile } from "./lib/feed-file.ts";
 import { writeLostFile } from "./lib/lost-file.ts";
 import { LOG_NODE, NODE } from "./lib/file-readers.ts";
@@ -164,6 +165,16 @@ export const STORED: readonly StoredFormat[] = [
     versions: { "0.8.0": 1 },
     note: "Older releases ignore it. See [Lost results](#lost-results)",
     write: writeLostFile,
+  },
+  {
+    ...sqlite(
+      "votes.journal.documents/catalog.db",
+      "made/votes.journal.documents/catalog.db",
+      "the catalog of documents",
+    ),
+    versions: { "0.8.0": 1 },
+    note: "Older releases ignore it. The node votes on if it can't open this file. See [Documents](#documents)",
+    write: writeDocumentStore,
   },
   {
     ...sqlite("observer.db", `${NODE}/observer.db`, "the observer's state"),
@@ -454,6 +465,7 @@ export const SENT: readonly SentFormat[] = [
     tags: { "/quorate/CLUSTER/dial-back/1": "0.2.0", "/quorate/CLUSTER/routes/1": "0.3.0" },
   },
   { name: "request for a node's time", tags: { "/quorate/CLUSTER/clock/1": "0.7.0" } },
+  { name: "request for a document", tags: { "/quorate/CLUSTER/documents/1": "0.8.0" } },
   { name: "watches' reports", tags: { "/quorate/CLUSTER/watches/1": "0.4.0" } },
   {
     name: "state hash, signature on a snapshot",

@@ -10,6 +10,7 @@ import { PAYMENT_READERS } from "./payment-readers.ts";
 import { QUESTION_READERS } from "./question-file.ts";
 import { has, isSince, type Release, type Tag } from "./releases.ts";
 import { DEPOSIT_READERS } from "./deposit-book.ts";
+import { DOCUMENT_READERS } from "./document-store.ts";
 import { FEED_READERS } from "./feed-file.ts";
 import { HISTORY_READERS } from "./route-history.ts";
 import { APPROVAL_WIRE_READERS, WIRE_READERS } from "./wire-readers.ts";
@@ -29,5 +30,6 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(isSince(release, "0.6.0") && CLUSTER_FILE_READERS),
   ...(isSince(release, "0.7.0") && QUESTION_READERS),
   ...(isSince(release, "0.8.0") && LOST_READERS),
+  ...(isSince(release, "0.8.0") && DOCUMENT_READERS),
   ...(has(release, "approvals") && { ...APPROVAL_READERS, ...APPROVAL_WIRE_READERS }),
 });

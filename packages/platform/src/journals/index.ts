@@ -1,6 +1,17 @@
 export { createAccusationJournal } from "./accusation-journal.ts";
 export { ACCUSATIONS_REMEDY, readAccusations } from "./accusations.ts";
 export { SPENT_INDEX, spentIndexPathOf, verifyDatabase } from "./databases.ts";
+export { CHUNK_BYTES, sealFile } from "./documents/chunks.ts";
+export {
+  type DocumentFacts,
+  type DocumentForm,
+  type DocumentKey,
+  type DocumentPaths,
+  type DocumentUse,
+  documentsPathOf,
+} from "./documents/document-format.ts";
+export { DocumentStore, type ListedUse, type StoredDocument } from "./documents/document-store.ts";
+export { verifyDocuments } from "./documents/verify-documents.ts";
 export { createFeedFile, FEED_FILE, feedPathOf } from "./feed-file.ts";
 export { createLostFile, LOST_FILE, lostPathOf } from "./lost-file.ts";
 export { beginJournal } from "./outcomes/begin-journal.ts";
