@@ -64,7 +64,7 @@ export class PacedRequests implements PeerRequests {
       this.#deps.clock.schedule(PEER_INTERVAL_MS, rest.resolve);
       return this.#exchange(peer, request, options);
     });
-    const turn = Promise.allSettled([answer, rest.promise]).then(
+    const turn: Promise<unknown> = Promise.allSettled([answer, rest.promise]).then(
       () => this.#turns.get(peer) === turn && this.#turns.delete(peer),
     );
     this.#turns.set(peer, turn);
