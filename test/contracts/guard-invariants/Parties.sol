@@ -56,7 +56,7 @@ contract Parties {
         allowances[0] = QuorateGuard.Allowance(address(0), CAPACITY, REFILL_SECONDS);
         QuorateGuard.Settings memory settings =
             QuorateGuard.Settings(_newRecorder(), "c", 1, SOURCE, 0, OWNER, _newGuardians(5), DELAY_SECONDS, allowances);
-        guard = QuorateApprovalGuard(_create(bytes.concat(vm.envBytes("GUARD_CODE"), abi.encode(settings, 3))));
+        guard = QuorateApprovalGuard(_create(bytes.concat(vm.envBytes("CONTRACT_CODE"), abi.encode(settings, 3))));
         vm.deal(address(guard), FUNDS);
         _stealGuardians(0);
     }

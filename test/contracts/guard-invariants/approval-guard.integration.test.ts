@@ -1,17 +1,10 @@
-// QUORATE_PROPERTY_RUNS=10 makes ten times the runs, and QUORATE_PROPERTY_SEED chooses other ones.
-
 import { approvalPayoutBytecode } from "@quorate/bridge/chain";
 import { expect, test } from "vitest";
 import { compileWithKit } from "../../../packages/bridge/src/chain/testing/compile-kit.ts";
-import { CALLS_PER_RUN, runInvariants } from "./forge.ts";
-
-const seed = Number(process.env.QUORATE_PROPERTY_SEED || 1);
-const runs = Math.ceil(40 * Number(process.env.QUORATE_PROPERTY_RUNS || 1));
+import { PASSED, runInvariants } from "../forge/forge.ts";
 
 test("forgeries stay within the guarantee, and each deposit is paid exactly once", async () => {
-  expect(await runInvariants(approvalPayoutBytecode, { seed, runs })).toContain(
-    `[PASS] invariant_moneyIsSafe() (runs: ${runs}, calls: ${runs * CALLS_PER_RUN}, reverts: 0)`,
-  );
+  expect(await runInvariants(import.meta.dirname, approvalPayoutBytecode)).toContain(PASSED);
 });
 
 const THEFT = /forgeries took more/;
@@ -41,6 +34,6 @@ test.for([
     const { ApprovalPayout } = compileWithKit('import "contracts/examples/ApprovalPayout.sol";', {
       edit: (source) => source.replace(text, instead),
     });
-    expect(await runInvariants(ApprovalPayout.bytecode, { seed, runs })).toMatch(failure);
+    expect(await runInvariants(import.meta.dirname, ApprovalPayout.bytecode)).toMatch(failure);
   },
 );

@@ -168,9 +168,11 @@ test("demo --bridge pays 25 ether once, and prints the demo's document", {
 });
 
 test("quorate/consumer has types that need no other package", SLOW, async () => {
-  const program = `import { keyOf, resultOf } from "quorate/consumer";
+  const program = `import { fetchRow, keyOf, resultOf } from "quorate/consumer";
     const cluster = { rpc: "", recorder: "", clusterId: "dev" };
     export const value: bigint | null = await resultOf(cluster, "tx-1", "finalized");
+    const found = await fetchRow(cluster, "list-1", { url: "", key: 1n }, "finalized");
+    export const proof: readonly string[] | undefined = found?.proof;
     // @ts-expect-error An id is a string.
     keyOf("dev", 1);`;
   await writeFile(join(project, "typed.mts"), program);
@@ -186,6 +188,14 @@ test("the tutorial's commands print what it shows", SLOW, async () => {
   const printed = (await type(script)).stdout.split(STEP_END);
   expect(outputs).toHaveLength(9);
   for (const { step, pattern } of outputs) expect(printed[step]).toMatch(pattern);
+});
+
+test("the example payout compiles quietly with what the tutorial installed", SLOW, async () => {
+  const source = "node_modules/quorate/contracts/examples/ListPayout.sol";
+  const paths = "--base-path . --include-path node_modules --output-dir payout";
+  const { stdout, stderr } = await type(`node_modules/.bin/solcjs --bin ${paths} ${source}`);
+  expect(stdout + stderr).toBe("");
+  expect(globSync("payout/*_ListPayout.bin", { cwd: project })).toHaveLength(1);
 });
 
 test("dev up puts a value on the chain, by the lines that it prints", SLOW, async () => {
