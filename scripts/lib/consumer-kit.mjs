@@ -8,7 +8,7 @@ const ENTRY = "bridge/src/consumer/kit.ts";
 /** The modules whose declarations are shipped, by the folder that gets them. */
 const DECLARED = {
   ".": [ENTRY, "bridge/src/chain/consumer/{ids,payable-logs,recorded-attempt}.ts"],
-  results: ["evm/src/consumer/{index,cluster,ids,results,verify-result}.ts"],
+  results: ["evm/src/consumer/{index,cluster,ids,results,rows,verify-document,verify-result}.ts"],
 };
 
 /** Writes "quorate/consumer" into a folder: one ES module without imports, and its declarations. */

@@ -250,6 +250,7 @@ export {
   type WantedRow,
 } from "./list/published-list.ts";
 export {
+  isProof,
   isRowOf,
   type ListSummary,
   leafOfRow,

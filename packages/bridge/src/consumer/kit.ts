@@ -3,17 +3,24 @@
 
 export {
   type Block,
+  type Cell,
   type Cluster,
+  type DocumentOptions,
+  fetchRow,
   keyOf,
+  type ProvenRow,
   type Provider,
   questionIdOf,
   type QuestionResult,
   questionResultOf,
   resultOf,
   resultsOf,
+  type RowOptions,
   type VerificationCode,
   VerificationError,
+  verifyDocument,
   verifyResult,
+  verifyRow,
 } from "@quorate/evm/consumer";
 export {
   attemptIdOf,

@@ -2,8 +2,8 @@ import { formatValue, parseValueInput } from "@quorate/core";
 import type { Block, Cluster } from "./cluster.ts";
 import { questionResultOf } from "./results.ts";
 
-/** Why a claim about a question's result is false. */
-export type VerificationCode = "NOT_RECORDED" | "WRONG_VALUE";
+/** The question has no result, has another one, or its list does not have the row. */
+export type VerificationCode = "NOT_RECORDED" | "WRONG_VALUE" | "NOT_IN_LIST";
 
 /** The chain does not confirm what was presented. Any other error says nothing about that. */
 export class VerificationError extends Error {

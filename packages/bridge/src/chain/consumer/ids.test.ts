@@ -19,7 +19,7 @@ const log = {
 
 test("the kit's names and encodings never change: deployed programs depend on them", () => {
   expect(Object.keys(kit).toSorted().join(" ")).toBe(
-    "FIRST_ATTEMPT VerificationError attemptIdOf keyOf logHashOf logKeyOf numberLogs payableLogs questionIdOf questionResultOf recordedAttemptOf resultOf resultsOf verifyResult",
+    "FIRST_ATTEMPT VerificationError attemptIdOf fetchRow keyOf logHashOf logKeyOf numberLogs payableLogs questionIdOf questionResultOf recordedAttemptOf resultOf resultsOf verifyDocument verifyResult verifyRow",
   );
   expect(attemptIdOf(logKeyOf(route, log), 12)).toMatchInlineSnapshot(
     `"0x8263935334279775531d2fc3b9e2670cc05e19cd040ea896fe6ccc2bfcc6c14e:12"`,
