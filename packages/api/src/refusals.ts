@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { diagnosis, flag, type Json, receiptReason, text, whole } from "./fields.ts";
+import { diagnosis, flag, type Json, receiptReason, text, value, whole } from "./fields.ts";
 
 interface Row {
   readonly status: number;
@@ -362,7 +362,15 @@ export type ReceiptView = Json<typeof verifiedReceipt>;
 
 /** The body of every refusal. Only a refused vote has a receipt, and only STARTING a diagnosis. */
 export const errorBody = z.object({
-  error: z.object({ code: text, message: text, diagnosis, receipt: receipt.nullable().optional() }),
+  error: z.object({
+    code: text,
+    message: text,
+    diagnosis,
+    receipt: receipt.nullable().optional(),
+    given: value
+      .optional()
+      .describe("Only if a question has another value: that value, which a correction `replaces`."),
+  }),
 });
 export type ErrorBody = Json<typeof errorBody>;
 

@@ -32,7 +32,7 @@ const GROUPS = {
       ask: "give a trustee's value for a question, or for a file of them, and await the result",
     }),
     words(() => import("./client/questions/questions.ts"), {
-      questions: "list this trustee's questions, or withdraw one",
+      questions: "list this trustee's questions, confirm its values, or withdraw them",
     }),
     words(() => import("./client/voting/vote.ts"), {
       vote: "cast a trustee's vote on a single-use id, or a file of votes",

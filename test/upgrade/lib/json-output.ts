@@ -151,8 +151,11 @@ const KINDS = {
   object: TypeFlags.Object | TypeFlags.NonPrimitive,
 };
 
+/** A large document has generators, which are printed as arrays. */
+const isGenerator = (type: Type): boolean => type.getSymbol()?.name === "Generator";
+
 function kindOf(type: Type, checker: Checker): string {
-  if (checker.isArrayType(type) || type.isTupleType()) return "array";
+  if (checker.isArrayType(type) || type.isTupleType() || isGenerator(type)) return "array";
   // A branded string is an intersection with an object.
   const parts = type.isIntersectionType() ? type.getTypes() : [type];
   return Object.keys(KINDS).find((kind) => parts.some(({ flags }) => flags & KINDS[kind])) ?? "any";
@@ -182,7 +185,9 @@ function* fieldsOf(
     (byKind.get(kind) ?? []).filter((one) => !enclosing.includes(one));
   const inside = (step: string, inner: readonly Type[]) =>
     fieldsOf(`${path}${step}`, inner, checker, [...enclosing, ...forms]);
-  const items = unseen("array").flatMap((form) => checker.getTypeArguments(form));
+  const items = unseen("array").flatMap((form) =>
+    checker.getTypeArguments(form).slice(0, isGenerator(form) ? 1 : undefined),
+  );
   yield* inside("[]", items);
   const indexes = unseen("object").flatMap((form) => checker.getIndexInfosOfType(form));
   yield* inside(

@@ -98,8 +98,9 @@ export function nextStepOf(question: QuestionView, program = "quorate"): NextSte
     advice,
     command: `${program} ${words}`,
   });
+  const compare = `For a document or a list, "${program} diff ${name}" shows what differs.`;
   const correct = step(
-    "Check this trustee's value, and do not just copy another. If it is wrong, give the right one",
+    `Check this trustee's value, and do not just copy another. ${compare} If it is wrong, give the right one`,
     `ask ${name} VALUE --replace`,
   );
   if (lost === "missing") return step("An operator must act. See", "status");
@@ -115,7 +116,7 @@ export function nextStepOf(question: QuestionView, program = "quorate"): NextSte
     case "hold":
       if (!hasMostSupport(question)) return correct;
       return step(
-        `A correction by ${names} ends this without a command here. If this trustee's value is right, and none comes, overrule the dissent`,
+        `A correction by ${names} ends this without a command here. ${compare} If this trustee's value is right, and none comes, overrule the dissent`,
         `questions confirm ${name}`,
       );
     case "agreement":

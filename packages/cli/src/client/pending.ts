@@ -11,41 +11,51 @@ import { readPatiently } from "./voting/look-up.ts";
 /** A node's maximum page size for the ids that await its vote. */
 const PAGE = 1_000;
 
+const INCOMPLETE =
+  "this list may be incomplete: the node keeps only a bounded number of other trustees' values, and of attempts that timed out. Give the values that your own records have, and list again";
+
 const pending = command({
   inputs: {
     limit: flag(
       "-l, --limit <count>",
-      "maximum number of ids, the most urgent first",
+      "maximum number of entries, the most urgent first",
       wholeNumber(1, 100_000),
     ),
     node: NODE,
   },
-  examples: ["quorate pending", "quorate pending --json | jq -r '.pending[].txId'"],
-  notes: `A decided id is listed until its deadline: without a vote by then, the trustee counts as absent.
+  examples: ["quorate pending", "quorate pending --json | jq -r '.pending[] | .question // .txId'"],
+  notes: `It lists the questions and plain ids for which other trustees have a value, and this one has none.
+A decided id is listed until its deadline: without a vote by then, the trustee counts as absent.
 The others' values are left out, because each trustee must work out its own.
-If NAME:1 or NAME:2 is an attempt of a question, answer with: quorate ask NAME VALUE`,
+Answer a question with: quorate ask NAME VALUE`,
   run: async ({ limit, node }, out) => {
     const client = nodeClientFrom(node);
-    const { nodeId, total, pending: shown } = await listPending(client, limit);
+    const found = await listPending(client, limit);
+    const { nodeId, total, complete, pending: shown } = found;
     const rows = shown.map((tx) => [
-      tx.txId,
-      paintStatus(tx.status, out.dataStyle),
+      tx.isQuestion ? (tx.question ?? tx.txId) : tx.txId,
+      tx.isQuestion && tx.openedAt === null ? "question" : paintStatus(tx.status, out.dataStyle),
       timeLeft(tx),
       tx.voters.join(", "),
     ]);
+    const none = `nothing ${complete === false ? "that this node knows of " : ""}awaits the vote of ${nodeId}`;
     out.answer(
-      { nodeId, total, pending: shown },
+      found,
       rows.length === 0
-        ? `nothing awaits the vote of ${nodeId}`
-        : table(["ID", "STATUS", "DEADLINE", "VOTED"], rows, out.dataStyle.dim),
+        ? none
+        : table(["QUESTION OR ID", "STATUS", "DEADLINE", "HAVE A VALUE"], rows, out.dataStyle.dim),
     );
+    if (complete === false) out.warn(INCOMPLETE);
     if (shown.length < total) out.note(`and ${total - shown.length} more`);
     // `ask NAME:1` would open another question, and wait for it without a limit.
-    const attempt = shown.find(({ question }) => question !== null);
+    const attempt = shown.find(({ question, isQuestion }) => question !== null && !isQuestion);
+    const asked = shown.find(({ isQuestion }) => isQuestion);
     if (attempt !== undefined && !out.json)
       out.note(
         `If ${attempt.txId} is an attempt of a question, answer with: ${COMMAND} ask ${attempt.question} VALUE`,
       );
+    else if (asked !== undefined && !out.json)
+      out.note(`Answer a question with: ${COMMAND} ask ${asked.question} VALUE`);
     const status = await readPatiently(() => client.status());
     if (status.trustees.some((trustee) => trustee.nodeId === nodeId && trustee.banned))
       out.warn(`${nodeId} is banned, and can't vote`);
@@ -55,16 +65,19 @@ If NAME:1 or NAME:2 is an attempt of a question, answer with: quorate ask NAME V
 export const COMMANDS = { pending };
 
 /** Reads the ids that lack this trustee's vote, the most urgent first. */
-export async function listPending(
+async function listPending(
   client: NodeClient,
   limit = Number.POSITIVE_INFINITY,
 ): Promise<Omit<PendingPage, "next">> {
   const found: PendingEntry[] = [];
+  let complete = true;
   for (let after: string | undefined; ;) {
     const query = { after, limit: Math.min(PAGE, limit - found.length) };
-    const { nodeId, total, pending, next } = await readPatiently(() => client.pending(query));
+    const page = await readPatiently(() => client.pending(query));
+    const { nodeId, total, pending, next } = page;
+    complete &&= page.complete !== false;
     found.push(...pending);
-    if (next === null || found.length >= limit) return { nodeId, total, pending: found };
+    if (next === null || found.length >= limit) return { nodeId, total, complete, pending: found };
     after = next;
   }
 }

@@ -1,12 +1,5 @@
 import { expect, it } from "vitest";
-import {
-  balanceInWords,
-  checkInWords,
-  outcomeOf,
-  valueInFull,
-  violationsOf,
-  votesInWords,
-} from "./meaning.ts";
+import { balanceInWords, checkInWords, outcomeOf, violationsOf, votesInWords } from "./meaning.ts";
 
 it("tells a late vote from a missing one", () => {
   const violations = ["a", "b", "c"].map(
@@ -25,12 +18,6 @@ it("keeps the cause of a degraded ledger", () => {
   expect(checkInWords({ name: "ledger", ok: false, detail: "DEGRADED: disk full" })).toMatch(
     /^voting continues.*: disk full$/,
   );
-});
-
-it("shows an amount in decimal, and a hash with its leading zeros", () => {
-  const hash = `0x00${"ab".repeat(31)}`;
-  expect(valueInFull(`${BigInt(hash)}`)).toBe(hash);
-  expect(valueInFull("25000000000000000000")).toBe("25000000000000000000");
 });
 
 it("calls a deposit's record neither confirmed nor good, and says who refutes it", () => {

@@ -1,15 +1,17 @@
 import type { QuestionView } from "@quorate/api";
+import { describeQuestion, describeStep, dissentersOf, nextStepOf } from "@quorate/api/internal";
 import { formatValue, parseQuestionName, QUESTION_STATES } from "@quorate/core";
 import { nodeClientFrom } from "../../shell/clients.ts";
-import { argument, choice, command, flag, flagOr, group } from "../../shell/command.ts";
-import { exitCodeIf } from "../../shell/failure.ts";
+import { choice, command, flag, flagOr, group } from "../../shell/command.ts";
+import { COMMAND } from "../../shell/command-name.ts";
 import { NODE, parsedBy, wholeNumber } from "../../shell/options.ts";
 import { table } from "../../shell/table.ts";
 import type { Style } from "../../shell/terminal.ts";
 import { readPatiently } from "../voting/look-up.ts";
-import { paintState, renderQuestion } from "./render.ts";
+import { confirm, withdraw } from "./change.ts";
+import { paintState, valueLines } from "./render.ts";
 
-const HEADINGS = ["QUESTION", "STATE", "ATTEMPT", "OWN VALUE", "RESULT", "AWAITED"];
+const HEADINGS = ["QUESTION", "STATE", "OWN VALUE", "RESULT"];
 
 const list = command({
   about: "list the questions that this trustee has asked, in the order of their names",
@@ -27,46 +29,39 @@ const list = command({
     const client = nodeClientFrom(node);
     const query = { state: state && [state], after, limit };
     const page = await readPatiently(() => client.questions(query));
-    const rows = page.questions.map((question) => cellsOf(question, out.dataStyle));
-    out.answer(
-      page,
-      rows.length === 0
+    const { questions } = page;
+    const text =
+      questions.length === 0
         ? `no question is ${state ?? "asked"}`
-        : table(HEADINGS, rows, out.dataStyle.dim),
-    );
+        : renderList(questions, out.dataStyle);
+    out.answer(page, text);
     if (page.next !== null) out.note(`for more, add: --after ${page.next}`);
   },
 });
 
-function cellsOf(question: QuestionView, style: Style): readonly string[] {
-  const { name, state, attempt, value, result, awaited } = question;
-  return [
+/** A table, in which a question that needs an explanation has it below its row. */
+function renderList(questions: readonly QuestionView[], style: Style): string {
+  const rows = questions.map(({ name, state, value, result, lost }) => [
     name,
     paintState(state, style),
-    String(attempt),
     formatValue(value),
-    result === null ? (question.lost ?? "-") : formatValue(result.value),
-    awaited.join(", ") || "-",
+    result === null ? (lost ?? "-") : formatValue(result.value),
+  ]);
+  const [headings, ...lines] = table(HEADINGS, rows, style.dim).split("\n");
+  const explained = questions.flatMap((question, at) => [
+    lines[at],
+    ...explanationOf(question).map((line) => `  ${line}`),
+  ]);
+  return [headings, ...explained].join("\n");
+}
+
+function explanationOf(question: QuestionView): readonly string[] {
+  const values = dissentersOf(question).length > 0 ? valueLines(question) : [];
+  if (question.state === "answered") return values;
+  return [
+    `${describeQuestion(question)}. ${describeStep(nextStepOf(question, COMMAND))}`,
+    ...values,
   ];
 }
 
-const withdraw = command({
-  about: "stop this node's further votes on a question",
-  inputs: {
-    name: argument("<name>", "the question's name", parsedBy(parseQuestionName)),
-    node: NODE,
-  },
-  examples: ["quorate questions withdraw report-1"],
-  notes: `A vote that was cast stays valid, so the question can still get a result. Asking again resumes it.
-The exit code is 1 if the question has a result already.`,
-  run: async ({ name, node }, out) => {
-    const client = nodeClientFrom(node);
-    const question = await readPatiently(() => client.withdraw(name));
-    out.answer(question, renderQuestion(question, out.dataStyle));
-    const isDecided = question.result !== null || question.lost !== undefined;
-    if (isDecided) out.warn(`${name} has had a result, and can't be withdrawn`);
-    return exitCodeIf(!isDecided);
-  },
-});
-
-export const COMMANDS = { questions: group({ list, withdraw }) };
+export const COMMANDS = { questions: group({ list, confirm, withdraw }) };

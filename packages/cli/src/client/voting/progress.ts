@@ -15,13 +15,29 @@ export function progressOf(terminal: Terminal): (text: string) => void {
   };
 }
 
-/** Lists the first `LISTED_MAX` remarks about a file's rows, and counts the rest. */
-export function listSome(
-  remarks: readonly { readonly line: number | undefined; readonly message: string }[],
-): string {
-  const lines = remarks
-    .slice(0, LISTED_MAX)
-    .map(({ line, message }) => (line === undefined ? message : `line ${line}: ${message}`));
-  if (remarks.length > LISTED_MAX) lines.push(`and ${remarks.length - LISTED_MAX} more`);
-  return lines.join("\n");
+interface Remark {
+  readonly line: number | undefined;
+  readonly message: string;
+}
+
+/** Remarks about a file's rows. It keeps the first `LISTED_MAX`, and counts the rest. */
+export class Remarks {
+  count = 0;
+  readonly #lines: string[] = [];
+
+  add({ line, message }: Remark): void {
+    if (++this.count > LISTED_MAX) return;
+    this.#lines.push(line === undefined ? message : `line ${line}: ${message}`);
+  }
+
+  toString(): string {
+    const more = this.count > LISTED_MAX ? [`and ${this.count - LISTED_MAX} more`] : [];
+    return [...this.#lines, ...more].join("\n");
+  }
+}
+
+export function listSome(all: readonly Remark[]): string {
+  const remarks = new Remarks();
+  for (const remark of all) remarks.add(remark);
+  return remarks.toString();
 }

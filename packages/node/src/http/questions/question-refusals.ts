@@ -1,4 +1,4 @@
-import { type Refusal, refuse } from "@quorate/api";
+import { Refusal, refuse } from "@quorate/api";
 import {
   AssertionError,
   assertNever,
@@ -21,12 +21,11 @@ export function refusalOfValue(
   asked: Exclude<Asked, { kind: "ASKED" }>,
 ): Refusal {
   switch (asked.kind) {
-    case "VALUE_GIVEN":
-      return refuse(asked.kind, {
-        name,
-        value: formatValue(asked.value),
-        wanted: formatValue(value),
-      });
+    case "VALUE_GIVEN": {
+      const values = { value: formatValue(asked.value), wanted: formatValue(value) };
+      const { status, body } = refuse(asked.kind, { name, ...values });
+      return new Refusal(status, { error: { ...body.error, given: asked.value.toString() } });
+    }
     case "NAME_USED":
       return refuse(asked.kind, { why: describeUse(name, asked.use) });
     case "NAME_UNCHECKED":
