@@ -7,6 +7,7 @@ import { writeDepositBook } from "./lib/deposit-book.ts";
 import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { writeDocumentStore } from "./lib/document-store.ts";
 import { writeFeedFile } from "./lib/feed-file.ts";
+import { writeList, writePublished } from "./lib/list-files.ts";
 import { writeLostFile } from "./lib/lost-file.ts";
 import { LOG_NODE, NODE } from "./lib/file-readers.ts";
 import {
@@ -390,6 +391,35 @@ export const STORED: readonly StoredFormat[] = [
     mark: after("quorate-old-ids/"),
     reader: "old-ids.txt",
     declaredAs: ["oldIds"],
+  },
+  {
+    name: "[a list's canonical form](../reference/lists.md#canonical-form)",
+    versions: { "0.8.0": 1 },
+    file: "made/payouts.list",
+    mark: after("quorate-list/", "line 1"),
+    reader: "a list with its index",
+    declaredAs: ["list"],
+    write: writeList,
+  },
+  {
+    name: "its index",
+    versions: { "0.8.0": 1 },
+    file: "made/payouts.list.index",
+    mark: after("quorate-list-index/", "line 1"),
+    reader: "a list with its index",
+    declaredAs: ["listIndex"],
+    note: "It can be rebuilt from the list",
+    write: writeList,
+  },
+  {
+    name: "[a published list](../reference/lists.md#files-for-a-static-host)",
+    versions: { "0.8.0": 1 },
+    file: "made/published/manifest.json",
+    mark: after("quorate-list-manifest/"),
+    reader: "a published list",
+    declaredAs: ["listManifest"],
+    note: "The manifest's version also covers the shards",
+    write: writePublished,
   },
 
   {

@@ -5,6 +5,7 @@ import { CLUSTER_FILE_READERS } from "./cluster-file.ts";
 import { ETCD_SIZE_READERS } from "./etcd-size.ts";
 import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
 import { LATER_READERS } from "./later-readers.ts";
+import { LIST_READERS } from "./list-files.ts";
 import { LOST_READERS } from "./lost-file.ts";
 import { PAYMENT_READERS } from "./payment-readers.ts";
 import { QUESTION_READERS } from "./question-file.ts";
@@ -31,5 +32,6 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(isSince(release, "0.7.0") && QUESTION_READERS),
   ...(isSince(release, "0.8.0") && LOST_READERS),
   ...(isSince(release, "0.8.0") && DOCUMENT_READERS),
+  ...(isSince(release, "0.8.0") && LIST_READERS),
   ...(has(release, "approvals") && { ...APPROVAL_READERS, ...APPROVAL_WIRE_READERS }),
 });

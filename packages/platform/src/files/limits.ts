@@ -21,10 +21,10 @@ export const FILE_BYTES_MAX = {
    */
   kept: 64 * MIB,
   /**
-   * The limit for a file of votes. A string of V8 holds less than 512 MiB, and a million votes take
-   * about 200.
+   * The limit for a file of votes, which is read whole, and for a list as a user gives it. A
+   * million votes take about 200 MiB.
    */
-  votes: 500 * MIB,
+  rows: 500 * MIB,
 } as const;
 
 /**

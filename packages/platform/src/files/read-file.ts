@@ -76,12 +76,16 @@ export function decodeText(bytes: Uint8Array): Result<string, FileProblem> {
   if (!text.includes("\0")) return ok(text);
   const why = bytes.every((byte) => byte === 0)
     ? "holds only zero bytes, as after a crash or a failed copy"
-    : `has a zero byte at ${placeOf(text, text.indexOf("\0"))}, so it is UTF-16 without a byte order mark, damaged, or not text: save it as UTF-8 text`;
+    : zeroByteAt(placeOf(text, text.indexOf("\0")));
   return err({ kind: "malformed", why });
 }
 
+export function zeroByteAt(place: string): string {
+  return `has a zero byte at ${place}, so it is UTF-16 without a byte order mark, damaged, or not text: save it as UTF-8 text`;
+}
+
 /** Formats an offset as the line and column that an editor shows. */
-export function placeOf(text: string, offset: number): string {
+export function placeOf(text: string, offset: number, firstLine = 1): string {
   const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
-  return `line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
+  return `line ${firstLine - 1 + lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
 }

@@ -3,12 +3,14 @@ import { dirname } from "node:path";
 import { explainFullDisk } from "@quorate/core";
 import { openForWriting } from "./owners.ts";
 
+type Content = string | Iterable<string | Uint8Array>;
+
 /**
  * Replaces a file atomically, keeping its owner and permissions. A new file is accessible only to
  * its owner, who is the directory's owner if root creates it. A crash leaves either the old or the
  * new content, and the new content is durable once the promise resolves.
  */
-export async function replaceFile(path: string, text: string | Iterable<string>): Promise<void> {
+export async function replaceFile(path: string, text: Content): Promise<void> {
   try {
     await writeDraft(path, text);
   } catch (error) {
@@ -21,7 +23,7 @@ export async function replaceFile(path: string, text: string | Iterable<string>)
   await directory.sync();
 }
 
-async function writeDraft(path: string, text: string | Iterable<string>): Promise<void> {
+async function writeDraft(path: string, text: Content): Promise<void> {
   const present = await stat(path).catch(() => null);
   // The draft of an existing file must not belong to the directory's owner even briefly.
   const openDraft = present === null ? openForWriting : open;

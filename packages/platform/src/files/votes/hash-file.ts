@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { keccak_256 } from "@noble/hashes/sha3.js";
-import { type Bytes, InputError } from "./stream.ts";
+import { type Bytes, InputError } from "../rows/stream.ts";
 
 /** The supported hash functions. Solidity has both built in, under the same names. */
 export const HASH_ALGORITHMS = ["sha256", "keccak256"] as const;

@@ -2,7 +2,7 @@ import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { hashFile } from "./hash-file.ts";
 import { readVotes } from "./read-votes.ts";
-import { streamInput } from "./stream.ts";
+import { streamInput } from "../rows/stream.ts";
 
 /** Byte by byte, as a slow pipe may deliver it. */
 const trickle = (content) =>

@@ -1,6 +1,7 @@
 import {
   err,
   formatValue,
+  numberMistakeIn,
   ok,
   parseTxId,
   parseValueInput,
@@ -9,17 +10,11 @@ import {
   type Value,
   type ValueBits,
 } from "@quorate/core";
-import {
-  type CsvOptions,
-  HEAD_LINES,
-  PROBLEMS_SHOWN_MAX,
-  ROW_CHARS_MAX,
-  ROW_TOO_LONG,
-  type Row,
-} from "./columns.ts";
-import { readCsvRows } from "./csv-rows.ts";
-import { readJsonRows } from "./json-rows.ts";
-import { type Bytes, InputError, textOf } from "./stream.ts";
+import { type CsvOptions, PROBLEMS_SHOWN_MAX, type Row } from "../rows/layout.ts";
+import { readRows } from "../rows/read-rows.ts";
+import { type Bytes, InputError } from "../rows/stream.ts";
+import { textBlocksOf, withinLimit } from "../rows/text-blocks.ts";
+import { type ColumnNames, voteLayout } from "./columns.ts";
 
 export interface FileVote {
   readonly txId: TxId;
@@ -38,26 +33,12 @@ export interface VoteFile {
   readonly duplicates: number;
 }
 
-interface ReadOptions extends CsvOptions {
+interface ReadOptions extends ColumnNames, CsvOptions {
   readonly valueBits: ValueBits;
 }
 
 /** Maximum votes in a file. All stay in memory, so that exactly the validated votes are cast. */
 const VOTES_MAX = 1_000_000;
-const BLANK_OR_COMMENT = /^\s*(?:$|\/\/|#)/;
-
-/** Ways in which spreadsheets mangle numbers, each with its advice. The first match is used. */
-const MISTAKES: readonly (readonly [RegExp, string])[] = [
-  [
-    /^\d[\d.,]*e[+-]\d+$|^\d[.,]\d+e\d+$/i,
-    "is in scientific notation, which loses digits: export the column as text, with every digit",
-  ],
-  [
-    /^\d+(?:[.,'’_\s]\d+)+$/,
-    "has a separator, which may mean thousands or decimals: write a whole number in digits only",
-  ],
-  [/^(?=.*[a-f])[\da-f]{32,64}$/i, "looks hexadecimal: write 0x before it"],
-];
 
 /**
  * Reads and validates a whole CSV or JSON Lines file of votes. If any row has a problem, no votes
@@ -72,7 +53,9 @@ export async function readVotes(
   let badRows = 0;
   let duplicates = 0;
   try {
-    readRows(await textOf(bytes), options, (row) => {
+    // A file that is too large is refused before any row is parsed.
+    const chunks = await Array.fromAsync(withinLimit(bytes));
+    await readRows(textBlocksOf(chunks), voteLayout(options), options, (row) => {
       const vote = checkRow(row, options.valueBits, votes);
       if (!vote.ok) {
         if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
@@ -92,39 +75,17 @@ export async function readVotes(
   return ok({ votes: sorted, duplicates });
 }
 
-/** Detects CSV or JSON Lines from the content, because standard input has no file name. */
-function readRows(text: string, options: CsvOptions, take: (row: Row) => void): void {
-  if (text.trim() === "") return;
-  refuseLongLines(text);
-  const head = text.split("\n", HEAD_LINES).map((line) => line.trim());
-  if (/^(?:[[{]$|\[\s*[{[\]])/.test(head.find((line) => line !== "") ?? ""))
-    throw new InputError(
-      "the file is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
-    );
-  if (head.find((line) => !BLANK_OR_COMMENT.test(line))?.startsWith("{"))
-    readJsonRows(text, options, take);
-  else readCsvRows(text, options, take);
-}
-
-function refuseLongLines(text: string): void {
-  for (let line = 1, start = 0; start < text.length; line++) {
-    const lineEnd = text.indexOf("\n", start);
-    const end = lineEnd === -1 ? text.length : lineEnd;
-    if (end - start > ROW_CHARS_MAX) throw new InputError(`line ${line}: ${ROW_TOO_LONG}`);
-    start = end + 1;
-  }
-}
-
 function checkRow(
   { line, cells }: Row,
   valueBits: ValueBits,
   earlier: ReadonlyMap<TxId, FileVote>,
 ): Result<FileVote, string> {
   if (!cells.ok) return cells;
-  const txId = parseTxId(cells.value.id);
+  const [id, text = ""] = cells.value;
+  const txId = parseTxId(id);
   if (!txId.ok) return err(txId.error.message);
-  const value = parseValueInput(cells.value.value, valueBits);
-  if (!value.ok) return err(explainValue(cells.value.value) ?? value.error.message);
+  const value = parseValueInput(text, valueBits);
+  if (!value.ok) return err(explainValue(text) ?? value.error.message);
   const first = earlier.get(txId.value);
   if (first !== undefined && first.value !== value.value)
     return err(
@@ -135,6 +96,6 @@ function checkRow(
 
 function explainValue(text: string): string | null {
   if (text === "") return "the value is empty: to abstain, remove the row";
-  const mistake = text.length > 120 ? undefined : MISTAKES.find(([form]) => form.test(text));
-  return mistake === undefined ? null : `the value ${JSON.stringify(text)} ${mistake[1]}`;
+  const mistake = numberMistakeIn(text);
+  return mistake === null ? null : `the value ${JSON.stringify(text)} ${mistake}`;
 }

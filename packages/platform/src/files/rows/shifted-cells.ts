@@ -1,11 +1,6 @@
-import { err, parseTxId, parseValueInput } from "@quorate/core";
-import { type Columns, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
-
-export interface Header extends Columns {
-  readonly line: number;
-  readonly delimiter: string;
-  readonly names: readonly string[];
-}
+import { err } from "@quorate/core";
+import type { Header } from "./csv-header.ts";
+import { type Layout, PROBLEMS_SHOWN_MAX, type Row } from "./layout.ts";
 
 /** Adjacent cells that may be a single cell, split by an unquoted delimiter. */
 interface Split {
@@ -49,21 +44,30 @@ const LETTER = /\p{L}/u;
 
 /**
  * Finds rows in which an unquoted delimiter may have split a cell. If such a row also leaves out its
- * empty last cell, it has as many cells as the header, and its vote is wrong.
+ * empty last cell, it has as many cells as the header, and its data is wrong.
  *
  * A row is ambiguous if joining a number such as `1,500` or `12,50`, or a phrase such as `Doe, Jo`,
- * gives another vote. Neither a column's name nor another row can excuse it. Two bare words are
+ * gives another row. Neither a column's name nor another row can excuse it. Two bare words are
  * ambiguous only if the second is in a column of numbers, which shows at the end of the file.
  */
 export class ShiftedCells {
   readonly #header: Header;
+  readonly #layout: Layout;
+  /** The rightmost wanted column other than the key's, if there is one. */
+  readonly #valueAt: number;
+  /** Whether a further column follows the wanted ones. Otherwise the count of cells shows a split. */
+  readonly #hasRoom: boolean;
   /** For each column, the count of numeric cells minus that of other non-empty cells. */
   readonly #numberBalance: number[] = [];
   /** By the column of the second word. */
   readonly #suspects = new Map<number, Suspects>();
 
-  constructor(header: Header) {
+  constructor(header: Header, layout: Layout) {
+    const { places, names } = header;
     this.#header = header;
+    this.#layout = layout;
+    this.#valueAt = Math.max(...(places.length > 1 ? places.slice(1) : places));
+    this.#hasRoom = names !== null && Math.max(...places) < names.length - 1;
   }
 
   /**
@@ -72,7 +76,8 @@ export class ShiftedCells {
    * @returns why the row is ambiguous. Null if it is not, or only `problems` can tell
    */
   add(line: number, cells: readonly string[], raw: string): string | null {
-    const value = cells[this.#header.valueAt] ?? "";
+    if (!this.#hasRoom) return null;
+    const value = cells[this.#valueAt] ?? "";
     const splits = this.#splitsOf(cells, raw);
     const ambiguous = splits.find(({ form }) => form !== "words");
     if (ambiguous !== undefined) return adviceOn(ambiguous, value);
@@ -108,33 +113,38 @@ export class ShiftedCells {
   }
 
   #splitsOf(cells: readonly string[], raw: string): readonly Split[] {
-    const { idAt, valueAt, names } = this.#header;
-    const lastAt = Math.max(idAt, valueAt);
-    if (lastAt === names.length - 1) return [];
+    const { places } = this.#header;
+    const valueAt = this.#valueAt;
+    const lastAt = Math.max(...places);
     // Quotes around the value vouch for the columns before it. A split of the value itself needs no
     // such test, because a quote between the cells keeps them from matching the raw row.
     const isVouchedFor = raw.includes(`"${cells[valueAt]}"`);
     const splits: Split[] = [];
     for (let at = 0; at <= lastAt; at++) {
-      if (at === idAt || (isVouchedFor && at !== valueAt)) continue;
+      if (at === places[0] || (isVouchedFor && at !== valueAt)) continue;
       const split = this.#splitAt(at, cells, raw);
-      if (split === null) continue;
-      const hasId = parseTxId(cells[at < idAt ? idAt + 1 : idAt]).ok;
-      const hasValue = at >= valueAt || parseValueInput(cells[valueAt + 1], 256).ok;
-      if (hasId && hasValue) splits.push(split);
+      if (split !== null && this.#isValidIfJoined(at, cells)) splits.push(split);
     }
     return splits;
   }
 
+  /** Whether the key, and the wanted cells that would move, are valid if two cells are joined. */
+  #isValidIfJoined(at: number, cells: readonly string[]): boolean {
+    return this.#header.places.every((place, column) => {
+      if (place > at) return this.#layout.fits(column, cells[place + 1] ?? "");
+      return column > 0 || this.#layout.fits(column, cells[place] ?? "");
+    });
+  }
+
   #splitAt(at: number, cells: readonly string[], raw: string): Split | null {
-    const { delimiter, valueAt } = this.#header;
+    const { delimiter, places } = this.#header;
     const [first = "", second = ""] = cells.slice(at, at + 2);
     for (const [form, pattern] of delimiter === "," ? NUMBER_FORMS : []) {
       const [text = ""] = pattern.exec(cells.slice(at).join(",")) ?? [];
       const spansCells = text.length > first.length;
       if (spansCells) return raw.includes(text) ? { at, text, form } : null;
     }
-    if (at === valueAt || !LETTER.test(first) || second === "") return null;
+    if (places.includes(at) || !LETTER.test(first) || second === "") return null;
     const phrase = `${first}${delimiter} ${second}`;
     const spacesEveryCell = raw.split(`${delimiter} `).length >= cells.length;
     if (raw.includes(phrase) && !spacesEveryCell) return { at, text: phrase, form: "phrase" };

@@ -1,9 +1,7 @@
 import { createReadStream, fstatSync, statSync } from "node:fs";
 import { whyUnreadable } from "@quorate/core";
-import { FILE_BYTES_MAX } from "../limits.ts";
-import { decodeText } from "../read-file.ts";
 
-export type Bytes = AsyncIterable<Uint8Array>;
+export type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /**
  * An error after which a file can't be read any further. Its message is worded to follow the file's
@@ -14,7 +12,7 @@ export class InputError extends Error {
 }
 
 /** Streams a file, or standard input for `-`. @throws InputError */
-export async function* streamInput(path: string): Bytes {
+export async function* streamInput(path: string): AsyncIterable<Uint8Array> {
   try {
     yield* path === "-" ? process.stdin : createReadStream(path);
   } catch (cause) {
@@ -35,20 +33,22 @@ export function isPipe(path: string): boolean {
   }
 }
 
-/** Reads all input as text, and turns each line end into `\n`. @throws InputError */
-export async function textOf(bytes: Bytes): Promise<string> {
-  const chunks: Uint8Array[] = [];
+const CHUNK_BYTES = 65_536;
+
+/** Regroups a stream so that each chunk but the last has 64 KiB, however the source delivers it. */
+export async function* evenChunks(bytes: Bytes): AsyncGenerator<Buffer> {
+  let chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   let size = 0;
-  for await (const chunk of bytes) {
-    chunks.push(chunk);
-    size += chunk.length;
-    if (size > FILE_BYTES_MAX.votes)
-      throw new InputError(
-        `it is larger than ${FILE_BYTES_MAX.votes} bytes: split it, or remove its other columns`,
-      );
-  }
-  const text = decodeText(Buffer.concat(chunks));
-  if (!text.ok)
-    throw new InputError(`it ${text.error.why}. Unpack an archive, or save a workbook as CSV`);
-  return text.value.replaceAll(/\r\n?/g, "\n");
+  for await (const part of bytes)
+    for (let at = 0; at < part.length;) {
+      const piece = part.subarray(at, at + CHUNK_BYTES - size);
+      chunk.set(piece, size);
+      at += piece.length;
+      size += piece.length;
+      if (size < CHUNK_BYTES) continue;
+      yield chunk;
+      chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+      size = 0;
+    }
+  if (size > 0) yield chunk.subarray(0, size);
 }
