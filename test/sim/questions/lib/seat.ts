@@ -134,7 +134,7 @@ export class Seat extends Machine<TrusteeNode> {
   #watchedJournal({ clock }: SimProcess): VoteJournal {
     return overriding(this.votes, {
       append: async (entries) => {
-        if (this.isMute) throw new Error("a faulty node signs nothing");
+        while (this.isMute) await clock.sleep(1_000);
         for (const { txId, value } of entries)
           if (this.votes.get(txId) === undefined) this.world.laws.onVote(this, txId, value);
         await this.votes.append(entries);

@@ -103,6 +103,9 @@ class Storm {
     );
     await this.#await("wait", () => whyUntrue(world));
     if (this.#honest.length < world.charter.threshold) return;
+    // A plain vote can't be corrected.
+    while (world.seats.some(({ recipe }) => recipe !== null)) this.#faults.upgrade();
+    await world.startAll();
     await this.#await("cause", () => {
       removeCauses(world);
       const [open] = waitsIn(world);

@@ -35,7 +35,9 @@ export function whyUntrue(world: World): string | null {
 function isTrue(world: World, { seat, view: { name, value }, wait }: Waiting): boolean {
   const { threshold, rules } = world.charter;
   const named = namedIn(world, wait);
-  const known = named.filter(isKnown);
+  const hasPlainVote = ({ backend, votes }: Seat): boolean =>
+    !backend.given.has(name) && votes.hasIdWithPrefix(`${name}:`);
+  const known = named.filter((one) => isKnown(one) && !hasPlainVote(one));
   const isBanned = ({ peerId }: Seat): boolean => seat.service!.view.bans.has(peerId);
   const agrees = (one: Seat): boolean => valueAt(one, name) === value;
   const differs = (one: Seat): boolean => !agrees(one) && valueAt(one, name) !== null;
