@@ -55,11 +55,11 @@ AsRecorded(e) ==
   /\ bans' = RecordedBans(e)
 
 (* A node may not have heard of the newest bans. Voting's SeenBans, without a walk over all functions. *)
-Out == {n \in Trustees : bans[n] # "none"}
+Banned == {n \in Trustees : bans[n] # "none"}
 MayHaveSeen ==
-  {[n \in Trustees |-> IF n \in Out THEN seen[n] ELSE "none"] :
-     seen \in {s \in [Out -> {"none", "OPINION", "PROOF"}] :
-       \A n \in Out : s[n] = bans[n] \/ s[n] = "none" \/ bans[n] = "PROOF"}}
+  {[n \in Trustees |-> IF n \in Banned THEN seen[n] ELSE "none"] :
+     seen \in {s \in [Banned -> {"none", "OPINION", "PROOF"}] :
+       \A n \in Banned : s[n] = bans[n] \/ s[n] = "none" \/ bans[n] = "PROOF"}}
 
 IsNewVotes(new, seen) == new \subseteq Recordable(Stored, Tx, seen) /\ OnePerTrustee(new)
 

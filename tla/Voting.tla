@@ -23,6 +23,7 @@ CONSTANTS
   Undecided,         \* honest trustees that may sign any value; the others sign Agreed
   Agreed,            \* the value that honest trustees who know it sign
   Policy,            \* "strict-abort" or "quarantine-and-continue"
+  RulesVersion,      \* 2 or 3. Version 3 adds rule 7
   Timely,            \* TRUE: a deadline passes only when no vote of an honest quorum waits to be recorded
   Forging,           \* TRUE: Byzantine trustees may send invalid signatures
   SlowNodes,         \* TRUE: some node or submitter commits on a snapshot taken earlier
@@ -35,6 +36,7 @@ ASSUME
   /\ Agreed \in Values
   /\ Threshold \in 1..Cardinality(Trustees)
   /\ Policy \in {"strict-abort", "quarantine-and-continue"}
+  /\ RulesVersion \in 1..3
 
 VARIABLES
   signed,    \* signed[tx]: the votes <<trustee, value>> that were ever signed
@@ -72,8 +74,19 @@ EmptySnapshot == [
 
 Criminals(S, crime) == {n \in Trustees : <<n, crime>> \in S.violations}
 
+(* min(t, max(2, N - t + 1)) trustees have voted, not counting those in `out`. Until then the *)
+(* id is lone, and only waits.                                                                *)
+HasClock(votes, out) ==
+  \E voters \in {Cardinality({n \in Trustees \ out : votes[n] # NONE})} :
+    voters >= Threshold \/ (voters >= 2 /\ voters > Cardinality(Trustees) - Threshold)
+
+(* Rule 7: the trustees whose votes and violations do not count on the id. *)
+Excludes == RulesVersion >= 3
+Out(S) == IF Excludes THEN S.excluded ELSE {}
+IsTimed(S) == HasClock(S.votes, Out(S))
+
 -----------------------------------------------------------------------------
-(* THE RULES. Judged over the whole vote set at each commit, in whatever order it came.    *)
+(* THE RULES. Judged over the whole vote set at each commit. Only rule 7 knows an order.   *)
 (*   S        the snapshot that is decided on                                              *)
 (*   new      votes <<n, v>> to record, at most one of a trustee, of trustees without one  *)
 (*   doubles  trustees of whom another value than the recorded or new one is at hand       *)
@@ -83,17 +96,36 @@ Criminals(S, crime) == {n \in Trustees : <<n, crime>> \in S.violations}
 (* In stages, each handed what the one before it found: G, what is gathered; W, the values *)
 (* that have t votes; M, who stands against the one of them.                               *)
 
-Gather(S, new, doubles, seen) == [
-  votes        |-> [n \in Trustees |->
-                     IF \E b \in new : b[1] = n THEN (CHOOSE b \in new : b[1] = n)[2] ELSE S.votes[n]],
-  equivocators |-> Criminals(S, "DOUBLE_VOTING") \cup doubles,
-  banned       |-> {n \in Trustees : seen[n] # "none"},
-  \* Who was banned when the transaction opened is not waited for, while it is banned.
-  excluded     |-> IF S.status = "IDLE" THEN {n \in Trustees : seen[n] # "none"} ELSE S.excluded]
+(* Rule 7. A trustee that is banned while the id is lone is excluded from it. A commit's votes *)
+(* come before the bans that they cause.                                                       *)
+ExcludeIfLone(votes, out, offenders) == IF HasClock(votes, out) THEN out ELSE out \cup offenders
+OutAfter(S, votes, doubles, banned) ==
+  IF ~Excludes THEN {}
+  ELSE ExcludeIfLone(
+         votes,
+         ExcludeIfLone(S.votes, S.excluded, banned \cup Criminals(S, "DOUBLE_VOTING")),
+         IF Flawed("lone-double-vote-aborts") THEN {} ELSE doubles)
+
+GatherO(S, votes, doubles, banned, out) == [
+  votes        |-> votes,
+  out          |-> out,
+  equivocators |-> (Criminals(S, "DOUBLE_VOTING") \cup doubles) \ out,
+  banned       |-> banned \cup out,
+  \* Before version 3: who was banned when the id opened is not waited for, while it is banned.
+  excluded     |-> IF Excludes THEN out ELSE IF S.status = "IDLE" THEN banned ELSE S.excluded]
+GatherV(S, votes, doubles, banned) ==
+  GatherO(S, votes, doubles, banned, OutAfter(S, votes, doubles, banned))
+Gather(S, new, doubles, seen) ==
+  GatherV(
+    S,
+    [n \in Trustees |->
+       IF \E b \in new : b[1] = n THEN (CHOOSE b \in new : b[1] = n)[2] ELSE S.votes[n]],
+    doubles,
+    {n \in Trustees : seen[n] # "none"})
 
 (* An equivocator's vote elects nothing. *)
 Effective(G) ==
-  {n \in Trustees :
+  {n \in Trustees \ G.out :
      G.votes[n] # NONE /\ (n \notin G.equivocators \/ Flawed("equivocator-counts"))}
 VotesFor(S, new, G, v) ==
   IF Flawed("count-before-store")
@@ -120,11 +152,6 @@ Minority(S, new, G, W) == IF Convicts THEN Dissenters(S, new, G, W) ELSE {}
 Verdict(status, value) == [status |-> status, value |-> value, abort |-> NONE]
 Aborted(reason) == [status |-> "ABORTED_BYZANTINE", value |-> NONE, abort |-> reason]
 
-(* min(t, max(2, N - t + 1)) trustees have voted. Until then the id is lone, and only waits. *)
-HasClock(votes) ==
-  \E voters \in {Cardinality({n \in Trustees : votes[n] # NONE})} :
-    voters >= Threshold \/ (voters >= 2 /\ voters > Cardinality(Trustees) - Threshold)
-
 (* Rule 4: no value can reach t any more, even if all who may still vote agreed. *)
 IsHopeless(S, new, G) ==
   \A v \in Values :
@@ -146,7 +173,7 @@ Judge(S, new, G, W, M, judge) ==
     THEN Aborted("SPLIT_VOTE")
   ELSE IF Cardinality(W) = 1
     THEN Verdict("THRESHOLD_REACHED", CHOOSE v \in W : TRUE)
-  ELSE IF IsHopeless(S, new, G) /\ (HasClock(G.votes) \/ Flawed("given-up-too-soon"))
+  ELSE IF IsHopeless(S, new, G) /\ (HasClock(G.votes, G.out) \/ Flawed("given-up-too-soon"))
     THEN Aborted(IF Cardinality({G.votes[n] : n \in Effective(G)}) > 1
                  THEN "SPLIT_VOTE" ELSE "QUORUM_UNREACHABLE")
   ELSE IF judge
@@ -244,7 +271,7 @@ Write(tx, S, new, doubles, judge, trouble, seen) ==
 
 (* Votes at hand that the tally does not have, of trustees that are not banned. *)
 Recordable(S, tx, seen) ==
-  {b \in signed[tx] : S.votes[b[1]] = NONE /\ seen[b[1]] = "none"}
+  {b \in signed[tx] : S.votes[b[1]] = NONE /\ seen[b[1]] = "none" /\ b[1] \notin Out(S)}
 OnePerTrustee(new) == \A a, b \in new : a[1] = b[1] => a = b
 NewVotes(S, tx, seen) ==
   IF Flawed("vote-overwritten") \/ Flawed("count-before-store")
@@ -293,7 +320,7 @@ NeedsJudging(tx) ==
         \* And one whose claim an equivocation forbids that was recorded by itself.
         \/ /\ S.status = "THRESHOLD_REACHED"
            /\ Policy = "strict-abort"
-           /\ Criminals(S, "DOUBLE_VOTING") # {}
+           /\ Criminals(S, "DOUBLE_VOTING") \ Out(S) # {}
            /\ ~Flawed("threshold-left-standing")
 
 JudgeDeadline(tx) ==
@@ -305,7 +332,7 @@ JudgeDeadline(tx) ==
 (* The submitter takes the transaction: all expected trustees agree, or the settle window is *)
 (* over; t recorded votes verify; under strict-abort nobody is against it.                   *)
 Backed(S, v) ==
-  LET effective == {n \in Trustees :
+  LET effective == {n \in Trustees \ Out(S) :
         /\ S.votes[n] # NONE
         /\ <<n, "DOUBLE_VOTING">> \notin S.violations \/ Flawed("equivocator-counts")}
       Reached(w) == Cardinality({n \in effective : S.votes[n] = w}) >= Threshold
@@ -313,7 +340,7 @@ Backed(S, v) ==
      /\ \A w \in Values : Reached(w) <=> w = v
      /\ Policy = "strict-abort" =>
           /\ \A n \in effective : S.votes[n] = v
-          /\ Criminals(S, "DOUBLE_VOTING") = {}
+          /\ Criminals(S, "DOUBLE_VOTING") \subseteq Out(S)
 
 ClaimOn(tx, S, v) ==
   /\ S.status = "THRESHOLD_REACHED"
@@ -431,7 +458,7 @@ QuorumWaits(tx) ==
 
 DeadlinePasses(tx) ==
   /\ tally[tx].status # "IDLE"
-  /\ HasClock(tally[tx].votes) \/ Flawed("clock-from-first-vote")
+  /\ IsTimed(tally[tx]) \/ Flawed("clock-from-first-vote")
   /\ ~due[tx]
   /\ Timely => ~QuorumWaits(tx)
   /\ due' = [due EXCEPT ![tx] = TRUE]
@@ -471,7 +498,7 @@ VotingSteps ==
   \/ \E tx \in TxIds : DeadlinePasses(tx)
   \/ \E tx \in TxIds : SettleElapses(tx)
 
-IsAtRest(tx) == tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"} \/ ~HasClock(tally[tx].votes)
+IsAtRest(tx) == tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"} \/ ~IsTimed(tally[tx])
 
 (* Nothing is left to be done; any other state without a step is a deadlock. *)
 VotingDone ==
@@ -545,7 +572,7 @@ StatusIsDecision ==
 MinorityIsCaught ==
   \A tx \in TxIds :
     LET S == tally[tx]
-        effective == {n \in Trustees : S.votes[n] # NONE /\ <<n, "DOUBLE_VOTING">> \notin S.violations}
+        effective == {n \in Trustees \ Out(S) : S.votes[n] # NONE /\ <<n, "DOUBLE_VOTING">> \notin S.violations}
         Reached(v) == Cardinality({n \in effective : S.votes[n] = v}) >= Threshold
     IN Convicts /\ S.status \in {"COLLECTING", "THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"} =>
          \A v \in Values :
@@ -570,11 +597,20 @@ NoBanWithoutEvidence ==
                  Cardinality({m \in Trustees : S.votes[m] = v}) >= Threshold
        /\ <<n, "SILENT_FAILURE">> \in S.violations => n \in S.absent
 
-(* Only a proven double vote ends a lone id, and nobody is absent from one. *)
+(* Nobody is absent from a lone id. Only a double vote before version 3 ends one. *)
 LoneIdsWait ==
   \A tx \in TxIds :
-    \/ HasClock(tally[tx].votes)
-    \/ tally[tx].absent = NONE /\ tally[tx].decision \in {NONE, <<"ABORT", "DOUBLE_VOTING">>}
+    \/ IsTimed(tally[tx])
+    \/ /\ tally[tx].absent = NONE
+       /\ tally[tx].decision = NONE \/ (~Excludes /\ tally[tx].decision = <<"ABORT", "DOUBLE_VOTING">>)
+
+(* Rule 7 excludes only a trustee that has been banned, and no abort rests on its offences. *)
+ExclusionsAreFounded ==
+  \A tx \in TxIds :
+    LET S == tally[tx] IN
+    /\ \A n \in Out(S) : bans[n] # "none" \/ Lifts
+    /\ \A crime \in {"DOUBLE_VOTING", "MINORITY_VOTE"} :
+         S.decision = <<"ABORT", crime>> /\ Convicts => Criminals(S, crime) \ Out(S) # {}
 
 (* I6. *)
 HonestIsNeverProofBanned == \A n \in Honest : bans[n] # "PROOF"
@@ -598,7 +634,7 @@ IsClaimed(tx) == tally[tx].decision = NONE /\ tally'[tx].decision \in {<<"SUBMIT
 AbortOnByzantine ==
   \A tx \in TxIds :
     IsClaimed(tx) /\ Policy = "strict-abort" =>
-      \A n \in Trustees :
+      \A n \in Trustees \ Out(tally[tx]) :
         tally[tx].votes[n] # NONE =>
           /\ <<"SUBMIT", tally[tx].votes[n]>> = tally'[tx].decision
           /\ <<n, "DOUBLE_VOTING">> \notin tally[tx].violations
@@ -607,7 +643,7 @@ AbortOnByzantine ==
 ClaimHasCleanQuorum ==
   \A tx \in TxIds :
     IsClaimed(tx) =>
-      Cardinality({n \in Trustees :
+      Cardinality({n \in Trustees \ Out(tally[tx]) :
         /\ <<"SUBMIT", tally[tx].votes[n]>> = tally'[tx].decision
         /\ <<n, "DOUBLE_VOTING">> \notin tally[tx].violations}) >= Threshold
 
@@ -623,6 +659,12 @@ BannedDoNotVote ==
 (* R7. A PROOF ban has no way back. *)
 ProofIsForever == \A n \in Trustees : bans[n] = "PROOF" => bans'[n] = "PROOF"
 
+(* Rule 7. An exclusion outlasts its ban, and none begins once the deadline has started. *)
+ExclusionsAreFinal ==
+  \A tx \in TxIds :
+    /\ Out(tally[tx]) \subseteq Out(tally'[tx])
+    /\ IsTimed(tally[tx]) => Out(tally'[tx]) = Out(tally[tx])
+
 (* I5, as a step: violations never go. *)
 EvidenceStays == \A tx \in TxIds : tally[tx].violations \subseteq tally'[tx].violations
 
@@ -633,6 +675,7 @@ ClaimsHaveQuorum == [][ClaimHasCleanQuorum]_votingVars
 ClaimsWait == [][ClaimWaitsForDissent]_votingVars
 BansAreLinearizable == [][BannedDoNotVote]_votingVars
 ProofStays == [][ProofIsForever]_votingVars
+ExclusionsStay == [][ExclusionsAreFinal]_votingVars
 ViolationsStay == [][EvidenceStays]_votingVars
 
 -----------------------------------------------------------------------------
@@ -640,7 +683,7 @@ ViolationsStay == [][EvidenceStays]_votingVars
 
 (* No transaction whose clock runs stays open: it is submitted or aborted. *)
 EveryTransactionEnds ==
-  \A tx \in TxIds : HasClock(tally[tx].votes) ~> tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"}
+  \A tx \in TxIds : IsTimed(tally[tx]) ~> tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"}
 
 (* Somebody voted, or showed two values, against that value. *)
 Dissent(tx) == \E a \in signed[tx], b \in signed[tx] : a[2] # b[2]

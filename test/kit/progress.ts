@@ -1,4 +1,4 @@
-import type { Charter, TxId, TxSnapshot, Value } from "@quorate/core";
+import { type Charter, excludedBy, type TxId, type TxSnapshot, type Value } from "@quorate/core";
 import type { TrusteeNode } from "@quorate/engine";
 import { type SimProcess, txIdOf, valueOf } from "@quorate/testkit";
 import { readFrame, readVote } from "./signed-bytes.ts";
@@ -131,8 +131,10 @@ export class ProgressLaw {
     const { txId, record } = snapshot;
     const { epoch, threshold, trustees } = cluster.charter;
     const votes = this.#votes.get(txId)!;
+    const excluded = excludedBy(record, cluster.charter);
     const voters = trustees.filter(
-      ({ nodeId, peerId }) => votes.has(nodeId) && !node.view.bans.has(peerId),
+      ({ nodeId, peerId }) =>
+        votes.has(nodeId) && !node.view.bans.has(peerId) && !excluded.includes(nodeId),
     );
     const votersForDeadline = Math.min(threshold, Math.max(2, trustees.length - threshold + 1));
     if (voters.length < votersForDeadline) return { kind: "lone" };

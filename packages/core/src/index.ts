@@ -322,6 +322,12 @@ export {
 export { clockVoters, hasClock, votersForClock } from "./tally/clock.ts";
 export { Tally } from "./tally/compact-tally.ts";
 export { conflictOf } from "./tally/conflict.ts";
+export {
+  excludedBy,
+  excludesFromLoneIds,
+  withExcluded,
+  withoutExcluded,
+} from "./tally/exclusion.ts";
 export { isProvenSplit } from "./tally/split.ts";
 export {
   decide,
@@ -350,6 +356,7 @@ export {
   claimOf,
   countVotes,
   emptySnapshot,
+  firstRecord,
   type FinalDecision,
   guardedPeers,
   needsNoClaim,

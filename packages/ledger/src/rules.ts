@@ -9,7 +9,9 @@ import {
   type EvidenceGrade,
   emptySnapshot,
   err,
+  excludesFromLoneIds,
   type FramePart,
+  firstRecord,
   isGenuinePart,
   type NodeId,
   ok,
@@ -18,10 +20,12 @@ import {
   type SignedVote,
   type Trustee,
   type TxId,
+  type TxRecord,
   type Value,
   type Verify,
   type ViolationType,
   verifyEvidence,
+  votersForClock,
   votesOfPart,
 } from "@quorate/core";
 import type { ClaimOf, Decision } from "./entry.ts";
@@ -94,11 +98,58 @@ function byCharter({ facts, charters }: Known) {
     .map((set) => ({ set, votes: all.filter(({ epoch }) => epoch === set.epoch) }));
 }
 
+/** The bans that can exclude a trustee from an id of this charter (rule 7), oldest first. */
+function excludingBans(set: Charter, { bans }: Known): { nodeId: NodeId; seq: number }[] {
+  if (!excludesFromLoneIds(set)) return [];
+  return set.trustees
+    .flatMap(({ nodeId, peerId }) => {
+      const ban = bans.get(peerId);
+      return ban && (ban.epoch ?? set.epoch) >= set.epoch ? { nodeId, seq: ban.seq } : [];
+    })
+    .sort((a, b) => a.seq - b.seq);
+}
+
+/** The trustees whose bans the ledger lists before the vote that starts the id's deadline. */
+function excludedByOrder(set: Charter, known: Known): NodeId[] {
+  const bans = excludingBans(set, known);
+  const voters = new Set<NodeId>();
+  for (const { seq, epoch, trustee } of votesOf(known.facts)) {
+    if (epoch === set.epoch) voters.add(trustee.nodeId);
+    const excluded = bans.filter((ban) => ban.seq < seq).map(({ nodeId }) => nodeId);
+    if (voters.difference(new Set(excluded)).size >= votersForClock(set)) return excluded;
+  }
+  return bans.map(({ nodeId }) => nodeId);
+}
+
+/**
+ * The reason for which `decide` aborts the id, or null. It prefers the stated reason.
+ *
+ * The ledger does not show exactly which bans the id's writer knew when the deadline started. A node
+ * may lag, and a block's bans follow all its votes. So each number of the oldest bans is tried.
+ */
+function abortReasonOf({ txId, reason }: Decision, set: Charter, known: Known): AbortReason | null {
+  const banned = excludingBans(set, known).map(({ nodeId }) => nodeId);
+  let other: AbortReason | null = null;
+  for (let count = banned.length; count >= 0; count--) {
+    const excluded = banned.slice(0, count);
+    const found = decideAgain(txId, set, known, excluded, reason === "SILENT_FAILURE")?.reason;
+    if (found === reason) return found;
+    other ??= found ?? null;
+  }
+  return other;
+}
+
 /**
  * Runs `decide` on the recorded votes. Votes cast while their trustee was banned are ignored, as on
  * every node.
  */
-function decideAgain(txId: TxId, set: Charter, known: Known, deadlinePassed: boolean) {
+function decideAgain(
+  txId: TxId,
+  set: Charter,
+  known: Known,
+  excluded: readonly NodeId[],
+  deadlinePassed: boolean,
+): TxRecord | null {
   const inForce = [...known.bans].filter(([, { epoch }]) => (epoch ?? set.epoch) === set.epoch);
   const bans = new Map<PeerId, EvidenceGrade>(
     inForce.map(([peerId, { epoch }]) => [peerId, epoch === null ? "PROOF" : "OPINION"]),
@@ -117,7 +168,14 @@ function decideAgain(txId: TxId, set: Charter, known: Known, deadlinePassed: boo
       if (signed !== undefined) votes.set(nodeId, signed);
     }
   }
-  const snapshot = { ...emptySnapshot(txId), status: "COLLECTING", votes, violations } as const;
+  const record = { ...firstRecord(set, 0), excluded };
+  const snapshot = {
+    ...emptySnapshot(txId),
+    status: "COLLECTING",
+    record,
+    votes,
+    violations,
+  } as const;
   const input = { votes: [], nowMs: 0, deadlinePassed };
   return decide(snapshot, input, { set, bans, verify: known.verify }).writes?.record ?? null;
 }
@@ -143,7 +201,8 @@ function unopposedCharter(value: Value | null, { facts, charters, bans }: Known)
  * submitter's last read and its commit of the result. An abort must be one that `decide` reaches
  * too. The writer is trusted only on whether the deadline has passed.
  */
-export function judgeDecision({ txId, value, reason }: Decision, known: Known): Judged {
+export function judgeDecision(decision: Decision, known: Known): Judged {
+  const { txId, value, reason } = decision;
   const entry = ({ epoch }: { epoch: Epoch }, why: AbortReason | null, disputed = false) =>
     ok({ txId, value: value?.toString() ?? null, reason: why, epoch, disputed });
   const unopposed = unopposedCharter(value, known);
@@ -161,11 +220,12 @@ export function judgeDecision({ txId, value, reason }: Decision, known: Known): 
         fact.type === "early" &&
         fact.value !== value &&
         isGenuinePart(fact.part, set, known.verify);
-      const isAgreed = decideAgain(txId, set, known, false)?.value === value;
+      const excluded = excludedByOrder(set, known);
+      const isAgreed = decideAgain(txId, set, known, excluded, false)?.value === value;
       return entry(set, null, !isAgreed || known.facts.some(dissents));
     }
-    const why = hasResult ? null : decideAgain(txId, set, known, reason === "SILENT_FAILURE");
-    if (why?.reason) return entry(set, why.reason);
+    const why = hasResult ? null : abortReasonOf(decision, set, known);
+    if (why !== null) return entry(set, why);
   }
   // Also accept an abort of an id whose charter was replaced. The submitter aborts such an id once
   // trustees can no longer sign its result.

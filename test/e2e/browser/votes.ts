@@ -149,6 +149,8 @@ export async function playVotes(harness: Harness): Promise<void> {
   await dialog.getByText("No trustee has voted on this id").waitFor();
   await peer.publish(txId, unwrap(parseValue("1")));
   await dialog.getByText("trustee-5 voted 1").waitFor();
+  // A double vote aborts no lone id.
+  await client(0).vote("tx-evil", "1");
   await peer.publish(txId, unwrap(parseValue("2")));
   await dialog.locator(".conditions").getByText("double voting").waitFor();
   await page.keyboard.press("Escape");

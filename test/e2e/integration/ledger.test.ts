@@ -67,6 +67,8 @@ const put = (key: string, value: string) =>
 test("results, a double vote and anchors are certified, and pass the audit everywhere", async () => {
   await vote("a-1", "a-2");
   const peer = await startMisbehavingPeer(cluster, nodeAt(3).nodeId, {});
+  // A double vote aborts no lone id.
+  await createNodeClient(nodeAt(0)).vote("twice", "1");
   for (const value of [1, 2])
     await peer.publish(txIdOf("twice"), valueOf(value), { tampered: false });
   await soon(async () => (await world.inEtcd("banned/")).size).toBe(1);

@@ -20,6 +20,7 @@ const WATCH_OMISSIONS = "packages/bridge/src/observer/watch/omissions/omissions.
 const WATCH_SIMULATION = "test/sim/watch/watch-simulation.test.ts";
 const GUARDIAN_SENDING = "packages/bridge/src/observer/watch/sending/sending.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
+const MUTED = "packages/engine/src/shared/evidence/muted.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
 const QUESTIONS = "test/sim/questions/questions.test.ts";
 const RELAY = "packages/bridge/src/relay/relay.integration.test.ts";
@@ -104,6 +105,22 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   log: [
+    {
+      name: "lone-id-outlasts-its-charter",
+      rule: "a lone id leaves with the second charter after its own",
+      module: "bft-mode/src/ordering/replicated/block-execution.ts",
+      text: "this.#tally.setOf(snapshot).epoch < charter.epoch - 1",
+      instead: "false",
+      test: [LOG_SIMULATION, "lone ids open again after two charters in a row"],
+    },
+    {
+      name: "exclusion-ends-with-ban",
+      rule: "lone ids record who is banned before a charter ends the ban",
+      module: "bft-mode/src/ordering/replicated/block-execution.ts",
+      text: "endsBans && excludesFromLoneIds(",
+      instead: "false && excludesFromLoneIds(",
+      test: [LOG_SIMULATION, "votes in advance abort no id"],
+    },
     {
       name: "sends-before-sync",
       rule: "a statement is on disk before it is sent",
@@ -475,6 +492,22 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   etcd: [
+    {
+      name: "banned-trustee-not-excluded",
+      rule: "a trustee that is banned while an id is lone is excluded from it",
+      module: "core/src/tally/exclusion.ts",
+      text: "return rules.version >= 3;",
+      instead: "return false;",
+      test: ["test/sim/etcd-mode/bad-day.test.ts", "votes in advance abort no id"],
+    },
+    {
+      name: "forged-exclusion-believed",
+      rule: "a recorded exclusion counts only with its ban's evidence",
+      module: "engine/src/shared/evidence/muted.ts",
+      text: "if (this.#bans.size === 0) return withExcluded(snapshot, charter, []);",
+      instead: "if (this.#bans.size === 0) return snapshot;",
+      test: [MUTED, "against dissent that a forged record excludes"],
+    },
     {
       name: "excused-silence-recorded",
       rule: "a trustee that was banned when an id opened is not called silent",

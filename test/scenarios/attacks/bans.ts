@@ -80,6 +80,8 @@ export const scenarios = [
     needs: "etcd",
     summary:
       "a banned trustee writes its own dissent, and a double vote with its violation, into etcd on later ids: they are paid",
+    // Under version 3 the ids' records exclude the trustee too, so this defence would not be missed.
+    protocol: { version: 2 },
     without: [
       {
         rule: "a banned trustee is not heard on ids that came after its ban",

@@ -102,7 +102,7 @@ export const scenarios = [
       const votes = (await heard()).map((count, i) => count - before[i]!).join();
       if (ORDER === "etcd")
         stage.expect(votes === "1,1,1,1", `the nodes heard ${votes} votes by gossip, not one each`);
-      stage.mustAbort.add(TARGET);
+      // The id was lone, so the offender is excluded from it, and the others get their result.
       await stage.vote(TARGET);
     },
   }),

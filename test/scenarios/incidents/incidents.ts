@@ -29,8 +29,6 @@ const run = promisify(execFile);
 
 interface Incident {
   readonly name: string;
-  /** An alert that stays listed for some minutes after the incident has ended. */
-  readonly lingers?: string;
   readonly alert: AlertName;
   readonly cause: RegExp;
   readonly needs?: Scenario["needs"];
@@ -133,7 +131,6 @@ const INCIDENTS: readonly Incident[] = [
     name: "double-vote",
     alert: "TrusteeBanned",
     cause: /^trustee-5 is banned for double voting$/,
-    lingers: "TransactionAborted",
     begin: async (cluster) => {
       await fifth(cluster).stop();
       const nodeId = unwrap(parseNodeId("trustee-5"));
@@ -246,8 +243,7 @@ async function play(incident: Incident, context: ScenarioContext) {
     endedMs = performance.now();
     await end();
   }
-  const isOver = (said: readonly Said[]): boolean =>
-    said.every(({ alert }) => alert === incident.lingers);
+  const isOver = (said: readonly Said[]): boolean => said.length === 0;
   await comes("calm again", isOver, endedMs);
   problems.push(...(await checkLedger(cluster)));
   return { problems, detail };

@@ -37,6 +37,14 @@ test("a trustee that has missed several charters catches up", async () => {
   expect(run.counts.charters).toBeGreaterThan(1);
 });
 
+test("lone ids open again after two charters in a row", async () => {
+  expectClean([await runBadDay(1, { incident: "two charters and lone ids" })], ["claims"]);
+});
+
+test("votes in advance abort no id, also after their trustee's ban has ended", async () => {
+  expectClean([await runBadDay(1, { incident: "votes in advance" })], ["exclusions"]);
+});
+
 test("aborts with late votes become final at nodes that restart or lag", async () => {
   expectClean([await runBadDay(1, { incident: "late votes" })], ["aborts"]);
 });

@@ -29,6 +29,12 @@ test.for([
   expect([findings, transactions.aborted]).toEqual([[], aborted]);
 });
 
+test("votes in advance abort no id, also after their trustee's ban has ended", async () => {
+  const plan = { ...badDayPlan(1, ["votes in advance"]), rulesVersion: 3 };
+  const { findings, transactions } = await runPlan({ ...plan, policy: "strict-abort" });
+  expect([findings, transactions.aborted, transactions.confirmed]).toEqual([[], 1, 5]);
+});
+
 test("a trustee that has missed several charters starts with the newest", async () => {
   const { findings, transactions } = await runPlan(badDayPlan(1, ["several charters"]));
   expect(findings).toEqual([]);

@@ -89,7 +89,7 @@ describe("rule 1", () => {
     ["only the counters of new votes are written", "1=7 2=8 | 3=7", { counts: ["2 for 7"] }],
     ["a vote may leave the record as it is", "1=7 2=8 | 3=7", { writes: { record: null } }],
     ["a second value is a double vote", "1=7 | 1=8", { ...doubled, outcomes: "EQUIVOCATION" }],
-    ["a double vote aborts even a lone id", "1=7 1=8", aborted("DOUBLE_VOTING")],
+    ["before version 3, a double vote aborts even a lone id", "1=7 1=8", aborted("DOUBLE_VOTING")],
     ["a third value proves nothing new", "1=7 1=8 | 1=9", UNCHANGED],
     ["offenders are listed in order", "2=7 2=8 1=7 1=8", { offenders: ["t-1", "t-2"] }],
     ["neither vote counts", "1=7 2=7 3=7 | 1=8", { ...COLLECTING, ...doubled }, QUARANTINE],
@@ -100,6 +100,61 @@ describe("rule 1", () => {
       QUARANTINE,
     ],
   ])("%s", check);
+});
+
+describe("rule 7", () => {
+  const set = charter(3, 4, { version: 3 });
+  const lone = { ...COLLECTING, deadlineAtMs: null, excluded: ["t-4"] };
+  const result = { ...reached(7n), ...NO_BLAME, excluded: ["t-4"], unanimous: true };
+  test.for([
+    ["a double vote on a lone id only bans", "4=7 | 4=8", { ...lone, banned: ["t-4 PROOF"] }],
+    ["so it does in the id's first commit", "4=7 4=8", { ...lone, banned: ["t-4 PROOF"] }],
+    ["the others then get their result", "4=7 4=8 | 1=7 2=7 3=7", result],
+    ["a double vote aborts an id with a deadline", "4=7 1=7 | 4=8", aborted("DOUBLE_VOTING")],
+    ["a commit's votes come before its bans", "4=7 | 4=8 1=7", aborted("DOUBLE_VOTING")],
+    ["a ban for another id excludes", "4=8 | PROOF:4 1=7 2=7 3=7", result],
+    [
+      "an exclusion alone is written",
+      "4=8 | OPINION:4",
+      { writes: { record: { excluded: ["t-4"] } } },
+    ],
+    ["it is written once", "4=8 | OPINION:4 | ", UNCHANGED],
+    ["a later ban does not exclude", "4=8 1=7 | PROOF:4 2=7 3=7", aborted("MINORITY_VOTE")],
+    ["a later ban leaves a vote valid", "4=7 1=7 | PROOF:4 2=7", { ...reached(7n), excluded: [] }],
+    ["an excluded vote starts no deadline", "4=7 | PROOF:4 1=7 | deadline", lone],
+    ["it helps no value to t", "4=7 | PROOF:4 1=7 2=7", { ...COLLECTING, deadlineAtMs: 32_000 }],
+    ["it stays in its counter", "4=7 | PROOF:4 1=7", { counts: ["2 for 7"] }],
+    ["an exclusion outlasts the ban", "4=8 | OPINION:4 | free:4 1=7 2=7 3=7", result],
+    ["a new vote is then refused", "OPINION:4 1=7 | free:4 4=7", { outcomes: "BANNED" }],
+    ["nor is it awaited", "OPINION:4 1=7 | free:4 2=8", aborted("SPLIT_VOTE")],
+    [
+      "its absence is no silence",
+      "OPINION:4 1=7 | free:4 2=7 3=7 | deadline",
+      { ...result, absent: [] },
+    ],
+    [
+      "its second value bans it, and aborts nothing",
+      "4=7 | OPINION:4 1=7 2=7 3=7 | 4=8",
+      { ...reached(7n), banned: ["t-4 PROOF"] },
+    ],
+    ["an id without a ban excludes no trustee", "1=7 2=7 3=7", { ...reached(7n), excluded: [] }],
+  ])("%s", (row) => check([...row, set]));
+
+  test("a second ban excludes while the id is lone without the first trustee", () => {
+    const story = "6=8 7=8 | PROOF:7 1=7 | PROOF:6 2=7 3=7 4=7 5=7";
+    const expected = { ...reached(7n), excluded: ["t-6", "t-7"] };
+    expect(run(story, charter(5, 7, { version: 3 }))).toMatchObject(expected);
+  });
+
+  test("a double vote that was recorded before the id opened excludes", () => {
+    const violations = [["t-4", new Set(["DOUBLE_VOTING"])]];
+    expect(run("1=7 2=7 3=7", set, { violations })).toMatchObject(result);
+  });
+
+  test("version 2 excludes no trustee", () => {
+    const story = "4=8 | PROOF:4 1=7 2=7 3=7";
+    expect(run(story, charter(3, 4, { version: 2 }))).toMatchObject(aborted("MINORITY_VOTE"));
+  });
 });
 
 describe("rules 2 and 6, and R6", () => {

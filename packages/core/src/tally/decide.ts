@@ -7,6 +7,7 @@ import {
   type Evidence,
   minorityEvidence,
 } from "../evidence/evidence.ts";
+import { applyExclusions, excludedBy, excludesFromLoneIds } from "./exclusion.ts";
 import type { PeerId, Value } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { assert } from "../result.ts";
@@ -17,6 +18,7 @@ import {
   type AbortReason,
   addViolation,
   type Ban,
+  firstRecord,
   sameRecord,
   type TxRecord,
   type TxSnapshot,
@@ -101,9 +103,9 @@ export interface Decision {
 
 /**
  * Applies the voting rules to one id, and returns the writes of a single commit. It judges all
- * stored and new votes together, so their order of arrival does not matter. It is pure, so the same
- * input gives the same decision on every node. It is idempotent: votes that are already recorded
- * change nothing.
+ * stored and new votes together, so their order of arrival matters only for which trustees are
+ * excluded (rule 7). It is pure, so the same input gives the same decision on every node. It is
+ * idempotent: votes that are already recorded change nothing.
  */
 export function decide(stored: TxSnapshot, input: DecideInput, context: DecideContext): Decision {
   const snapshot = withClaim(stored);
@@ -119,6 +121,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
     const outcomes = input.votes.map(() => ({ kind: "ARCHIVED" }) as const);
     return { outcomes, writes: null, outage: false, more: false };
   }
+  const votesBefore = standingVotes(snapshot, input, context);
   const draft: Draft = {
     txId: snapshot.txId,
     snapshot,
@@ -128,7 +131,8 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
     nowMs,
     deadlinePassed,
     storeTrouble,
-    votes: standingVotes(snapshot, input, context),
+    excluded: excludedBy(snapshot.record, set),
+    votes: votesBefore,
     newVotes: [],
     violations: [],
     guilty: new Map([...snapshot.violations].map(([node, types]) => [node, new Set(types)])),
@@ -138,22 +142,23 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
   // before any trustee had voted.
   if (draft.votes.size === 0) return { outcomes, writes: null, outage: false, more: false };
   onStep?.("count");
-  const opened = withDeadline(snapshot.record ?? openRecord(draft), draft, set, nowMs);
-  const effective = effectiveVotes(draft);
-  const winner = winningValue(draft, effective);
+  const counted = applyExclusions(draft, votesBefore);
+  const opened = withDeadline(recordOf(counted), counted, set, nowMs);
+  const effective = effectiveVotes(counted);
+  const winner = winningValue(counted, effective);
   onStep?.("threshold");
-  const more = judgeMinority(draft, effective, winner);
+  const more = judgeMinority(counted, effective, winner);
   onStep?.("byzantine");
 
-  const verdict = nextStatus(draft, opened, effective, winner);
+  const verdict = nextStatus(counted, opened, effective, winner);
   onStep?.("aggregate");
   if (verdict === null) return { outcomes, writes: null, outage: false, more: false };
-  const silence = judgeSilence(draft, opened, deadlinePassed && hasClock(draft, set, verify));
+  const silence = judgeSilence(counted, opened, deadlinePassed && hasClock(counted, set, verify));
   draft.violations.push(...silence.violations);
 
   const { status } = verdict;
   const { outage } = silence;
-  const record = { ...nextRecord(draft, opened, effective, verdict), absent: silence.absent };
+  const record = { ...nextRecord(counted, opened, effective, verdict), absent: silence.absent };
   const recordChanged = snapshot.record === null || !sameRecord(record, snapshot.record);
   const changed =
     draft.newVotes.length > 0 ||
@@ -196,7 +201,7 @@ function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
   if (charter !== set.fingerprint) return { kind: "WRONG_EPOCH" };
   if (member === undefined) return { kind: "UNKNOWN_TRUSTEE" };
   if (recorded !== undefined) return { kind: "DUPLICATE" };
-  if (bans.has(vote.peerId)) return { kind: "BANNED" };
+  if (bans.has(vote.peerId) || draft.excluded.includes(nodeId)) return { kind: "BANNED" };
   draft.votes = draft.votes.with(vote);
   draft.newVotes.push(vote);
   return { kind: "RECORDED" };
@@ -243,20 +248,13 @@ function accuse(
   draft.violations.push({ txId, peerId, nodeId, type, grade, evidence, detectedAtMs });
 }
 
-function openRecord({ set, bans, nowMs }: Draft): TxRecord {
-  return {
-    epoch: set.epoch,
-    excluded: set.trustees.filter((t) => bans.has(t.peerId)).map((t) => t.nodeId),
-    openedAtMs: nowMs,
-    deadlineAtMs: null,
-    value: null,
-    unanimous: false,
-    thresholdAtMs: null,
-    reason: null,
-    offenders: [],
-    absent: null,
-    chain: null,
-  };
+/** The id's stored or first record, with the trustees that are now excluded. */
+function recordOf({ snapshot, set, bans, nowMs, excluded }: Draft): TxRecord {
+  if (excludesFromLoneIds(set))
+    return { ...(snapshot.record ?? firstRecord(set, nowMs)), excluded };
+  if (snapshot.record !== null) return snapshot.record;
+  const banned = set.trustees.filter((t) => bans.has(t.peerId)).map((t) => t.nodeId);
+  return { ...firstRecord(set, nowMs), excluded: banned };
 }
 
 /**
@@ -368,8 +366,9 @@ function nextStatus(
  * Rule 4: returns an abort reason if no value can reach t, even if all remaining trustees voted for
  * it.
  */
-function unreachable({ set, bans, votes }: Draft, effective: Tally): AbortReason | null {
-  const isBarred = (t: Trustee): boolean => bans.has(t.peerId) && !votes.has(t.nodeId);
+function unreachable({ set, bans, excluded, votes }: Draft, effective: Tally): AbortReason | null {
+  const isBarred = (t: Trustee): boolean =>
+    (bans.has(t.peerId) || excluded.includes(t.nodeId)) && !votes.has(t.nodeId);
   const pending = set.trustees.length - votes.size - set.trustees.filter(isBarred).length;
   const counts = effective.counts();
   const best = Math.max(0, ...counts.values());
@@ -387,9 +386,9 @@ function nextRecord(draft: Draft, before: TxRecord, effective: Tally, verdict: V
     .filter((node) => set.byNodeId.has(node))
     .sort();
   const reached = verdict.value !== null;
-  const expected = set.trustees.filter(
-    (t) => !bans.has(t.peerId) || !before.excluded.includes(t.nodeId),
-  );
+  const isLeftOut = (t: Trustee): boolean =>
+    before.excluded.includes(t.nodeId) && (excludesFromLoneIds(set) || bans.has(t.peerId));
+  const expected = set.trustees.filter((t) => !isLeftOut(t));
   const unanimous =
     reached &&
     offenders.length === 0 &&

@@ -19,6 +19,8 @@ export interface Draft {
    * trustees.
    */
   readonly storeTrouble: boolean;
+  /** The trustees whose votes do not count on this id (rule 7). */
+  readonly excluded: readonly NodeId[];
   /** The stored and the new votes, by node id. */
   votes: Tally;
   readonly guilty: Map<NodeId, Set<ViolationType>>;

@@ -23,11 +23,12 @@ export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): Silen
   if (!isDue || record.absent !== null || snapshot.status === "ABORTED_BYZANTINE")
     return { absent: record.absent, ...none };
 
-  const expected = tx.set.trustees.filter((t) => !tx.bans.has(t.peerId));
+  const unbanned = tx.set.trustees.filter((t) => !tx.bans.has(t.peerId));
   // The last vote was recorded before this deadline check ran, so there is nothing to write.
   const isAgreed = record.unanimous && snapshot.violations.size === 0;
-  if (isAgreed && expected.every((t) => snapshot.votes.has(t.nodeId)))
+  if (isAgreed && unbanned.every((t) => snapshot.votes.has(t.nodeId)))
     return { absent: null, ...none };
+  const expected = unbanned.filter((t) => !tx.excluded.includes(t.nodeId));
   const missing = expected.filter((t) => !tx.votes.has(t.nodeId));
   const absent = missing.map((t) => t.nodeId);
   const outage = expected.length - missing.length < tx.set.threshold;
@@ -58,8 +59,8 @@ export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): Silen
  * Whether a missed deadline is excused because the trustee was banned when the id opened. The ban
  * has since ended, but perhaps too late for a vote, and no evidence file can be made for this case.
  *
- * `decide` still reports the violation, because dropping it would change the state hash under rules
- * version 2. Both ordering modes filter it out afterwards.
+ * Before rules version 3 `decide` still reports the violation, because dropping it would change the
+ * state hash. Both ordering modes filter it out afterwards.
  */
 export function isExcusedSilence(
   { type, nodeId }: { readonly type: Violation["type"]; readonly nodeId: NodeId | null },

@@ -24,8 +24,9 @@ export const ABORT_REASONS = [
 export interface TxRecord {
   readonly epoch: Epoch;
   /**
-   * The trustees that were banned when the id opened. Their votes are not awaited as long as a
-   * verified ban still applies.
+   * Under rules version 3, the trustees that were banned while the id was lone. Their votes never
+   * count on it. Under older versions, those that were banned when it opened. Their votes are not
+   * awaited as long as a verified ban still applies.
    */
   readonly excluded: readonly NodeId[];
   readonly openedAtMs: number;
@@ -49,6 +50,23 @@ export interface TxRecord {
    */
   readonly absent: readonly NodeId[] | null;
   readonly chain: { readonly txHash: string; readonly blockNumber: string } | null;
+}
+
+/** The record of an id that opens under this charter, before any rule is applied. */
+export function firstRecord({ epoch }: { readonly epoch: Epoch }, openedAtMs: number): TxRecord {
+  return {
+    epoch,
+    excluded: [],
+    openedAtMs,
+    deadlineAtMs: null,
+    value: null,
+    unanimous: false,
+    thresholdAtMs: null,
+    reason: null,
+    offenders: [],
+    absent: null,
+    chain: null,
+  };
 }
 
 /** Everything recorded about one id at one revision. */
@@ -242,6 +260,7 @@ export function sameRecord(a: TxRecord, b: TxRecord): boolean {
     a.unanimous === b.unanimous &&
     a.thresholdAtMs === b.thresholdAtMs &&
     a.reason === b.reason &&
+    list(a.excluded) === list(b.excluded) &&
     list(a.offenders) === list(b.offenders) &&
     list(a.absent) === list(b.absent)
   );

@@ -23,10 +23,15 @@ export const verify: Verify = (publicKey, message, signature) =>
 export function charter(
   threshold: number,
   count: number,
-  { epoch = 1, policy = "strict-abort" as DissentPolicy, ...terms } = {},
+  {
+    epoch = 1,
+    policy = "strict-abort" as DissentPolicy,
+    version = DEFAULT_RULES.version,
+    ...terms
+  } = {},
 ): Charter {
   const trustees = Array.from({ length: count }, (_, i) => trustee(i + 1));
-  const rules = { ...DEFAULT_RULES, policy };
+  const rules = { ...DEFAULT_RULES, policy, version };
   const own = { threshold, trustees, rules, epoch: unwrap(parseEpoch(epoch)) };
   return unwrap(makeCharter({ ...TERMS, ...own, ...terms }));
 }

@@ -70,6 +70,7 @@ export const BREAKS: Readonly<Record<string, string>> = {
   "Submission-two--zombie-not-fenced": "EpochsAscend",
   "Voting-banned--refused-unheeded": "ByzantineDetection",
   "Voting-banned--threshold-left-standing": "no deadlock",
+  "Voting-excluded--lone-double-vote-aborts": "LoneIdsWait",
   "Voting-forged--named-is-blamed": "NoBanWithoutEvidence",
   "Voting-forged--opinion-over-proof": "ProofStays",
   "Voting-forged--voter-ban-not-guarded": "BansAreLinearizable",

@@ -155,6 +155,7 @@ export function votingTrace(
     Undecided: new Set([]),
     Agreed: other,
     Policy: rules.policy,
+    RulesVersion: rules.version,
     Timely: false,
     SlowNodes: false,
     Lifts: true,

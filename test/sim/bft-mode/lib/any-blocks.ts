@@ -42,7 +42,7 @@ function drawCharter(random, before) {
   const members = random.shuffled(NODES).slice(random.below(4));
   const rules = {
     ...KEYS.set.rules,
-    version: Math.max(before?.rules.version ?? 1, pick(random, [1, 2])),
+    version: Math.max(before?.rules.version ?? 1, pick(random, [1, 2, 3])),
     policy: pick(random, ["strict-abort", "quarantine-and-continue"]),
   };
   return unwrap(

@@ -202,8 +202,32 @@ export const INCIDENTS = {
     await awaitExpiry(world, 2);
   },
 
-  /** The ids have one vote when their charter expires. */
-  "two charters and lone ids": (world) => twoCharters(world, 1),
+  /** The ids have one vote when their charter expires. Before rules version 3 they wait a day. */
+  async "two charters and lone ids"(world) {
+    if (world.charter.rules.version >= 3) await twoCharters(world, 1);
+  },
+
+  /** A trustee votes on ids before all others, and is banned while they are lone. */
+  async "votes in advance"(world) {
+    const [early, ...others] = world.random.shuffled(world.members);
+    const { tally } = others[0];
+    if (tally.charter.rules.version < 3 || tally.head.bans.size > 0) return;
+    const txIds = newIds(world, 4);
+    for (const [index, txId] of txIds.entries()) world.cast(early, txId, 7 + (index % 2));
+    await world.clock.advance(1_000);
+    await dissent(world, early, others);
+    await world.until(() => (tally.head.bans.size > 0 ? null : `${early.name} is not banned`));
+    await vote(world, others, txIds.slice(0, 2));
+    // The next charter ends the ban.
+    world.putInForce(await world.approve({}));
+    await world.until(() => (tally.head.bans.size > 0 ? "the ban has not ended" : null));
+    await vote(world, others, txIds.slice(2));
+    await world.until(() => {
+      const open = txIds.find((txId) => tally.tx(txId).snapshot.status !== "CONFIRMED");
+      return open === undefined ? null : `${open} is ${tally.tx(open).snapshot.status}`;
+    });
+    world.count("exclusions", txIds.length);
+  },
 
   /** The contract takes a charter whose newcomers do not run, while ids are open. */
   async "late newcomers"(world) {
@@ -396,9 +420,6 @@ export const INCIDENTS = {
   },
 };
 
-/** The product has a known fault in these, so no seed draws them. */
-const FAILING = ["two charters and lone ids"];
-
 function drawOptions(seed: number): WorldOptions {
   const random = prng(~seed);
   return {
@@ -435,7 +456,7 @@ export function runBadDay(seed: number, { incident, ...options } = {}) {
     for (let left = count; left > 0; left--) {
       await world.settle();
       if (laws.broken.length > 0) return;
-      const name = incident ?? pick(world.random, without(Object.keys(INCIDENTS), ...FAILING));
+      const name = incident ?? pick(world.random, Object.keys(INCIDENTS));
       world.note(`incident: ${name}`);
       world.count("incidents");
       await INCIDENTS[name](world);

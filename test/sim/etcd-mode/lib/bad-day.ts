@@ -162,6 +162,26 @@ export const INCIDENTS = {
     await world.clock.advance(2 * DEADLINE_MS);
   },
 
+  /** A trustee votes on ids before all others, and is banned while they are lone. Then the ban ends. */
+  async "votes in advance"(world: World, random: SeededRandom) {
+    const members = random.shuffled(membersOf(world));
+    const [early, ...others] = members;
+    if (world.plan.rulesVersion < 3) return;
+    // This ends an earlier incident's ban.
+    await seat(world, members);
+    const [disputed, ...txIds] = newIds(world, 5);
+    await vote(world, [early], [disputed, ...txIds], 8n);
+    await vote(world, others, [disputed]);
+    await until(world, () => unsettled(world));
+    for (const some of [txIds.slice(0, 2), txIds.slice(2)]) {
+      for (const one of [...others, ...world.submitters])
+        if (random.next() < 0.4) one.crash(0, "restarted");
+      await vote(world, others, some);
+      await until(world, () => some.filter((txId) => !world.witness.onChain.has(txId)));
+      await seat(world, members);
+    }
+  },
+
   /** The day of grace ends before a result is delivered. The t signers that have stayed sign it again. */
   async "stranded claims"(world: World, random: SeededRandom) {
     const before = random.shuffled(membersOf(world));

@@ -1,4 +1,4 @@
-import type { DissentPolicy } from "@quorate/core";
+import type { DissentPolicy, Rules } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import type { ChainTrouble } from "../../../kit/chain-troubles.ts";
 import type { Overload } from "../../../kit/overload.ts";
@@ -58,6 +58,7 @@ export interface Plan {
   readonly trustees: number;
   readonly threshold: number;
   readonly policy: DissentPolicy;
+  readonly rulesVersion: Rules["version"];
   readonly deadlineMs: number;
   readonly settleMs?: number;
   readonly submitters: number;
@@ -128,6 +129,8 @@ export function drawPlan(seed: number): Plan {
     trustees,
     threshold,
     policy,
+    // Versions 1 and 2 are the same in etcd mode.
+    rulesVersion: prng(seed ^ 0x7e75).next() < 0.25 ? 2 : 3,
     // Short ones pass while something else is still under way.
     deadlineMs: random.next() < 0.4 ? 2_000 + random.below(2_000) : 6_000 + random.below(9_000),
     submittersFromMs: random.next() < 0.25 ? random.below(stormMs) : 0,

@@ -49,7 +49,7 @@ export class Witness {
     this.#world = world;
     const { keys, plan } = world;
     const members = keys.nodes.map((node, i) => ({ ...node, isHonest: !world.isByzantine(i) }));
-    const roll = new Roll(members, plan.policy === "strict-abort");
+    const roll = new Roll(members, plan.policy === "strict-abort", plan.rulesVersion >= 3);
     this.#roll = roll;
     this.epochBegins(keys.set);
     const accuse: Accuse = (law, text) => this.accuse(law, text);

@@ -91,6 +91,7 @@ export class World extends SimCluster {
       clusterId: "sim",
       signerOf: simVoteSigner,
       rules: {
+        version: plan.rulesVersion,
         policy: plan.policy,
         deadlineMs: plan.deadlineMs,
         ...(plan.settleMs && { settleMs: plan.settleMs }),

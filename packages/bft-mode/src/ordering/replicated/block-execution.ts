@@ -6,6 +6,7 @@ import {
   decideClaim,
   type EvidenceGrade,
   emptySnapshot,
+  excludesFromLoneIds,
   hasEnded,
   LIMITS,
   outweighs,
@@ -19,6 +20,7 @@ import {
   type TxWrites,
   type VerifiedVote,
   type Verify,
+  withoutExcluded,
 } from "@quorate/core";
 import type {
   Anchor,
@@ -211,7 +213,8 @@ export class BlockExecution {
 
   #claim(txId: TxId): void {
     const { snapshot } = this.#tx(txId);
-    const decision = decideClaim(snapshot, this.#tally.setOf(snapshot), this.#verify);
+    const set = this.#tally.setOf(snapshot);
+    const decision = decideClaim(withoutExcluded(snapshot, set), set, this.#verify);
     if (decision.kind === "claim") this.#apply(decision.writes);
   }
 
@@ -367,15 +370,20 @@ export class BlockExecution {
    */
   #endDay(snapshot: TxSnapshot): void {
     const { txId, status } = snapshot;
-    const { opener, clocks, places } = this.#tx(txId);
-    // Drop the references to shared proofs, so that those can be deleted.
-    if (places !== undefined) this.#put(txId, { places: undefined });
+    this.#stopDay(txId);
+    const { opener, clocks } = this.#tx(txId);
     const isOver = status === "CONFIRMED" || status === "ABORTED_BYZANTINE";
     if (opener !== null) this.#expireLone(snapshot);
     else if (isOver && clocks.deadline === null)
       this.#put(txId, { snapshot: { ...snapshot, votes: new Map() } });
     else
       this.#put(txId, { clocks: { ...clocks, day: this.#start("day", LIMITS.loneTransactionMs) } });
+  }
+
+  /** Also drops the id's references to shared proofs, which are kept only for running `day` timers. */
+  #stopDay(txId: TxId): void {
+    const { clocks, places } = this.#tx(txId);
+    this.#put(txId, { clocks: { ...clocks, day: null }, ...(places !== undefined && { places: undefined }) });
   }
 
   /**
@@ -406,10 +414,33 @@ export class BlockExecution {
     );
     if (hasSeen.length < attestationsNeeded(this.#tally.charter, signed.charter)) return;
     charters.push(...via, signed);
+    if (signed.charter.rules.version >= 3) this.#reviewLoneIds();
     for (const [peerId, ban] of bans)
       if (hasEnded(ban, { set: this.#tally.charter })) bans.delete(peerId);
     for (const peerId of said.keys())
       if (!this.#tally.charter.byPeerId.has(peerId)) said.delete(peerId);
     this.#run.changes.push({ kind: "config" });
+  }
+
+  /**
+   * Reviews the lone ids under a new charter, before it ends any ban. Their quota bounds the work.
+   *
+   * An id whose charter is now two behind is removed, so that it can open again. The contract accepts
+   * no result under that charter, so trustees vote under the newest one, which the id would refuse.
+   *
+   * Any other id records who is banned, because rule 7 outlasts a ban.
+   */
+  #reviewLoneIds(): void {
+    const { charter, head } = this.#tally;
+    const endsBans = head.bans.values().some((ban) => hasEnded(ban, { set: charter }));
+    this.#save();
+    for (const txId of this.#store.loneIds()) {
+      const { snapshot } = this.#tx(txId);
+      if (this.#tally.setOf(snapshot).epoch < charter.epoch - 1) {
+        this.#stopDay(txId);
+        this.#expireLone(snapshot);
+      } else if (endsBans && excludesFromLoneIds(this.#tally.setOf(snapshot)))
+        this.#decide(txId, [], false);
+    }
   }
 }

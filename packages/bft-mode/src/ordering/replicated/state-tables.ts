@@ -38,5 +38,7 @@ export interface StateTables {
    * first.
    */
   running(clock: Clock, after: number, through: number, limit: number): TxId[];
+  /** The ids with too few votes to start a deadline, oldest first. */
+  loneIds(): TxId[];
   appendLedger(append: LedgerAppend): void;
 }

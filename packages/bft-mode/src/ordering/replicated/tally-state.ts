@@ -3,6 +3,7 @@ import {
   type Charter,
   type Epoch,
   type Evidence,
+  excludedBy,
   isArchived,
   LIMITS,
   type PeerId,
@@ -143,6 +144,7 @@ export class TallyState {
     if (vote.charter !== set.fingerprint) return "WRONG_EPOCH";
     if (recorded !== undefined) return "RECORDED";
     if (this.head.bans.has(peerId)) return "BANNED";
+    if (excludedBy(snapshot.record, set).includes(vote.nodeId)) return "BANNED";
     return snapshot.status === null && (this.head.lone.get(peerId) ?? 0) >= TALLY_MAX.lone
       ? "QUOTA"
       : "NEW";

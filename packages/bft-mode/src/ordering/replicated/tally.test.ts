@@ -12,6 +12,7 @@ import {
   type TxSnapshot,
   unwrap,
   type VerifiedVote,
+  withoutExcluded,
 } from "@quorate/core";
 import { audit } from "@quorate/ledger";
 import {
@@ -48,7 +49,7 @@ describe("the same votes through etcd's commits and through the log", () => {
     violations,
   });
 
-  test.for(Array.from({ length: 30 }, (_, seed) => seed))(
+  test.for(Array.from({ length: 45 }, (_, seed) => seed))(
     "have the same outcome: seed %i",
     async (seed) => {
       const random = prng(seed);
@@ -57,7 +58,7 @@ describe("the same votes through etcd's commits and through the log", () => {
       const own = clusterOf({
         trustees,
         threshold: 2 + random.below(trustees - 1),
-        rules: { policy },
+        rules: { policy, version: seed < 30 ? 1 : 3 },
       });
       const txIds = ["a", "b", "c", "d"].map(txIdOf);
       const all = txIds.flatMap((txId) =>
@@ -68,7 +69,11 @@ describe("the same votes through etcd's commits and through the log", () => {
       );
       const [log, etcd] = [await openBench(own), new TallyFold(own.set, own.verify)];
       const claim = (txId: TxId): void => {
-        const decision = decideClaim(etcd.snapshot(txId), own.set, own.verify);
+        const decision = decideClaim(
+          withoutExcluded(etcd.snapshot(txId), own.set),
+          own.set,
+          own.verify,
+        );
         if (decision.kind === "claim") etcd.apply(decision.writes);
       };
       for (const one of random.shuffled(all)) {

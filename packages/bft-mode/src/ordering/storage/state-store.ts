@@ -256,6 +256,11 @@ export class StateStore implements StateTables {
     return more.filter(isCurrent).slice(0, limit);
   }
 
+  loneIds(): TxId[] {
+    const isLone = "status = 'COLLECTING' AND deadline IS NULL";
+    return this.#search(`SELECT id FROM tx WHERE ${IS_OPEN} AND ${isLone} ORDER BY day, id`);
+  }
+
   /**
    * A page of ids without their votes, oldest first. The (day, id) cursor stays valid even if that
    * id is archived meanwhile.

@@ -1,8 +1,8 @@
-import { decide, emptySnapshot, type TxWrites } from "@quorate/core";
+import { decide, emptySnapshot, firstRecord, type NodeId, type TxWrites } from "@quorate/core";
 import { ClaimsStage, DEADLINE_MS } from "@quorate/etcd-mode/submitter/testing";
 import { minorityOffence, nodeAt, type TestCluster, vote } from "@quorate/testkit";
-import { beforeEach, expect, test } from "vitest";
-import { CLUSTER, doubleOffence, nextOf, tx, votesOf } from "../../testing/fixtures.ts";
+import { beforeEach, describe, expect, test } from "vitest";
+import { CLUSTER, doubleOffence, nextOf, SEVEN, tx, votesOf } from "../../testing/fixtures.ts";
 
 const EVIL = 4;
 
@@ -155,3 +155,88 @@ test.each(OPEN.flatMap((status) => ([1, 2, 4] as const).map((epoch) => [status, 
     expect(queued).toEqual(["tx"]);
   },
 );
+
+describe("under rules version 3", () => {
+  const EVIL_NAME = nodeAt(CLUSTER, EVIL).nodeId;
+  let v3: TestCluster;
+
+  beforeEach(async () => {
+    v3 = await advance(nextOf(CLUSTER, { rules: { ...CLUSTER.set.rules, version: 3 } }));
+  });
+
+  const cast = (ballot: string, ms = 0, txId = "tx") => stage.votes(txId, ballot, ms, v3);
+
+  /** Rewrites whom the id's record excludes, and adds these votes past the nodes. */
+  async function forgeExclusions(excluded: NodeId[], ballot = ""): Promise<void> {
+    const { status, record } = await stage.snapshot("tx");
+    const newVotes = votesOf("tx", ballot, v3);
+    await stage.write("tx", { status, record: { ...record, excluded }, newVotes });
+    await stage.pass(100);
+  }
+
+  const ACTS = {
+    start: () => stage.start(),
+    dissent: () => cast("....8", 100),
+    "second value": () => cast("....7", 100),
+    one: () => cast("7", 100),
+    three: () => cast(".777", 100),
+    four: () => cast("7777", 100),
+    ban: async () => {
+      await stage.store.recordViolation(minorityOffence(v3, EVIL));
+      await stage.pass(100);
+    },
+    lift: () => advance(nextOf(v3)),
+    "forged abort": () => stage.forge("tx", "ABORTED_BYZANTINE", 1_000, { under: v3 }),
+    "erased exclusion": () => forgeExclusions([]),
+    "votes without the exclusion": () => forgeExclusions([], "77"),
+    "forged exclusion": () => forgeExclusions([EVIL_NAME]),
+    deadlines: () => stage.pass(2 * DEADLINE_MS),
+  };
+
+  async function outcomeOf(story: string): Promise<string> {
+    for (const act of story.split(", ")) await ACTS[act]();
+    await stage.pass(2 * DEADLINE_MS);
+    if (await stage.isKept("tx")) return "abort";
+    return (await stage.row("tx")) === null ? "open" : "result";
+  }
+
+  test.for([
+    ["a double vote on a lone id aborts nothing", "start, dissent, second value, four"],
+    ["nor does it support a forged abort", "start, dissent, second value, forged abort, four"],
+    ["dissent on an id that was lone at the ban aborts nothing", "start, dissent, ban, four"],
+    ["the exclusion outlasts the ban", "start, dissent, ban, lift, four"],
+    ["a later submitter reads it from the record", "dissent, ban, four, start"],
+    ["it verifies it after the ban has ended", "dissent, ban, lift, four, start"],
+    [
+      "the exclusion outlasts the deadline of an unclaimed result",
+      "dissent, ban, four, deadlines, start",
+    ],
+    ["an excluded vote starts no deadline", "start, dissent, ban, one, deadlines, three"],
+    [
+      "erasing the exclusion revives no dissent",
+      "start, dissent, ban, one, erased exclusion, three",
+    ],
+    [
+      "nor does writing the others' votes without it",
+      "start, dissent, ban, votes without the exclusion, four",
+    ],
+  ])("%s", async ([, story]) => {
+    expect(await outcomeOf(story)).toBe("result");
+  });
+
+  test.for([
+    ["dissent aborts an id whose deadline began before the ban", "start, dissent, one, ban, three"],
+    ["an exclusion without a ban hides no dissent", "start, dissent, forged exclusion, four"],
+  ])("%s", async ([, story]) => {
+    expect(await outcomeOf(story)).toBe("abort");
+  });
+
+  test("a submitter claims no result against dissent that a forged record excludes", async () => {
+    const { queued } = await stage.start();
+    const record = { ...firstRecord(v3.set, 0), value: SEVEN, excluded: [EVIL_NAME] };
+    const newVotes = votesOf("tx", "77778", v3);
+    await stage.write("tx", { status: "THRESHOLD_REACHED", record, newVotes });
+    await stage.pass(2 * DEADLINE_MS);
+    expect([await stage.isKept("tx"), queued]).toEqual([true, []]);
+  });
+});

@@ -2,6 +2,9 @@ import {
   type Charter,
   countVotes,
   type EvidenceGrade,
+  excludedBy,
+  excludesFromLoneIds,
+  hasClock,
   LIMITS,
   type NodeId,
   type PeerId,
@@ -9,29 +12,47 @@ import {
   type TxId,
   type TxSnapshot,
   validVotes,
+  withExcluded,
+  withoutExcluded,
 } from "@quorate/core";
 import type { BanEntry, ChangeSet } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { Uses } from "../uses.ts";
-import { everyCharter, isLifted, violationBehind } from "./verify-violation.ts";
+import { epochOfBan, everyCharter, isLifted, violationBehind } from "./verify-violation.ts";
 
 interface MutedDependencies extends Uses<"verify" | "config"> {
-  readonly view: Pick<TallyView, "recent">;
+  readonly view: Pick<TallyView, "recent" | "record" | "snapshot">;
+}
+
+/** A ban whose evidence has been verified, and the state of the tally when this process saw it. */
+interface ProvenBan {
+  readonly ban: BanEntry;
+  /** The last epoch in which the ban applies. Infinity for a permanent ban. */
+  readonly lastEpoch: number;
+  /** The ids that existed before the ban. */
+  readonly before: ReadonlySet<TxId>;
+  /** Those of them that were still lone. */
+  readonly lone: ReadonlySet<TxId>;
 }
 
 /**
  * Sets aside the votes and violations that a banned trustee writes into etcd on ids opened after
  * its ban. "After" follows the order of this process's own change stream, because the offender can
  * forge stored times and records. Ids that existed at start-up count as opened before the ban.
+ *
+ * Under rules version 3 it also covers the ids that were lone at the ban, and outlasts the ban (rule
+ * 7). Nodes write such exclusions into the id's record, so that a process that starts later knows
+ * them. A recorded exclusion counts only with the ban's verified evidence, or a forger could silence
+ * any trustee.
  */
 export class Muted {
   readonly #deps: MutedDependencies;
   /**
-   * Bans by peer and grade, each with the ids that existed before it. The first entry is kept, so
-   * rewriting a ban does not move it to a later point.
+   * Bans by peer and grade. The first entry of an epoch is kept, so rewriting a ban does not move it
+   * to a later point.
    */
-  readonly #bans = new Map<string, { readonly ban: BanEntry; readonly before: Set<TxId> }>();
+  readonly #bans = new Map<string, ProvenBan>();
   /** Bans whose evidence did not verify. They are checked again under the next charter. */
   readonly #unproven = new LRUCache<PeerId, BanEntry>({ max: LIMITS.trusteesMax });
   #epoch = 0;
@@ -67,14 +88,15 @@ export class Muted {
   }
 
   /**
-   * Returns the trustees that were banned before this id opened. Each is listed under every name it
-   * has had, except names that belong to another key in `charter`.
+   * Returns the trustees whose votes this id sets aside. Each is listed under every name it has had,
+   * except names that belong to another key in `charter`.
    */
   on(txId: TxId, charter: Charter): ReadonlyMap<NodeId, EvidenceGrade> {
     const muted = new Map<NodeId, EvidenceGrade>();
-    for (const { ban, before } of this.#bans.values()) {
-      const config = this.#deps.config();
-      if (before.has(txId) || this.#inherited.has(txId) || isLifted(ban, config)) continue;
+    const config = this.#deps.config();
+    for (const proven of this.#bans.values()) {
+      if (!this.#covers(proven, txId, charter)) continue;
+      const { ban } = proven;
       for (const signed of config.signed) {
         const name = signed.charter.byPeerId.get(ban.peerId)?.nodeId;
         if (name === undefined || muted.get(name) === "PROOF") continue;
@@ -85,16 +107,64 @@ export class Muted {
     return muted;
   }
 
+  #covers({ ban, lastEpoch, before, lone }: ProvenBan, txId: TxId, charter: Charter): boolean {
+    const { view, config } = this.#deps;
+    const isLater = !before.has(txId) && !this.#inherited.has(txId);
+    if (!excludesFromLoneIds(charter)) return isLater && !isLifted(ban, config());
+    if (lastEpoch < charter.epoch && isLifted(ban, config())) return false;
+    const name = charter.byPeerId.get(ban.peerId)?.nodeId;
+    const isRecorded = name !== undefined && excludedBy(view.record(txId), charter).includes(name);
+    return isLater || lone.has(txId) || isRecorded;
+  }
+
   /**
-   * Returns the snapshot without the votes and violations of trustees that were banned before the
-   * id opened. A vote is kept if its value reaches the threshold. A double vote is kept if its
-   * trustee is banned only for a minority vote, because it makes the ban permanent.
-   * `INVALID_SIGNATURE` and `SILENT_FAILURE` violations are always kept.
+   * Corrects the trustees that the id's record excludes. It keeps only those with a proven ban, in
+   * force or ended, and adds all such trustees while the id is lone.
+   */
+  verifyExclusions(snapshot: TxSnapshot, charter: Charter): TxSnapshot {
+    if (!excludesFromLoneIds(charter)) return snapshot;
+    if (this.#bans.size === 0) return withExcluded(snapshot, charter, []);
+    const proven = [...this.#bans.values()].filter(({ lastEpoch }) => lastEpoch >= charter.epoch);
+    const banned = charter.trustees
+      .filter(({ peerId }) => proven.some(({ ban }) => ban.peerId === peerId))
+      .map(({ nodeId }) => nodeId);
+    const recorded = banned.filter((name) => excludedBy(snapshot.record, charter).includes(name));
+    const verified = withExcluded(snapshot, charter, recorded);
+    if (recorded.length === banned.length) return verified;
+    const isTimed = hasClock(withoutExcluded(verified, charter), charter, this.#deps.verify);
+    return isTimed ? verified : withExcluded(snapshot, charter, banned);
+  }
+
+  /**
+   * Returns the snapshot without the votes and violations that do not count. Under rules version 3
+   * its record lists their trustees as excluded.
    * @param coming votes that are about to be recorded
    */
   sift(snapshot: TxSnapshot, charter: Charter, coming: readonly SignedVote[] = []): TxSnapshot {
+    const verified = withoutExcluded(this.verifyExclusions(snapshot, charter), charter);
+    const muted = this.on(snapshot.txId, charter);
+    if (muted.size === 0) return verified;
+    const heard = this.#without(muted, verified, charter, coming);
+    const recorded = excludedBy(heard.record, charter);
+    const excluded = charter.trustees
+      .map(({ nodeId }) => nodeId)
+      .filter((name) => recorded.includes(name) || (muted.has(name) && !heard.votes.has(name)));
+    return withExcluded(heard, charter, excluded);
+  }
+
+  /**
+   * Removes the votes and violations of these trustees. A vote is kept if its value reaches the
+   * threshold, because a node that had yet to see the ban may have counted it. Before rules version
+   * 3, a double vote is kept if its trustee is banned only for a minority vote. `INVALID_SIGNATURE`
+   * and `SILENT_FAILURE` violations are always kept.
+   */
+  #without(
+    muted: ReadonlyMap<NodeId, EvidenceGrade>,
+    snapshot: TxSnapshot,
+    charter: Charter,
+    coming: readonly SignedVote[],
+  ): TxSnapshot {
     const { txId } = snapshot;
-    const muted = this.on(txId, charter);
     const hasSpoken = (name: NodeId): boolean =>
       snapshot.votes.has(name) || snapshot.violations.has(name);
     if (![...muted.keys()].some(hasSpoken)) return snapshot;
@@ -114,8 +184,9 @@ export class Muted {
     for (const [name, grade] of muted) {
       if (!valid.some(({ vote }) => vote.nodeId === name && vote.value === winner))
         votes.delete(name);
+      const keepsDouble = grade === "OPINION" && !excludesFromLoneIds(charter);
       const types = [...(violations.get(name) ?? [])].filter((type) =>
-        type === "DOUBLE_VOTING" ? grade === "OPINION" : type !== "MINORITY_VOTE",
+        type === "DOUBLE_VOTING" ? keepsDouble : type !== "MINORITY_VOTE",
       );
       if (types.length > 0) violations.set(name, new Set(types));
       else violations.delete(name);
@@ -129,8 +200,28 @@ export class Muted {
     const known = this.#bans.get(key);
     if (known !== undefined && !isLifted(known.ban, config())) return;
     const offence = violationBehind(ban, everyCharter(config()), verify);
-    if (offence === null) this.#unproven.set(ban.peerId, ban);
-    else if (!isLifted(ban, config()))
-      this.#bans.set(key, { ban, before: new Set(view.recent()).add(offence.txId) });
+    if (offence === null) return void this.#unproven.set(ban.peerId, ban);
+    const lastEpoch = epochOfBan(ban) ?? Number.POSITIVE_INFINITY;
+    if (known !== undefined && known.lastEpoch >= lastEpoch) return;
+    const before = new Set(view.recent()).add(offence.txId);
+    const mayExclude = excludesFromLoneIds(config().set);
+    const lone = new Set(mayExclude ? before.values().filter((txId) => this.#isLone(txId)) : []);
+    this.#bans.set(key, { ban, lastEpoch, before, lone });
+  }
+
+  /**
+   * Whether the view shows that the id's deadline has not started. It verifies the votes under their
+   * own charters, because the offender can forge both votes and records.
+   */
+  #isLone(txId: TxId): boolean {
+    const { view, config, verify } = this.#deps;
+    const stored = view.snapshot(txId);
+    if (stored === null || stored.version === 0n) return false;
+    const { snapshot } = stored;
+    const epochs = new Set(snapshot.votes.values().map(({ vote }) => vote.epoch));
+    return !epochs.values().some((epoch) => {
+      const charter = config().sets.get(epoch);
+      return charter !== undefined && hasClock(this.sift(snapshot, charter), charter, verify);
+    });
   }
 }

@@ -5,6 +5,7 @@ import {
   type Charter,
   clockVoters,
   countVotes,
+  excludesFromLoneIds,
   hasClock,
   isProvenSplit,
   type NodeId,
@@ -35,8 +36,8 @@ export interface VotesSay {
   readonly charter: Charter;
   readonly backing: Backing;
   /**
-   * Whether the id may be aborted: its deadline has started, or it has a proven double vote under
-   * `strict-abort`.
+   * Whether the id may be aborted: its deadline has started. Before rules version 3, a proven double
+   * vote under `strict-abort` suffices too.
    */
   readonly mayEnd: boolean;
   /**
@@ -115,7 +116,8 @@ function evaluate(
     const heard = under(charter);
     const counts = [...countVotes(heard.votes.values())].toSorted(([, a], [, b]) => b - a);
     const isProven = [...heard.violations.values()].some((types) => types.has("DOUBLE_VOTING"));
-    const mayEnd = isTimed || (isProven && charter.rules.policy === "strict-abort");
+    const abortsLoneIds = charter.rules.policy === "strict-abort" && !excludesFromLoneIds(charter);
+    const mayEnd = isTimed || (isProven && abortsLoneIds);
     const enough = counts.filter(([, count]) => count >= charter.threshold);
     return (enough.length > 0 ? enough : [counts[0] ?? [null]]).map(([value]) => {
       const record = recordOf(snapshot, charter, value, clock.nowMs());

@@ -4,18 +4,21 @@ import {
   type DecideInput,
   type Decision,
   decide,
+  excludedBy,
   isExcusedSilence,
   isSettled,
+  type NodeId,
   type TxSnapshot,
   withClaim,
+  withExcluded,
 } from "@quorate/core";
 import type { ClusterConfig } from "@quorate/core/ports";
 import { charterFor } from "@quorate/engine";
 import type { PipelineDependencies } from "./vote-pipeline-options.ts";
 
 /**
- * Runs `decide` under the id's charter. Votes of trustees that were banned before the id opened are
- * left out (see `Muted`).
+ * Runs `decide` under the id's charter. Votes of trustees that were banned too early to count on
+ * the id are left out (see `Muted`).
  */
 export function decideTurn(
   stored: TxSnapshot,
@@ -23,21 +26,17 @@ export function decideTurn(
   config: ClusterConfig,
   dependencies: PipelineDependencies,
 ): Decision {
-  const { view, verify, muted } = dependencies;
-  const { votes, deadlinePassed, onStep } = input;
-  const { record, status } = withClaim(stored);
+  const { view, verify } = dependencies;
+  const { votes, onStep } = input;
+  const { record } = stored;
   const set = charterOf(stored, config, dependencies);
   if (set === undefined) {
     const outcomes = votes.map(() => ({ kind: "WRONG_EPOCH" }) as const);
     return { outcomes, writes: null, outage: false, more: false };
   }
-  // If the result is still not claimed at its deadline, count the votes of banned trustees too. A
-  // submitter that started after the ban may see those votes as dissent, and would never claim it.
-  // A submitter that ignores those votes undoes the resulting abort.
-  const hearsAll = isSettled(status) || (deadlinePassed && status === "THRESHOLD_REACHED");
   const reopens = record !== null && record.epoch !== set.epoch;
   const snapshot: TxSnapshot = reopens ? { ...stored, status: "COLLECTING", record: null } : stored;
-  const heard = hearsAll || muted === undefined ? snapshot : muted.sift(snapshot, set, votes);
+  const heard = heardOf(snapshot, set, input, dependencies);
   const context = { set, bans: view.bans, verify, onStep };
   const decision = withoutExcused(decide(heard, input, context), heard);
   if (heard === snapshot || decision.writes === null) return decision;
@@ -49,6 +48,31 @@ export function decideTurn(
     if (!counted.has(name) && vote.charter === set.fingerprint && counts.has(vote.value))
       counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);
   return { ...decision, writes: { ...decision.writes, counts } };
+}
+
+/** The part of the stored id that this node's decision rests on. */
+function heardOf(
+  snapshot: TxSnapshot,
+  set: Charter,
+  { votes, deadlinePassed }: DecideInput,
+  { view, muted }: PipelineDependencies,
+): TxSnapshot {
+  const { status } = withClaim(snapshot);
+  // If the result is still not claimed at its deadline, count the votes of banned trustees too. A
+  // submitter that started after the ban may see those votes as dissent, and would never claim it.
+  // A submitter that ignores those votes undoes the resulting abort. Only a recorded exclusion
+  // under a ban in force stays, because every submitter can verify that.
+  const isOverdue = deadlinePassed && status === "THRESHOLD_REACHED";
+  if (isOverdue || muted === undefined) {
+    const isBanned = (name: NodeId): boolean => {
+      const trustee = set.byNodeId.get(name);
+      return trustee !== undefined && view.bans.has(trustee.peerId);
+    };
+    return withExcluded(snapshot, set, excludedBy(snapshot.record, set).filter(isBanned));
+  }
+  return isSettled(status)
+    ? muted.verifyExclusions(snapshot, set)
+    : muted.sift(snapshot, set, votes);
 }
 
 function withoutExcused(decision: Decision, { record }: TxSnapshot): Decision {

@@ -1,4 +1,4 @@
-import { hasClock, LIMITS, type TxId, type Verify } from "@quorate/core";
+import { hasClock, LIMITS, type TxId, type Verify, withoutExcluded } from "@quorate/core";
 import type {
   AbortOptions,
   AuditLog,
@@ -43,7 +43,9 @@ export async function dropLone(
     await eachAlone(page, async (txId) => {
       const { snapshot, version } = await store.read(txId, options);
       const charter = snapshot.record === null ? undefined : config.sets.get(snapshot.record.epoch);
-      if (version > position || (charter && hasClock(snapshot, charter, verify))) return;
+      // The record's exclusions are not verified, because their forger could as well delete the id.
+      const isTimed = charter && hasClock(withoutExcluded(snapshot, charter), charter, verify);
+      if (version > position || isTimed) return;
       const isDropped = version > 0n && (await store.drop(txId, version, options));
       if (isDropped) dropped++;
       if (isDropped || version === 0n) gone.push(txId);

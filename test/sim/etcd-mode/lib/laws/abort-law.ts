@@ -22,7 +22,7 @@ export class AbortLaw {
   /** Call after the tally's law has seen the vote. */
   voted(txId: string, nowMs: number): void {
     const isOpen = this.#tally.fold(txId).status !== "ABORTED_BYZANTINE";
-    const startsDeadline = !this.#timed.has(txId) && !this.#tally.isLone(txId);
+    const startsDeadline = !this.#timed.has(txId) && !this.#tally.isLoneWithAllVotes(txId);
     if (!this.#sinceMs.has(txId) || (startsDeadline && isOpen)) this.#sinceMs.set(txId, nowMs);
     if (startsDeadline) this.#timed.add(txId);
   }

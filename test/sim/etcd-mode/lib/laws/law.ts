@@ -73,12 +73,15 @@ export class Roll extends Verifier<Member> {
   /** The newest epoch whose successor has been in force for a day. */
   graceEndedFor = 0;
   readonly strictAbort: boolean;
+  /** Whether a trustee that is banned while an id is lone is excluded from it. */
+  readonly excludes: boolean;
   readonly #members: readonly Member[];
 
-  constructor(members: readonly Member[], strictAbort: boolean) {
+  constructor(members: readonly Member[], strictAbort: boolean, excludes: boolean) {
     super();
     this.#members = members;
     this.strictAbort = strictAbort;
+    this.excludes = excludes;
   }
 
   /** @param id a node id or a peer id */

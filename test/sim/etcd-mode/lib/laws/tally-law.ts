@@ -11,6 +11,8 @@ export interface TxFold {
   /** The votes that it had when it was lone, and its charter expired. */
   readonly expiredVotes: Map<string, bigint>;
   readonly counts: Map<bigint, number>;
+  /** The trustees that were banned while it was lone, under rules version 3. */
+  readonly excluded: Set<string>;
   status: string | null;
   decision: { readonly kind: "SUBMIT"; readonly value: bigint } | { readonly kind: "ABORT" } | null;
   /** Somebody with access to etcd wrote into it. */
@@ -51,6 +53,7 @@ export class TallyLaw {
       votes: new Map(),
       expiredVotes: new Map(),
       counts: new Map(),
+      excluded: new Set(),
       status: null,
       decision: null,
       isTampered: false,
@@ -71,6 +74,7 @@ export class TallyLaw {
     const all = <Kind extends Change["kind"]>(...kinds: Kind[]) =>
       changes.filter((one): one is Of<Kind> => kinds.some((kind) => kind === one.kind));
     for (const change of all("record")) this.#record(change);
+    for (const { txId } of all("vote")) this.#excludeIfLone(txId, bannedBefore);
     for (const change of all("vote")) this.#vote(change, bannedBefore);
     for (const { txId, value, count } of all("count")) this.fold(txId).counts.set(value, count);
     const violations = all("violation").map(({ violation }) => violation);
@@ -79,6 +83,8 @@ export class TallyLaw {
       this.violations.add(`${txId}/${accused.peerId}/${type}`);
     }
     if (!isForged) for (const change of all("ban")) this.#ban(change, violations);
+    for (const { peerId } of isForged ? [] : all("ban"))
+      for (const txId of this.transactions.keys()) this.#excludeIfLone(txId, [peerId]);
     for (const change of all("decision")) this.#decision(change);
     for (const change of all("status")) this.#status(change, isForged);
     for (const { txId } of all("archived")) this.fold(txId).isArchived = true;
@@ -94,17 +100,33 @@ export class TallyLaw {
       for (const [nodeId, value] of tx.votes) tx.expiredVotes.set(nodeId, value);
       tx.votes.clear();
       tx.counts.clear();
+      tx.excluded.clear();
     } else if (moves && !tx.isTampered)
       this.#accuse("moves", `${txId} moved from epoch ${tx.epoch} to ${record.epoch}`);
     tx.epoch = record.epoch;
   }
 
-  /** Too few have voted to start its clock. */
+  #excludeIfLone(txId: string, peerIds: Iterable<string>): void {
+    if (!this.#roll.excludes || !this.isLone(txId)) return;
+    for (const peerId of peerIds) this.fold(txId).excluded.add(this.#roll.nameOf(peerId));
+  }
+
+  /** Too few votes count to start its clock. */
   isLone(txId: string): boolean {
-    const tx = this.fold(txId);
-    const t = this.#roll.thresholdOf(tx.epoch);
-    const trustees = this.#roll.epochs.get(tx.epoch)?.nodeIds.size ?? 0;
-    return tx.votes.size < Math.min(t, Math.max(2, trustees - t + 1));
+    const { votes, excluded, epoch } = this.fold(txId);
+    return new Set(votes.keys()).difference(excluded).size < this.#votersForClock(epoch);
+  }
+
+  /** It is lone even for a process that has yet to see the newest bans. */
+  isLoneWithAllVotes(txId: string): boolean {
+    const { votes, epoch } = this.fold(txId);
+    return votes.size < this.#votersForClock(epoch);
+  }
+
+  #votersForClock(epoch: number): number {
+    const t = this.#roll.thresholdOf(epoch);
+    const trustees = this.#roll.epochs.get(epoch)?.nodeIds.size ?? 0;
+    return Math.min(t, Math.max(2, trustees - t + 1));
   }
 
   #vote({ txId, vote, peerId }: Of<"vote">, bannedBefore: ReadonlySet<string>): void {
@@ -157,7 +179,8 @@ export class TallyLaw {
       );
     if (decision.kind === "ABORT") {
       tx.decision = { kind: "ABORT" };
-      if (this.isLone(txId) && !tx.isTampered && decision.reason !== "DOUBLE_VOTING")
+      const mayBeLone = decision.reason === "DOUBLE_VOTING" && !this.#roll.excludes;
+      if (this.isLoneWithAllVotes(txId) && !tx.isTampered && !mayBeLone)
         this.#accuse("moves", `${txId} is aborted before its clock runs`);
       if (tx.status === "SUBMITTED" || tx.status === "CONFIRMED")
         this.#accuse("I3", `${txId} is aborted after its submission`);
@@ -169,7 +192,7 @@ export class TallyLaw {
     if (agreeing < needed)
       this.#accuse("I2", `${txId} is claimed with ${agreeing} of ${needed} votes`);
     for (const [nodeId, value] of tx.votes) {
-      if (value === decision.value) continue;
+      if (value === decision.value || tx.excluded.has(nodeId)) continue;
       const peerId = this.#roll.member(nodeId)?.peerId ?? "";
       if (this.#roll.strictAbort)
         this.#accuse("dissent", `${txId} is claimed against ${nodeId}'s vote`);
