@@ -64,9 +64,9 @@ const by = (number: Trustee, argv: readonly string[], notes?: string[]) =>
 
 /** The first proposes, the others approve. @returns what the last one was told */
 async function decide(argv: string[], [first, ...others]: [Trustee, ...Trustee[]]) {
-  const { fingerprint } = JSON.parse(await by(first, ["trustee", ...argv, "--json"]));
+  const { fingerprint } = JSON.parse(await by(first, ["trustee", ...argv, "--json", "--yes"]));
   let told = "";
-  for (const number of others) told = await by(number, ["approve", fingerprint]);
+  for (const number of others) told = await by(number, ["approve", fingerprint, "--yes"]);
   return told;
 }
 
@@ -91,6 +91,7 @@ test("a new node has no connection and no say until it is admitted", async () =>
 test("once admitted it votes and its vote counts", async () => {
   const add = ["add", join(home, "card.json")];
   expect(await by(1, ["trustee", ...add, "--dry-run"])).toContain("a dry run");
+  expect(await by(1, ["trustee", ...add, "--dry-run"])).toMatch(/^old +1 +more votes/m);
   const added = await decide(add, [1, 2, 3]);
   expect(added).toMatch(/^changes +\+trustee-5, threshold 3 of 4 → 4 of 5$/m);
   expect(added).toContain("in force since block");

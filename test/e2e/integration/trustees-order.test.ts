@@ -94,12 +94,12 @@ test("a newcomer is admitted by the usual commands, replays the log, and serves 
     ...place,
   ]);
   copyFileSync(home("charter.json"), home("frida", "charter.json"));
-  await by(first, "trustee", "add", home("frida", "card.json"));
+  await by(first, "trustee", "add", home("frida", "card.json"), "--yes");
   const proposals = async (node: LocalNode) =>
     JSON.parse(await by(node, "proposals", "--json")).proposals;
   for (const [i, node] of [second, third].entries()) {
     await soon(async () => (await proposals(node))[0]?.missing.length).toBe(3 - i);
-    await by(node, "approve", (await proposals(node))[0].fingerprint);
+    await by(node, "approve", (await proposals(node))[0].fingerprint, "--yes");
   }
   const configFile = home("frida", "node.json");
   await started(

@@ -54,7 +54,7 @@ async function openStage(context: ScenarioContext, options = {}) {
       await until(`the proposal at ${node.name}`, async () =>
         (await cli(node).run("proposals")).includes(hash),
       );
-      return json(node, "approve", hash);
+      return json(node, "approve", hash, "--yes");
     },
     hasApprovals: (node, count) =>
       until(
@@ -144,7 +144,7 @@ async function admitLearner(context: ScenarioContext) {
   );
   const [first, second, third, fourth, newcomer] = nodes;
   const change = async (...words) => {
-    const { fingerprint } = await json(first, "trustee", ...words);
+    const { fingerprint } = await json(first, "trustee", ...words, "--yes");
     await approve(second, fingerprint);
     await hasApprovals(third, 2);
     return approve(third, fingerprint);

@@ -19,7 +19,7 @@ import { retiredIds } from "../../scenarios/lib/release/retired-ids.ts";
 import { snapshots } from "../../scenarios/lib/release/snapshots.ts";
 import type { ScenarioContext } from "../../scenarios/lib/scenario.ts";
 import { BATCH_IDS } from "./later-readers.ts";
-import type { Release, Tag } from "./releases.ts";
+import { isSince, type Release, type Tag } from "./releases.ts";
 
 /** Logs, and the folders that add no format. */
 const LEFT_OUT = /(\.log|-shm|\/\.gitignore|\/trustee-[234]|\/submitter-2)$/;
@@ -37,7 +37,8 @@ export async function writeClusterData(
   await useOtherFormats(drill);
   // A receipt, and a proposal that stays open.
   await expectBound(drill, nodes[0], RESULT.txId);
-  await drill.cli(old, nodes[0]).run("trustee", "threshold", "4", "--unsafe-threshold");
+  const consent = ["--unsafe-threshold", ...(isSince(old, "0.8.0") ? ["--yes"] : [])];
+  await drill.cli(old, nodes[0]).run("trustee", "threshold", "4", ...consent);
   await exportFiles(drill);
   if (order === "etcd") await saveServers(drill);
   await cluster.stop();

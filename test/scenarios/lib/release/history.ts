@@ -54,7 +54,8 @@ async function awaitFinalAbort({ oldApi, nodes, until }: OldCluster): Promise<vo
 async function removeOffender(drill: OldCluster): Promise<void> {
   const { old, oldApi, nodes, cli, path } = drill;
   const [first, second] = [path("proposal.json"), path("proposal-2.json")];
-  await cli(old, nodes[0]).run("trustee", "remove", OFFENDER, "--out", first);
+  const despiteOpenIds = isSince(old, "0.8.0") ? ["--yes"] : [];
+  await cli(old, nodes[0]).run("trustee", "remove", OFFENDER, "--out", first, ...despiteOpenIds);
   const consent = isSince(old, "0.7.0") ? ["--yes"] : [];
   await cli(old, nodes[1]).run("approve", first, "--out", second, ...consent);
   await cli(old, nodes[2]).run("approve", second, ...consent);

@@ -383,7 +383,10 @@ export class BlockExecution {
   /** Also drops the id's references to shared proofs, which are kept only for running `day` timers. */
   #stopDay(txId: TxId): void {
     const { clocks, places } = this.#tx(txId);
-    this.#put(txId, { clocks: { ...clocks, day: null }, ...(places !== undefined && { places: undefined }) });
+    this.#put(txId, {
+      clocks: { ...clocks, day: null },
+      ...(places !== undefined && { places: undefined }),
+    });
   }
 
   /**

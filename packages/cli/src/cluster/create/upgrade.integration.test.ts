@@ -1,15 +1,17 @@
 import { once } from "node:events";
+import { RULES_VERSION } from "@quorate/core";
 import { startEtcd } from "@quorate/dev/servers";
 import { signFormats } from "@quorate/engine";
 import { createEtcdTallyStore, secureEtcd } from "@quorate/etcd-mode/etcd-store";
 import { toolDependencies } from "@quorate/founding";
-import { castVotes, TallyFixture, testCluster } from "@quorate/testkit";
+import { castVotes, MemoryChain, SimClock, TallyFixture, testCluster } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 import { upgradeAction } from "./upgrade.ts";
 
+const NEWEST = { version: RULES_VERSION };
 const scratch = useScratch();
 let hosts;
 let clusters = 0;
@@ -23,7 +25,7 @@ beforeAll(async () => {
 /** A cluster of three at data version 2. Its first two nodes run this release, and the third is offline. */
 async function oldCluster() {
   const clusterId = `upgrade-${clusters++}`;
-  const { set, nodes } = testCluster({ trustees: 3, threshold: 2, clusterId });
+  const { set, nodes } = testCluster({ trustees: 3, threshold: 2, clusterId, rules: NEWEST });
   const open = (formats?) => {
     const limits = { requestTimeoutMs: 5_000, dialTimeoutMs: 5_000 };
     const store = createEtcdTallyStore(
@@ -141,8 +143,10 @@ test("in a secured etcd the submitter's user upgrades, and a node's is told so b
 
   const out = recordingTerminal();
   const without = config.set.trustees.map(({ nodeId }) => nodeId);
+  const { domain } = new MemoryChain({ cluster: { set: config.set } }, { clock: new SimClock() });
+  const access = { config, chain: { domain }, bans: new Map(), openOwnKey: () => null };
   const upgrade = (etcd, dryRun = false) =>
-    upgradeAction({ without, dryRun }, out, { etcd, config, bans: new Map() });
+    upgradeAction({ without, dryRun }, out, { ...access, etcd, store: etcd, nowSeconds: 1 });
   await expect(upgrade(node)).rejects.toThrow("the submitter's configuration");
   expect(await upgrade(submitter, true)).toBe(0);
   expect(out.stderr()).not.toMatch(/indexing|configuration/);
@@ -152,4 +156,5 @@ test("in a secured etcd the submitter's user upgrades, and a node's is told so b
   expect(await upgrade(submitter)).toBe(0);
   expect(out.stderr()).toContain("1 of 1 ids are open");
   expect((await node.readConfig()).dataVersion).toBe(3);
+  expect(await node.readProposals()).toMatchObject([{ charter: { rules: NEWEST } }]);
 });

@@ -27,6 +27,7 @@ import type { ClusterAccess } from "../access/cluster-access.ts";
 import { refuseUnsafeCharter, type ThresholdChoice } from "../create/unsafe-threshold.ts";
 import { warnOfLeavers } from "./leaving-guardians.ts";
 import { checkLogSize, checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
+import { showOpenIds } from "./open-ids.ts";
 import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
@@ -41,6 +42,8 @@ const GOSSIP = { looks: 7, pauseMs: 500 } as const;
  */
 const POOL = { looks: 50, pauseMs: 500 } as const;
 
+const FILE_RISK = "the file's author chose this charter, so check the changes above";
+
 export interface ApproveOptions extends ThresholdChoice {
   /** File with the key that pays for the call that puts the charter in force. */
   readonly payWith?: string | undefined;
@@ -48,6 +51,8 @@ export interface ApproveOptions extends ThresholdChoice {
   readonly out?: string | undefined;
   /** The processes to leave out of the check that all processes support a new rules version. */
   readonly without?: readonly string[] | undefined;
+  /** Sign without asking, also if the charter endangers open ids. */
+  readonly yes?: true | undefined;
 }
 
 /**
@@ -58,7 +63,7 @@ export interface ApproveOptions extends ThresholdChoice {
  */
 export async function approveAction(
   named: readonly string[],
-  options: ApproveOptions & { readonly yes?: true | undefined },
+  options: ApproveOptions,
   terminal: Output,
   cluster: ClusterAccess,
 ): Promise<void> {
@@ -72,21 +77,25 @@ export async function approveAction(
   refuseUnsafeCharter(options, proposal.charter, cluster.config.set);
   await warnOfLeavers(proposal.charter, terminal, cluster);
   await checkRulesSwitch(proposal.charter, options.without ?? [], terminal, cluster);
-  if (options.yes !== true) await confirmSigning(isHash, terminal);
+  const risk = await showOpenIds(proposal.charter, terminal, cluster);
+  // A hash says what is signed. A file's name does not.
+  const risks = [...(isHash ? [] : [FILE_RISK]), ...(risk === null ? [] : [risk])];
+  if (options.yes !== true) await confirmSigning(risks, terminal);
+  else if (risk !== null) terminal.warn(risk);
   if (!isHash) await offerProposal(proposal, options, terminal, cluster);
   await signProposal(proposal, options, terminal, cluster);
 }
 
 /**
- * A hash says what is signed, so a script needs no consent. A file's name does not.
+ * Asks before a charter is signed, if there is any risk. Otherwise a script goes on, and a person
+ * may still cancel.
  * @throws CliError
  */
-async function confirmSigning(isHash: boolean, terminal: Output): Promise<void> {
+export async function confirmSigning(risks: readonly string[], terminal: Output): Promise<void> {
   const question = "Sign it? A signature can't be taken back.";
   const undone = "nothing is signed";
-  if (isHash) return await offerToCancel(question, undone, terminal);
-  const risk = "the file's author chose this charter, so check the changes above";
-  await requireConsent({ risk, question, undone, flag: "--yes" }, terminal);
+  if (risks.length === 0) return await offerToCancel(question, undone, terminal);
+  await requireConsent({ risk: risks.join(". Also, "), question, undone, flag: "--yes" }, terminal);
 }
 
 /** @throws CliError if no open proposal has this hash, or it can no longer come into force */

@@ -2,12 +2,15 @@ import { writeFile } from "node:fs/promises";
 import {
   addTrustee,
   type Charter,
+  changeRules,
   changeThreshold,
+  firstRecord,
   LIMITS,
   makeCharter,
   parseNodeId,
   removeTrustee,
   renewCharter,
+  RULES_VERSION,
   safeThreshold,
   signingDigest,
   unwrap,
@@ -26,6 +29,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 import type { ClusterAccess } from "../access/cluster-access.ts";
+import { upgradeAction } from "../create/upgrade.ts";
 import { approveAction, signerOf } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
 import { replaceAction } from "./replace-trustee.ts";
@@ -199,7 +203,14 @@ describe("a change of the charter", () => {
     const alone = { store: new MemoryTallyStore(new SharedTally({ clock }), { clock }, { fault }) };
     const file = (name: string): string => at(`${name}.json`);
     const offer = async (options: object) =>
-      proposeAction(ADD_FRIDA, { ...OPTIONS, ...options }, terminal, await as("anna", alone));
+      proposeAction(
+        ADD_FRIDA,
+        { ...OPTIONS, yes: true, ...options },
+        terminal,
+        await as("anna", alone),
+      );
+    await expect(offer({ yes: undefined })).rejects.toThrow("open ids keep their charter");
+    expect(terminal.stderr()).toContain("the open ids can't be listed");
     await expect(offer({})).rejects.toThrow(
       "Use --out FILE to pass it to the other trustees as a file",
     );
@@ -358,6 +369,146 @@ describe("trustee list", () => {
     expect(terminal.stdout()).toMatch(/^threshold +4 of 5; a change needs 4$/m);
     expect(terminal.stdout()).toMatch(/^anna +offline +0x\w{40} +12D3KooW/m);
     expect(terminal.stderr()).toBe("");
+  });
+});
+
+describe("open ids", () => {
+  const [LONE, TIMED] = [{ deadlineAtMs: null }, { deadlineAtMs: 1 }];
+  const OPEN = [
+    ["report:2", "COLLECTING", LONE],
+    ["tx-1", "COLLECTING", TIMED],
+    ["tx-2", "SUBMITTED", TIMED],
+    ["paid", "CONFIRMED", TIMED],
+    ["aborted", "ABORTED_BYZANTINE", TIMED],
+  ];
+
+  /** Makes the store list these ids, in pages. @returns how many pages were read */
+  function list(ids = OPEN): () => number {
+    let pages = 0;
+    store.listOpen = store.listStored = async ({ after, limit }) => {
+      const from = limit * Number(after);
+      const transactions = ids.slice(from, from + limit).map(([txId, status, fields]) => {
+        return { txId, status, record: { ...firstRecord(first, 0), ...fields } };
+      });
+      pages++;
+      return { transactions, next: from + limit < ids.length ? String(Number(after) + 1) : null };
+    };
+    return () => pages;
+  }
+
+  const proposing = async (edit: Edit, options = {}, over = {}) =>
+    proposeAction(edit, { ...OPTIONS, ...options }, terminal, await as("anna", over));
+  const RISK = /still need 4 of 5 present trustees.*not final for a day/;
+
+  it.each<[string, Edit]>([
+    ["adds a trustee", ADD_FRIDA],
+    ["removes one", without("emil")],
+    ["sets a threshold", (now, terms) => changeThreshold(now, { ...terms, threshold: 3 })],
+  ])("are listed, and a script that %s needs --yes", async (_, edit) => {
+    list();
+    await expect(proposing(edit, UNSAFE)).rejects.toThrow(RISK);
+    expect(await proposed()).toEqual([]);
+    expect(terminal.stdout()).toContain("open ids: 3, of which attempts of questions: 1");
+    expect(terminal.stdout()).toMatch(/^report:2 +1 +more votes, without a deadline$/m);
+    expect(terminal.stdout()).toMatch(/^tx-1 +1 +more votes, until its deadline$/m);
+    expect(terminal.stdout()).toMatch(/^tx-2 +1 +its result's delivery$/m);
+    await proposing(edit, { ...UNSAFE, yes: true });
+    expect(await proposed()).toHaveLength(1);
+    expect(terminal.stderr()).toMatch(RISK);
+  });
+
+  it("need the consent of each trustee that approves", async () => {
+    const hash = await propose(ADD_FRIDA);
+    const signatures = async () => (await store.readProposals())[0].signatures.size;
+    list();
+    await expect(approve("ben", hash)).rejects.toThrow(/not final for a day.*give --yes/s);
+    terminal = { ...terminal, isInteractive: true, confirm: async () => false };
+    await expect(approve("ben", hash)).rejects.toThrow("nothing is signed");
+    expect(await signatures()).toBe(1);
+    await approve("ben", hash, { yes: true });
+    expect(await signatures()).toBe(2);
+  });
+
+  it("need no consent in a dry run, or if keys and threshold stay", async () => {
+    list();
+    await proposing(renewCharter);
+    expect(terminal.stdout()).toContain("report:2");
+    expect(terminal.stderr()).not.toMatch(RISK);
+    await proposing(ADD_FRIDA, { dryRun: true });
+    expect(terminal.stderr()).toMatch(RISK);
+  });
+
+  it("need no consent if they only wait for their results' delivery", async () => {
+    list(OPEN.slice(2));
+    await proposing(ADD_FRIDA);
+    expect(terminal.stdout()).toContain("tx-2");
+    expect(terminal.stderr()).not.toContain("trustee renew");
+  });
+
+  it("of the previous charter cause a warning that it ends", async () => {
+    list();
+    const set = unwrap(renewCharter(first, { validUntilSeconds: 1 }));
+    const config = { ...(await store.readConfig()), set };
+    await proposing(renewCharter, { dryRun: true }, { config });
+    expect(terminal.stderr()).toContain(
+      "ends charter 1, which has open ids: 3. Those without a deadline can open again. Those with a deadline or a result may never be recorded",
+    );
+  });
+
+  it("are not all read in a backlog", async () => {
+    const pages = list(Array.from({ length: 5_000 }, (_, i) => [`tx-${i}`, "SUBMITTED", TIMED]));
+    await expect(proposing(ADD_FRIDA)).rejects.toThrow(RISK);
+    expect(terminal.stdout()).toMatch(/open ids: at least 1000,.*and at least 990 more/s);
+    expect(pages()).toBe(2);
+  });
+
+  it("if there are none, a change of keys says how to end the old charter at once", async () => {
+    await proposing(ADD_FRIDA);
+    expect(terminal.stdout()).toContain("no id is open");
+    expect(terminal.stderr()).toMatch(/To end charter 1 .* trustee renew/);
+  });
+});
+
+describe("cluster upgrade", () => {
+  const NAMES = MEMBERS.map(({ trustee }) => trustee.nodeId);
+
+  /** No node runs here, so all are left out, and the cluster is given an etcd without submitters. */
+  async function upgrade(name: string, request = {}, over = {}) {
+    const out = recordingTerminal({ json: true });
+    const etcd = { readPresence: async () => [], readSubmitters: async () => [] };
+    const config = { ...(await store.readConfig()), dataVersion: 3 };
+    const cluster = await as(name, { etcd, config, ...over });
+    const code = await upgradeAction({ without: NAMES, ...request }, out, cluster);
+    return { code, ...JSON.parse(out.stdout()).rules };
+  }
+
+  it("proposes no rules while a process is not ready, or in a dry run", async () => {
+    const blocked = { code: 1, outcome: "blocked", from: 1, to: RULES_VERSION };
+    expect(await upgrade("anna", { without: NAMES.slice(1) })).toMatchObject(blocked);
+    expect(await upgrade("anna", { dryRun: true })).toMatchObject({ code: 0, outcome: "ready" });
+    expect(await proposed()).toEqual([]);
+  });
+
+  it("proposes the newest rules once, and approves that proposal when it is repeated", async () => {
+    for (const name of ["anna", "anna", "ben", "cleo"])
+      expect(await upgrade(name, {}, { nowSeconds: NOW_SECONDS + name.length })).toMatchObject({
+        outcome: "proposed",
+        proposal: { inForce: false, rules: { version: RULES_VERSION } },
+      });
+    expect(await upgrade("dora")).toMatchObject({ code: 0, proposal: { inForce: true } });
+    expect(await proposed()).toHaveLength(1);
+  });
+
+  it("approves no proposal that also changes something else", async () => {
+    const terms = { validUntilSeconds: NOW_SECONDS + 60, threshold: 3 };
+    await store.propose(unwrap(changeRules(first, { version: RULES_VERSION }, terms)));
+    expect(await upgrade("anna")).toMatchObject({ proposal: { threshold: 4 } });
+  });
+
+  it("changes nothing under the newest rules", async () => {
+    const set = unwrap(changeRules(first, { version: RULES_VERSION }, { validUntilSeconds: 1 }));
+    const config = { ...(await store.readConfig()), set, dataVersion: 3 };
+    expect(await upgrade("anna", {}, { config })).toMatchObject({ code: 0, outcome: "current" });
   });
 });
 

@@ -21,8 +21,15 @@ import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
 import type { ClusterAccess } from "../access/cluster-access.ts";
 import { refuseUnsafeCharter } from "../create/unsafe-threshold.ts";
-import { type ApproveOptions, offerProposal, showProposal, signProposal } from "./approval.ts";
+import {
+  type ApproveOptions,
+  confirmSigning,
+  offerProposal,
+  showProposal,
+  signProposal,
+} from "./approval.ts";
 import { warnOfGuards, warnOfLeavers } from "./leaving-guardians.ts";
+import { showOpenIds } from "./open-ids.ts";
 import { describeProgress, describeProposal, progressJson } from "./render-proposal.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
@@ -33,6 +40,8 @@ export interface ProposeOptions extends ApproveOptions {
   readonly dryRun?: true | undefined;
 }
 
+/** The default number of days until a proposal expires. */
+export const PROPOSAL_DAYS = 7;
 const DAY_SECONDS = 86_400;
 const VALID_DAYS_MAX = LIMITS.proposalSecondsMax / DAY_SECONDS;
 
@@ -117,11 +126,14 @@ export async function proposeAction(
   refuseUnsafeCharter(options, charter, current);
   await warnOfLeavers(charter, out, cluster);
   await checkRulesSwitch(charter, options.without ?? [], out, cluster);
+  const risk = await showOpenIds(charter, out, cluster);
+  if (risk !== null && (dryRun || options.yes)) out.warn(risk);
   if (dryRun)
     return out.answer(
       { proposed: false, ...charterSummary(charter) },
       "nothing is proposed: a dry run",
     );
+  if (risk !== null && options.yes !== true) await confirmSigning([risk], out);
   const proposal = { charter, signatures: new Map() };
   await offerProposal(proposal, options, out, cluster);
   await signProposal(proposal, options, out, cluster);

@@ -19,6 +19,8 @@ function clusterOf(releases: string, more = {}) {
   });
   const store = {
     readPresence: async () => presences,
+    listStored: async () => ({ transactions: [], next: null }),
+    listOpen: async () => ({ transactions: [], next: null }),
     readProposals: async () => [{ charter: RAISED, signatures: new Map() }],
   };
   return { store, config: { set, signed: [] }, bans: new Map(), nowSeconds: 1_000, ...more };

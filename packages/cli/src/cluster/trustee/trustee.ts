@@ -25,6 +25,7 @@ import {
   drainAction,
   liftAction,
   listTrustees,
+  PROPOSAL_DAYS,
   proposalsAction,
   proposeAction,
 } from "./charter-actions.ts";
@@ -35,6 +36,7 @@ import { setSigner } from "./set-signer.ts";
 import { createTrustee } from "./trustee-create.ts";
 
 const NAME = argument("<name>", "the trustee's name", parsedBy(parseNodeId));
+const DESPITE_OPEN_IDS = toggle("--yes", "sign even if ids are open, whose aborts may wait a day");
 const thresholdFlags = (byDefault: string) => ({
   threshold: flag(
     "-t, --threshold <t>",
@@ -42,6 +44,7 @@ const thresholdFlags = (byDefault: string) => ({
     anyNumber,
   ),
   unsafeThreshold: UNSAFE_THRESHOLD,
+  yes: DESPITE_OPEN_IDS,
 });
 const WITHOUT = repeated(
   "--without <name>",
@@ -55,7 +58,7 @@ const SIGNING = {
 export const PROPOSING = {
   ...SIGNING,
   validFor: flagOr(
-    7,
+    PROPOSAL_DAYS,
     "--valid-for <duration>",
     "time until the proposal expires: in days, or such as 8h",
     durationIn("d"),
@@ -184,6 +187,7 @@ const threshold = command({
     t: argument("<t>", "how many trustees must vote for the same value to decide it", anyNumber),
     ...PROPOSING,
     unsafeThreshold: UNSAFE_THRESHOLD,
+    yes: DESPITE_OPEN_IDS,
   },
   examples: ["quorate trustee threshold 4 --dry-run"],
   run: onCluster(({ t: threshold, ...given }, ...rest) =>
@@ -231,7 +235,10 @@ const approve = command({
     ...SIGNING,
     without: WITHOUT,
     unsafeThreshold: UNSAFE_THRESHOLD,
-    yes: toggle("--yes", "sign without asking; a script needs this to approve files"),
+    yes: toggle(
+      "--yes",
+      "sign without asking; a script needs this for files, and to change keys or the threshold while ids are open",
+    ),
   },
   examples: [
     "quorate approve 0x5d3c…                           in the trustee's directory",
