@@ -72,7 +72,7 @@ export async function verifyRow(
  * question's result at a block. It downloads two small files, and needs no node of the cluster.
  * @param wanted `url` is the folder with the list's `manifest.json`, and `key` is the row's first column
  * @returns null if the host lists no such key. A host can't forge a row, but it can leave one out
- * @throws VerificationError NOT_RECORDED or NOT_IN_LIST, Error if the host fails, and as `questionResultOf`
+ * @throws VerificationError NOT_RECORDED or WRONG_FILES, Error if the host fails, and as `questionResultOf`
  * @example
  * ```ts
  * import { fetchRow } from "quorate/consumer";
@@ -98,7 +98,7 @@ export async function fetchRow(
   const found = await findPublishedRow(host.load, { root, types, key });
   if (found.ok) return found.value;
   throw new VerificationError(
-    "NOT_IN_LIST",
+    "WRONG_FILES",
     `${host.label} does not serve the list of ${name}: ${found.error}`,
   );
 }

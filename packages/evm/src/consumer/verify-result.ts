@@ -2,8 +2,11 @@ import { formatValue, parseValueInput } from "@quorate/core";
 import type { Block, Cluster } from "./cluster.ts";
 import { questionResultOf } from "./results.ts";
 
-/** The question has no result, has another one, or its list does not have the row. */
-export type VerificationCode = "NOT_RECORDED" | "WRONG_VALUE" | "NOT_IN_LIST";
+/**
+ * The question has no result, or another one. The proof does not show that the row is in its list. Or
+ * a host's files are not that list's, which says nothing about the row.
+ */
+export type VerificationCode = "NOT_RECORDED" | "WRONG_VALUE" | "NOT_IN_LIST" | "WRONG_FILES";
 
 /** The chain does not confirm what was presented. Any other error says nothing about that. */
 export class VerificationError extends Error {
