@@ -463,7 +463,7 @@ export function assembleNode(
   /** Gathers what the rules need to know about a question. */
   const facts: FactsReader = new FactsReader(
     { ...deps.questions, nodeId },
-    { ...asking, charters, seen, results, castingValue: (txId) => voter.castingValue(txId) },
+    { ...asking, charters, muted, seen, results, castingValue: (txId) => voter.castingValue(txId) },
   );
   /** Answers the backend's requests. */
   const desk: QuestionDesk = new QuestionDesk(deps.questions, {

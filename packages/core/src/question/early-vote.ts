@@ -14,12 +14,10 @@ export function earlyVoters(
   facts: QuestionFacts,
   standings: readonly Standing[],
 ): readonly Standing[] {
-  const { charter } = facts.attempt;
-  const early = standings.filter(({ trustee, vote, preVote }) => {
-    // The author announces its vote, because the tally may show it too late.
-    const voted = vote ?? (preVote?.attempt === attempt ? preVote.earlyVote : null);
-    return voted !== null && voted !== value && !trustee.isBanned;
-  });
+  const { charter, votes } = facts.attempt;
+  const early = standings.filter(
+    ({ trustee }) => (votes.get(trustee.nodeId) ?? value) !== value && !trustee.isBanned,
+  );
   if (early.length === 0 || !convictsMinority(charter)) return [];
   if (attempt === 1) return early;
   // If every attempt were given up, one faulty trustee could use them all. An honest node votes on a
@@ -29,22 +27,43 @@ export function earlyVoters(
   return corrected.length >= 2 * charter.threshold - charter.trustees.length ? early : [];
 }
 
+/** Whether a trustee says that it has signed a vote for another value, which the tally does not show. */
+export function hasUnseenVote(
+  { value, attempt }: Question,
+  { attempt: { votes } }: QuestionFacts,
+  { trustee, preVote }: Standing,
+): boolean {
+  const announced = preVote?.attempt === attempt ? preVote.earlyVote : null;
+  return announced !== null && announced !== value && !votes.has(trustee.nodeId);
+}
+
+/** The trustees that have voted for this trustee's value on the current attempt, or still could. */
+export function possibleVoters(
+  question: Question,
+  facts: QuestionFacts,
+  standings: readonly Standing[],
+): readonly Standing[] {
+  return standings.filter((one) => {
+    if (one.vote !== null) return one.vote === question.value;
+    const isFree = !one.preVote?.heldBy.length && !hasUnseenVote(question, facts, one);
+    return isFree && isSupporter(one) && one.trustee.isOnline;
+  });
+}
+
 /**
  * Whether this node may vote beside an early vote. Such votes only serve to start the deadline. At
  * most t − 1 are cast, by the first trustees in the charter's order that could cast one.
  */
 export function mayVoteBeside(
-  { value }: Question,
-  { self, attempt: { charter, votes } }: QuestionFacts,
+  question: Question,
+  facts: QuestionFacts,
   standings: readonly Standing[],
-  early: readonly Standing[],
 ): boolean {
+  const { charter, votes } = facts.attempt;
   if (votes.size >= votersForClock(charter)) return false;
-  const ownPlace = standings.findIndex(({ trustee }) => trustee.nodeId === self);
-  const mayVote = (one: Standing): boolean =>
-    isSupporter(one) && one.trustee.isOnline && !early.includes(one) && !one.preVote?.heldBy.length;
-  const voters = standings.filter(
-    (one, place) => one.vote === value || (place <= ownPlace && mayVote(one)),
+  const ownPlace = standings.findIndex(({ trustee }) => trustee.nodeId === facts.self);
+  const voters = possibleVoters(question, facts, standings).filter(
+    (one) => one.vote !== null || standings.indexOf(one) <= ownPlace,
   );
   return voters.length < charter.threshold;
 }

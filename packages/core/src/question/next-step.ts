@@ -5,7 +5,8 @@
 //   all trustees have the value ──────────────────────────────────────────────────────────────► vote
 
 import type { Value } from "../ids.ts";
-import { earlyVoters, mayVoteBeside } from "./early-vote.ts";
+import { votersForClock } from "../tally/clock.ts";
+import { earlyVoters, hasUnseenVote, mayVoteBeside, possibleVoters } from "./early-vote.ts";
 import type { AttemptFacts, QuestionFacts } from "./facts.ts";
 import { pauseEndMs, withReturn } from "./pause.ts";
 import { holdersOf, type Question } from "./question.ts";
@@ -19,6 +20,12 @@ export type Step =
   | { readonly kind: "store"; readonly question: Question }
   /** Nothing is due until the facts change, or `reviewInMs` has passed. */
   | { readonly kind: "wait"; readonly wait: Wait; readonly reviewInMs: number | null };
+
+/**
+ * The minimum settle window while an announced vote is not in the tally, in ms. The wait is bounded,
+ * because the vote may be lost or invented.
+ */
+const UNSEEN_VOTE_MS = 10_000;
 
 interface Review {
   readonly question: Question;
@@ -51,11 +58,10 @@ export function nextStep(question: Question, facts: QuestionFacts, settledMs: nu
   const isDone = decided !== value || !isVoteDue || !facts.canSign;
   if (decided !== null) return isDone ? waiting(waitFor("chain")) : voting(value, review);
 
-  const early = earlyVoters(question, facts, standings);
-  const isUncontested = early.length === 0 && value === question.value;
-  if (isVoteDue && isUncontested && isUnanimous(review)) return voting(value, review);
-  const isCommitted = question.isReady || ownVote?.value === question.value;
-  return isCommitted ? towardsVote(review, early) : towardsReadiness(review);
+  if (isVoteDue && value === question.value && isUnanimous(review)) return voting(value, review);
+  // The others count a vote as readiness, but only if they can see it.
+  const isCommitted = question.isReady || (value === question.value && !isVoteDue);
+  return isCommitted ? towardsVote(review) : towardsReadiness(review);
 }
 
 function towardsReadiness(review: Review): Step {
@@ -74,41 +80,53 @@ function towardsReadiness(review: Review): Step {
     if (resumed !== null) return { kind: "store", question: resumed };
     return waiting(waitFor("pause", [], endMs), endMs - facts.nowMs);
   }
-  const leftMs = facts.charter.rules.settleMs - settledMs;
-  if (leftMs > 0) return waiting(waitFor("settling", [], facts.nowMs + leftMs), leftMs);
-  return { kind: "store", question: { ...question, isReady: true } };
+  return settling(review) ?? { kind: "store", question: { ...question, isReady: true } };
 }
 
-function towardsVote(review: Review, early: readonly Standing[]): Step {
+function towardsVote(review: Review): Step {
   const { question, facts, standings } = review;
-  const { value } = question;
-  const { ownVote, endsAtMs } = facts.attempt;
+  const { ownVote, endsAtMs, votes, charter } = facts.attempt;
   const committed = standings.filter((one) => willVote(one, question));
   if (committed.length < facts.charter.threshold) return waiting(lackOfVoters(review, committed));
 
-  if (early.length > 0) {
-    // An own vote for an earlier value is repeated only if the others know that they must spare it.
-    const isKnown = early.some(({ trustee }) => trustee.nodeId === facts.self);
-    const isDue = ownVote === null || (!ownVote.isInTally && (isKnown || ownVote.value === value));
-    if (isDue && mayVoteBeside(question, facts, standings, early))
-      return voting(ownVote?.value ?? value, review);
-    return waiting(waitFor("timeout", early, endsAtMs));
-  }
   // A vote that the tally lacks is repeated only here, because the others may have corrected their
   // values while this node was down.
-  if (ownVote === null || (!ownVote.isInTally && ownVote.value === value))
-    return voting(value, review);
+  const value = ownVote?.value ?? question.value;
+  const isVoteDue = ownVote?.isInTally !== true;
+  const early = earlyVoters(question, facts, standings);
+  if (isVoteDue && value === question.value) {
+    if (early.length === 0 || mayVoteBeside(question, facts, standings))
+      return voting(value, review);
+  } else if (isVoteDue && votes.size < votersForClock(charter)) {
+    // A lost vote for an earlier value is repeated only if the attempt could never end without it.
+    const isStuck = possibleVoters(question, facts, standings).length < charter.threshold;
+    if (isStuck) return settling(review) ?? voting(value, review);
+  }
+  if (early.length > 0) return waiting(waitFor("timeout", early, endsAtMs));
   const due = committed.filter(({ vote }) => vote === null);
   return waiting(waitFor("votes", due, endsAtMs));
+}
+
+/** Waits for dissent and for votes that are on their way. Null once that window has passed. */
+function settling({ question, facts, standings, settledMs }: Review): Step | null {
+  const isVoteUnseen = standings.some((one) => hasUnseenVote(question, facts, one));
+  const windowMs = Math.max(facts.charter.rules.settleMs, isVoteUnseen ? UNSEEN_VOTE_MS : 0);
+  const leftMs = windowMs - settledMs;
+  return leftMs > 0 ? waiting(waitFor("settling", [], facts.nowMs + leftMs), leftMs) : null;
 }
 
 /** Whether the trustee has voted for the value on the current attempt, or is ready and online. */
 function willVote(standing: Standing, { value, attempt }: Question): boolean {
   const { trustee, preVote, vote } = standing;
-  if (vote === value) return !trustee.isBanned;
+  if (vote === value) return isKnownNow(standing) && isSupporter(standing);
   const isReady =
     trustee.runsOldRelease || (preVote?.isReady === true && preVote.attempt === attempt);
   return isReady && trustee.isOnline && isSupporter(standing);
+}
+
+/** Without its pre-vote, an offline trustee may have corrected the value for which it has voted. */
+function isKnownNow({ trustee, preVote }: Standing): boolean {
+  return preVote !== null || trustee.isOnline;
 }
 
 function lackOfVoters(
@@ -127,8 +145,10 @@ function lackOfVoters(
 /** With every trustee's value known and equal, there is no dissent to wait for. */
 function isUnanimous({ question, facts, standings }: Review): boolean {
   const agrees = (one: Standing): boolean => {
-    const isPresent = one.vote === question.value || one.trustee.isOnline;
-    return isSupporter(one) && isPresent && (one.preVote?.attempt ?? 1) === 1;
+    const { vote, trustee, preVote } = one;
+    const canVote = vote === null ? trustee.isOnline : vote === question.value && isKnownNow(one);
+    const isInStep = (preVote?.attempt ?? 1) === 1 && !hasUnseenVote(question, facts, one);
+    return isSupporter(one) && canVote && isInStep;
   };
   return (
     question.attempt === 1 &&

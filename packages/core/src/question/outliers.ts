@@ -4,7 +4,7 @@
 // It stops being an outlier once it holds no question, and its value has equalled a later result.
 
 import type { NodeId, QuestionName } from "../ids.ts";
-import { earlyVoters } from "./early-vote.ts";
+import { earlyVoters, hasUnseenVote } from "./early-vote.ts";
 import type { QuestionFacts } from "./facts.ts";
 import { holdersOf, type Question } from "./question.ts";
 import { leadingValue, namesOf, standingsOf } from "./standings.ts";
@@ -22,12 +22,13 @@ export interface Outlier {
 /** The trustees whose value or vote on an open question differs from t equal values. */
 export function outliersOn(question: Question, facts: QuestionFacts): readonly NodeId[] {
   const standings = standingsOf(question, facts);
-  const early = earlyVoters(question, facts, standings);
+  const unseen = standings.filter((one) => hasUnseenVote(question, facts, one));
+  const early = [...earlyVoters(question, facts, standings), ...unseen];
   if (question.dissent.length === 0 && early.length === 0) return [];
   const leading = leadingValue(standings, facts.charter.threshold);
   if (leading === null) return [];
   const differing = standings.filter(({ value }) => value !== null && value !== leading);
-  // An early vote delays the question by a deadline, even if its author now has the leading value.
+  // An early vote delays the question, even if its author now has the leading value.
   return [...new Set(namesOf(leading === question.value ? [...differing, ...early] : differing))];
 }
 

@@ -136,7 +136,8 @@ describe("when a node votes", () => {
     ["ownNode", { values: "7 7r 7r -", canSign: false }],
     ["ban t-1", { values: "7 7r 7r 7r", canSign: false, trustees: { 1: BANNED } }],
     ["vote 7", { values: "7 7r 7r -" }],
-    ["vote 7", { values: "7 7r - -", votes: "--7-", trustees: { 3: OFFLINE } }],
+    ["vote 7", { values: "7 7r - -", votes: "--7-" }],
+    ["vote 7", { values: "7 7r 7 -", votes: "--7-", trustees: { 3: OFFLINE } }],
     ["vote 7", { values: "7 7 7 7", settledMs: 0 }],
     ["votes t-2 t-3", { values: "7 7r 7r -", votes: "7---" }],
     ["abort", { values: "7 7r 7r 7r", attempt: { isAborted: true } }],
@@ -208,12 +209,27 @@ describe("an early vote", () => {
     expect(confirmed({ ...scene, votes: "-77---8" })).toBe("timeout t-7");
   });
 
-  test("it is announced with a correction, and counts before the tally shows it", () => {
+  test("it is announced with a correction, and awaited for a bounded time", () => {
     const corrected = unwrap(ask(READY, OTHER, OURS, { voteOn: () => OURS }));
     expect(preVoteOf(corrected)).toMatchObject({ value: OTHER, earlyVote: OURS, correctedOn: 1 });
-    const preVotes = { 4: { earlyVote: OTHER } };
-    const scene = { values: "7r 7r 7r 7r", self: 3, preVotes };
-    expect(does(ASKED, scene)).toBe("timeout t-4");
+    const scene = { values: "7r 7r 7r 7r", preVotes: { 4: { earlyVote: OTHER } } };
+    expect(does(ASKED, { ...scene, settledMs: 5_000 })).toBe("settling");
+    expect(does(ASKED, scene)).toBe("vote 7");
+  });
+
+  test("a lost one is repeated only if the attempt could never end without it", () => {
+    const corrected = { ...ASKED, correctedOn: 1 };
+    const attempt = { ownVote: { value: OTHER, isInTally: false } };
+    const scene = { values: "7 7r 7r - -", votes: "-77--", charter: charterOf(5, 3), attempt };
+    expect(does(corrected, scene)).toBe("vote 8");
+    expect(does(corrected, { ...scene, values: "7 7r 7r 7r -" })).toBe("votes t-4");
+  });
+
+  test("it completes no value once its author has corrected that, or may have", () => {
+    const confirmed = { ...READY, confirmed: [nodeOf(2)] };
+    expect(does(confirmed, { values: "7 8 7r -", votes: "-7--" })).toBe("values t-4");
+    const trustees = { 2: OFFLINE };
+    expect(does(READY, { values: "7 - 7r -", votes: "-7--", trustees })).toBe("connection t-2");
   });
 
   test("on a retry it is protected only if more trustees have corrected than can be faulty", () => {

@@ -237,9 +237,10 @@ const COMMON_SCENES = {
 
   /** A faulty trustee says that it is ready and never votes, for a month. Then an honest one is back. */
   async "false readiness"(world: World, [a, b, c, d]: Four) {
+    const [kept, expiring] = (await begin(world)).map((name) => [name]);
+    // Its node has started as an honest one, so it follows the aborts.
     d.isHonest = false;
     d.isMute = true;
-    const [kept, expiring] = (await begin(world)).map((name) => [name]);
     ask([a, b, d], [...kept, ...expiring], RIGHT);
     const startMs = world.clock.nowMs();
     const passUntil = async (days: number): Promise<void> => {

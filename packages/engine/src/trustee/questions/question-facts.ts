@@ -13,6 +13,7 @@ import {
   validVotes,
 } from "@quorate/core";
 import type { OutcomeJournal, VoteJournal } from "@quorate/core/ports";
+import type { Muted } from "../../shared/evidence/muted.ts";
 import type { SeenVotes } from "../../shared/evidence/seen-votes.ts";
 import type { Uses } from "../../shared/uses.ts";
 import type { KnownResults } from "../outcomes/known-results.ts";
@@ -26,6 +27,7 @@ export interface FactsDependencies
     CharterForDependencies {
   readonly journal: Pick<VoteJournal, "get">;
   readonly outcomes: Pick<OutcomeJournal, "get">;
+  readonly muted: Pick<Muted, "sift">;
   readonly seen: Pick<SeenVotes, "complete">;
   readonly results: Pick<KnownResults, "pendingAbortOf">;
   readonly preVotes: Pick<PreVotes, "on">;
@@ -92,15 +94,17 @@ export class FactsReader {
     return this.#deps.castingValue(txId) ?? this.#deps.journal.get(txId)?.value;
   }
 
-  #attemptOf(snapshot: TxSnapshot): AttemptFacts {
-    const { txId, status, record, claim, decision } = snapshot;
-    const { config, outcomes, seen, results, verify } = this.#deps;
+  #attemptOf(whole: TxSnapshot): AttemptFacts {
+    const { txId, status, record, claim, decision } = whole;
+    const { config, outcomes, muted, seen, results, verify } = this.#deps;
     const { nodeId: self } = this.#options;
-    const charter = charterFor(snapshot, config(), this.#deps);
+    const charter = charterFor(whole, config(), this.#deps);
     const isAborted =
       claim === null && (status === "ABORTED_BYZANTINE" || decision?.kind === "ABORT");
     // A writer of etcd can delete dissent, so an abort includes the votes that were seen earlier.
-    const votes = this.#verifiedValues(isAborted ? seen.complete(snapshot) : snapshot);
+    const seenVotes = isAborted ? seen.complete(whole) : whole;
+    const snapshot = whole.votes.size > 0 ? muted.sift(seenVotes, charter) : seenVotes;
+    const votes = this.#verifiedValues(snapshot);
 
     const stored = snapshot.votes.get(self);
     const [inTally] = stored

@@ -112,11 +112,13 @@ export class QuestionVoter implements Running {
   }
 
   onChanged({ question, before }: QuestionChange): void {
-    const { name, value, attempt } = question;
+    const { name, value, attempt, isReady } = question;
     const isOpen = isOpenQuestion(question);
     this.#caster.remove(name);
     // A new value gets a settle window of its own.
-    if (!isOpen || value !== before?.value || attempt !== before.attempt) this.#waits.delete(name);
+    const isSame =
+      value === before?.value && attempt === before.attempt && isReady === before.isReady;
+    if (!isOpen || !isSame) this.#waits.delete(name);
     if (isOpen) return this.#reviewSoon(name);
     this.#casts.delete(name);
     this.#active.delete(name);
