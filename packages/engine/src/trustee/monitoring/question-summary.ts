@@ -75,6 +75,8 @@ class Count {
   }
 }
 
+type Source = Pick<Questions, "counts" | "openQuestions" | "alarmsSince" | "outliers">;
+
 interface Times {
   readonly nowMs: number;
   readonly overdueAfterMs: number;
@@ -84,7 +86,7 @@ interface Times {
  * The one source of the status, the problems and the metrics of questions.
  * @returns null while the node can't read its questions
  */
-export function summarizeQuestions(questions: Questions, times: Times): QuestionSummary | null {
+export function summarizeQuestions(questions: Source, times: Times): QuestionSummary | null {
   const stored = tryToRead(questions, times.nowMs);
   if (!stored) return null;
   const { counts, open, alarms, outliers } = stored;
@@ -101,7 +103,7 @@ export function summarizeQuestions(questions: Questions, times: Times): Question
 }
 
 /** A status must be served while the node stops, and while its file of questions fails. */
-function tryToRead(questions: Questions, nowMs: number) {
+function tryToRead(questions: Source, nowMs: number) {
   try {
     return {
       counts: questions.counts(),
