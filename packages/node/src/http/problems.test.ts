@@ -24,6 +24,7 @@ function said(
     state = "THRESHOLD_REACHED",
     upMs = 3_600_000,
     lagMs = 0,
+    questions = null,
   } = {},
 ) {
   const trustees = [0, 1, 2, 3, 4].map((i) => ({
@@ -42,6 +43,7 @@ function said(
     trustees,
     order,
     log,
+    questions,
   };
   const waitsMs = (one: string) => (one === state ? decidedAtMs.map((ms) => NOW_MS - ms) : []);
   return problemsOf(status as unknown as NodeStatus, {
@@ -66,6 +68,16 @@ test("an id that has timed out while all nodes run is a warning that names it", 
     { severity: "warning", cause: `t1 ${named}`, since: absence.since },
     { severity: "warning", cause: `t2 ${named}` },
     { severity: "warning", cause: "the next id may time out: 3 trustees vote, and 4 are needed" },
+  ]);
+});
+
+test("an outlier, which casts no votes, is not also reported as absent", () => {
+  const since = "2026-01-01T00:00:00.000Z";
+  const results = { count: 0, names: [] };
+  const questions = { dissenters: [{ nodeId: "t1", outlier: { name: "q", since }, results }] };
+  const problems = said([{}, { absence: { since } }], { questions });
+  expect(problems.filter(({ subject }) => subject === "t1")).toMatchObject([
+    { alert: "TrusteeDisagrees", since },
   ]);
 });
 
