@@ -65,7 +65,7 @@ export function nextStep(question: Question, facts: QuestionFacts, settledMs: nu
 }
 
 function towardsReadiness(review: Review): Step {
-  const { question, facts, standings, settledMs } = review;
+  const { question, facts, standings } = review;
   const lack = lackOfSupport(question, facts, standings);
   const holders = holdersOf(question);
   const isSplit = lack?.kind === "correction" || lack?.kind === "agreement";
