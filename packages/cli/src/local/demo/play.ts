@@ -107,18 +107,23 @@ async function perform(
     until(what, async () => (await readTally(place))[list].includes(name));
   const stage: Stage = {
     say,
-    give: async (nodeId, name, value) => {
+    give: async (nodeId, name, value, replaces) => {
       place.waitsFor(`the value of ${nodeId}`);
-      await createNodeClient(nodeOf(nodeId)).give(name, value, { signal });
-      say(`${nodeId} answers ${name} with ${value}`);
+      await createNodeClient(nodeOf(nodeId)).give(name, value, { replaces, signal });
+      say(
+        replaces === undefined
+          ? `${nodeId} answers ${name} with ${value}`
+          : `${nodeId} corrects its value from ${replaces} to ${value}`,
+      );
     },
-    aborted: async (id) => {
-      const clients = cluster.nodes.map((node) => createNodeClient(node));
-      await until(`the deadline of ${id}`, async () => {
-        const views = await Promise.all(clients.map((one) => one.transaction(id, { signal })));
-        return views.every((tx) => tx?.status === "ABORTED_BYZANTINE" && tx.final);
+    held: async (name, dissenter) => {
+      const others = cluster.nodes.filter((node) => node !== nodeOf(dissenter));
+      await until(`the hold of ${name}`, async () => {
+        const read = others.map((node) => createNodeClient(node).question(name, { signal }));
+        const views = await Promise.all(read);
+        return views.every((view) => view?.waitsFor?.kind === "hold");
       });
-      say(`the attempt ${id} has timed out`);
+      say(`${name} is held, because the value of ${dissenter} differs. No node has voted`);
     },
     cast: async (nodeId, value) => {
       place.waitsFor(`the vote of ${nodeId}`);

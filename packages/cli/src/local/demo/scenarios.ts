@@ -16,10 +16,10 @@ export interface Expectation {
 
 /** The actions available to a scenario's script. */
 export interface Stage {
-  /** A trustee gives its node a value for a question, and leaves the votes to the node. */
-  give(nodeId: string, name: string, value: string): Promise<void>;
-  /** Waits until every node knows that the abort of this id is final. */
-  aborted(txId: string): Promise<void>;
+  /** A trustee gives its node a value for a question, or corrects the value `replaces`. */
+  give(nodeId: string, name: string, value: string, replaces?: string): Promise<void>;
+  /** Waits until the dissenter holds the question at every other node. */
+  held(name: string, dissenter: string): Promise<void>;
   /** A trustee votes through its own node. */
   cast(nodeId: string, value: string): Promise<void>;
   /**
@@ -67,8 +67,8 @@ const LAST = "trustee-5";
 
 // A settle window long enough for a dissenting vote to arrive, even on a busy machine.
 const SETTLE = { settleMs: 1_500 };
-// Only `question` and `silent` wait for the deadline, so the others get a distant one. `double-vote`
-// shares the cluster of `silent`, and ends before its near deadline.
+// Only `silent` waits for the deadline, so the others get a distant one. `double-vote` shares its
+// cluster, and ends before its near deadline.
 const FAR_DEADLINE = { ...SETTLE, deadlineMs: 60_000 };
 // A long settle window, so that a dissent after four matching votes arrives in time even while
 // other clusters are starting. No scenario waits for this window to end.
@@ -97,20 +97,19 @@ const MINORITY: Expectation = {
 export const SCENARIOS: readonly Scenario[] = [
   {
     ...HONEST,
-    rules: NEAR_DEADLINE,
     name: "question",
-    title: "three answer a question at once, and two after its deadline",
-    txId: "report:2",
+    title: "one trustee answers a question wrongly, and corrects its value",
+    txId: "report:1",
     expected: {
       ...PAID,
       votes: { "1": 5 },
-      words: "value 1 on the chain at the second attempt, although each trustee answered once",
+      words: "value 1 on the chain after one correction; nothing aborted, no trustee banned",
     },
     act: async (stage) => {
-      for (const nodeId of FOUR.slice(0, 3)) await stage.give(nodeId, "report", "1");
-      await stage.aborted("report:1");
-      stage.say("the nodes keep the three values, and wait for the other trustees");
-      await Promise.all([FOUR[3], LAST].map((nodeId) => stage.give(nodeId, "report", "1")));
+      await stage.give(LAST, "report", "2");
+      for (const nodeId of FOUR) await stage.give(nodeId, "report", "1");
+      await stage.held("report", LAST);
+      await stage.give(LAST, "report", "1", "2");
     },
   },
   {
