@@ -93,7 +93,6 @@ class Storm {
     const world = this.#world;
     while (this.#plan.length > 0) await this.#follow(DEADLINE_MS);
     world.trace.note("the faults end");
-    for (const seat of world.seats) seat.isMute = false;
     await world.startAll();
     const agreed = [...this.#undisputed].filter((name) => this.#hasEnoughValues(name));
     world.counts["agreed questions"] = agreed.length;

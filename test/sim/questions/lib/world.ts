@@ -177,6 +177,8 @@ export class World extends SimCluster<object, never> {
 
   /** Ends every downtime, and waits until each trustee has the charter in force. */
   async startAll(): Promise<void> {
+    // A node that signs nothing can't complete its journal, and so does not start.
+    for (const seat of this.seats) seat.isMute = false;
     for (const machine of this.machines) machine.release();
     await this.until("ends", () => this.#whyUnready());
   }
