@@ -82,10 +82,11 @@ export function removeCauses(world: World): void {
     if (!seat.backend.isIdle) continue;
     if (wait.kind === "hold" && value === RIGHT) seat.backend.confirm(name);
     else if (wait.kind === "hold" || wait.kind === "correction") give(seat);
-    if (["values", "agreement", "correction"].includes(wait.kind))
-      namedIn(world, wait)
-        .filter(({ isHonest }) => isHonest)
-        .forEach(give);
+    const honest = (seats: readonly Seat[]): Seat[] => seats.filter(({ isHonest }) => isHonest);
+    const named = namedIn(world, wait);
+    if (["values", "agreement", "correction"].includes(wait.kind)) honest(named).forEach(give);
+    // A faulty trustee never removes its cause, so the honest ones must be enough without it.
+    if (honest(named).length < named.length) honest(world.members).forEach(give);
   }
 }
 
