@@ -364,11 +364,11 @@ Confirm(tx) ==
   /\ view' = Touch(tx)
   /\ UNCHANGED <<signed, met, forgers, bans, forgeries, due, settled>>
 
-(* Two values of a trustee whose votes the transaction refuses, for it is banned: a violation *)
-(* by itself. It does not touch the status key.                                               *)
+(* Two values of a trustee whose votes the transaction refuses, for it is banned or excluded: *)
+(* a violation by itself. It does not touch the status key.                                   *)
 Accuse(n, tx) ==
   /\ ~Flawed("refused-unheeded")
-  /\ bans[n] = "OPINION"
+  /\ bans[n] = "OPINION" \/ (bans[n] = "none" /\ n \in Out(tally[tx]))
   /\ tally[tx].votes[n] = NONE
   /\ HasTwo(n, tx)
   /\ <<n, "DOUBLE_VOTING">> \notin tally[tx].violations

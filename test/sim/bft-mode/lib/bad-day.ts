@@ -226,6 +226,8 @@ export const INCIDENTS = {
       const open = txIds.find((txId) => tally.tx(txId).snapshot.status !== "CONFIRMED");
       return open === undefined ? null : `${open} is ${tally.tx(open).snapshot.status}`;
     });
+    const judged = txIds.find((txId) => tally.tx(txId).snapshot.record.offenders.length > 0);
+    if (judged !== undefined) world.laws.accuse("truth", `an excluded vote counts on ${judged}`);
     world.count("exclusions", txIds.length);
   },
 
