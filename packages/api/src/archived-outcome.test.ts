@@ -5,7 +5,10 @@ const WIDEST = 2n ** 256n - 1n;
 
 test.each([
   ["the contract holds 0 for it", { kind: "RECORDED", value: 0n }],
-  [`the contract holds ${WIDEST} for it`, { kind: "RECORDED", value: WIDEST }],
+  [
+    `the contract holds ${WIDEST} for it (as a hash: 0x${"f".repeat(64)})`,
+    { kind: "RECORDED", value: WIDEST },
+  ],
   ["etcd says that it was submitted with value 7", { kind: "SUBMIT", value: 7n }],
   ["etcd says that it was aborted: SPLIT_VOTE", { kind: "ABORT", reason: "SPLIT_VOTE" }],
 ])("an outcome is written and read in the words of release 0.1.0: %s", (text, outcome) => {

@@ -1,5 +1,8 @@
 // A node reports an archived id's outcome only in the message of TX_ARCHIVED. Observers and command
-// lines of other releases parse that message, so its wording must not change.
+// lines of other releases parse that message, so its wording must not change. A hash follows it
+// in its usual form.
+
+import { valueInFull } from "./value-text.ts";
 
 /**
  * The outcome of an archived id. RECORDED means that the node has read the value from the contract.
@@ -12,8 +15,11 @@ export type ArchivedOutcome =
 /** Formats an outcome for the `{outcome}` placeholder in the message of the error TX_ARCHIVED. */
 export function formatArchivedOutcome(outcome: ArchivedOutcome): string {
   if (outcome.kind === "ABORT") return `etcd says that it was aborted: ${outcome.reason}`;
-  if (outcome.kind === "RECORDED") return `the contract holds ${outcome.value} for it`;
-  return `etcd says that it was submitted with value ${outcome.value}`;
+  const decimal = outcome.value.toString();
+  const inFull = valueInFull(decimal);
+  const asHash = inFull === decimal ? "" : ` (as a hash: ${inFull})`;
+  if (outcome.kind === "RECORDED") return `the contract holds ${decimal} for it${asHash}`;
+  return `etcd says that it was submitted with value ${decimal}${asHash}`;
 }
 
 /** Reads the message of TX_ARCHIVED. Null if it names no outcome, as in the refusal of a vote. */

@@ -31,7 +31,7 @@ it("every refusal is described in a document, with its status", () => {
   const missing = (Object.keys(REFUSALS) as RefusalName[]).filter((name) => {
     const { status, about, message } = REFUSALS[name];
     const line = `${status} \`${codeOf(name)}\`: ${about ?? message}`;
-    return !DOCUMENTS.some(([, source]) => source.includes(line));
+    return !DOCUMENTS.some(([, source]) => source.includes(JSON.stringify(line).slice(1, -1)));
   });
   expect(missing).toEqual([]);
 });

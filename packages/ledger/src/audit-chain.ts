@@ -1,4 +1,4 @@
-import { recordKeyOf, type TxId, type Value } from "@quorate/core";
+import { formatValue, recordKeyOf, type TxId, type Value } from "@quorate/core";
 import type { AbortOptions, ContractEvents } from "@quorate/core/ports";
 import type { AnchorEntry, AuditIndex } from "./audit-index.ts";
 import type { Fold } from "./fold.ts";
@@ -133,7 +133,7 @@ export async function auditChain(
         continue;
       }
       if (outcome.value !== event.value)
-        throw wrong(`the contract holds ${event.value} for ${txId}`, outcome);
+        throw wrong(`the contract holds ${formatValue(event.value)} for ${txId}`, outcome);
       if (outcome.status !== "CONFIRMED") continue;
       if (event.kind === "recorded") finalBlock = event.block;
       const isNamed = (outcome.submission ?? event.txHash) === event.txHash;

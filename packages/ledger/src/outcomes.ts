@@ -1,4 +1,4 @@
-import type { AbortReason, TxId, Value } from "@quorate/core";
+import { type AbortReason, formatValue, type TxId, type Value } from "@quorate/core";
 import type { Claim, Decision } from "./entry.ts";
 import type { Divergence } from "./fold.ts";
 import type { Table } from "./table.ts";
@@ -62,8 +62,8 @@ function decide(tables: OutcomeTables, claim: Decision, at: At): Divergence | nu
   const { txId, reason } = claim;
   const before = tables.all.get(txId);
   const value = before?.value ?? claim.value;
-  if (claim.value !== null && claim.value !== value)
-    return { invariant: "S1", message: `${txId} has the result ${value} already` };
+  if (value !== null && claim.value !== null && claim.value !== value)
+    return { invariant: "S1", message: `${txId} has the result ${formatValue(value)} already` };
   if (claim.value !== null) tables.undecided.delete(txId);
   const mayAbort = value === null || reason === "QUORUM_UNREACHABLE";
   if (before?.status === "CONFIRMED" || (claim.value === null && !mayAbort)) return null;

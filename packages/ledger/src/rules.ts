@@ -12,6 +12,7 @@ import {
   excludesFromLoneIds,
   type FramePart,
   firstRecord,
+  formatValue,
   isGenuinePart,
   type NodeId,
   ok,
@@ -235,7 +236,7 @@ export function judgeDecision(decision: Decision, known: Known): Judged {
   return err(
     value === null
       ? `the votes on ${txId} do not lead to an abort`
-      : `${txId} has too few votes for the value ${value}`,
+      : `${txId} has too few votes for the value ${formatValue(value)}`,
   );
 }
 

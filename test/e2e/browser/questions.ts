@@ -21,8 +21,6 @@ export async function playQuestions(
   const [own, ...others] = nodes;
   const row = page.locator(`[data-question=${NAME}]`);
   const dialog = page.locator("dialog");
-  const vote = (attempt: number, nodeId: string) =>
-    dialog.locator(`[data-attempt="${attempt}"] [data-voter=${nodeId}] [data-label=Vote]`);
 
   say("a question names who is awaited");
   await call(own, "", { value: "5" });
@@ -30,24 +28,23 @@ export async function playQuestions(
   await row.getByText("awaits trustee-2, trustee-3, trustee-4").waitFor();
   await inspect("5-questions");
   await row.getByRole("link").click();
-  await vote(1, "trustee-2").getByText("awaited").waitFor();
+  await dialog.getByText("it waits for more values").waitFor();
 
-  say("a dispute shows the votes, and what this trustee can do");
+  say("a dispute shows the values, and what this trustee can do");
   for (const [at, node] of others.entries()) await call(node, "", { value: at === 0 ? "6" : "5" });
-  await dialog.getByText(`quorate ask ${NAME} VALUE --attempt 2`).waitFor();
-  await vote(1, "trustee-2").getByText("6", { exact: true }).waitFor();
-  await page.locator("#verdict h2").getByText("A disputed question needs a new value").waitFor();
+  await dialog.getByText(`quorate ask ${NAME} VALUE --replace`).waitFor();
+  await dialog.getByText("Value of trustee-2").waitFor();
+  await page.locator("#verdict h2").getByText("A question is disputed").waitFor();
   await inspect("5-dispute");
 
-  say("the second attempt gets the result, and a search finds the question");
-  await Promise.all(others.map((node) => call(node, "?waitMs=60000")));
-  await Promise.all(nodes.map((node) => call(node, "", { value: "5", attempt: 2 })));
+  say("one correction brings the result, and a search finds the question");
+  await call(others[0], "", { value: "5", replaces: "6" });
   await dialog.getByText("answered", { exact: true }).waitFor();
-  await dialog.getByRole("link", { name: `${NAME}:2` }).click();
+  await dialog.getByRole("link", { name: `${NAME}:1` }).click();
   await dialog.getByRole("link", { name: NAME, exact: true }).waitFor();
   await page.keyboard.press("Escape");
   await dialog.waitFor({ state: "detached" });
   await page.locator("#filter").fill("report-");
-  await page.locator(`#matches [data-tx="${NAME}:1"]`).getByText("aborted").waitFor();
+  await page.locator(`#matches [data-tx="${NAME}:1"]`).waitFor();
   await row.getByText("answered").waitFor();
 }

@@ -186,27 +186,32 @@ test("the two recipes finish each job, and store each outcome once across crashe
   await expectOutcomes(
     ...["early", "invoice-17", ...names].map((name) => `${name}:1 result 42`),
     "other:1 result 7",
-    "split:1 abort -",
   );
   await addJobs("early", "other");
   await expectJobs("bad name NAME_INVALID", "other overruled", "split disputed");
   for (const { printed } of running) expect(printed()).toMatch(/other: overruled/);
 
-  // Each backend reads the other node's feed, loses a row that it must read again, and has work.
+  // Each backend reads the other node's feed, loses a row that it must read again, and has a new
+  // and a corrected job.
   await crash(async () => {
     await inBoth("DELETE FROM outcome WHERE tx_id = 'job-0:1'");
-    await inBoth("UPDATE job SET value = '1' WHERE name = 'split'");
+    await inBoth("UPDATE job SET value = '2' WHERE name = 'split'");
     await addJobs("failover");
   }, [feedOf(2), feedOf(1)]);
-  for (const trustee of [1, 2] as const) await give(trustee, "split", "1", "--attempt", "2");
-  await expectOutcomes("failover:1 result 42", "split:2 result 1");
+  await expectOutcomes("failover:1 result 42", "split:1 result 2");
   for (const { printed } of running) expect(printed()).toContain("another node's feed");
   await expectJobs("bad name NAME_INVALID", "other overruled");
 
   // The feed may list a result without its id, and a node may lose a question.
   await inBoth("UPDATE outcome SET tx_id = NULL, name = NULL WHERE name = 'job-1'");
-  await inBoth("INSERT INTO job VALUES ('job-1', '42', 'waiting'), ('lost', '42', 'waiting')");
+  await inBoth(`INSERT INTO job (name, value, answer, given)
+    VALUES ('job-1', '42', 'waiting', '42'), ('lost', '42', 'waiting', '42')`);
   await expectJobs("bad name NAME_INVALID", "other overruled");
+
+  // A new job replaces no value, and an overruled one ends once it is corrected.
+  await inBoth("INSERT INTO job (name, value) VALUES ('job-2', '7')");
+  await inBoth("UPDATE job SET value = '7' WHERE name = 'other'");
+  await expectJobs("bad name NAME_INVALID", "job-2 ALREADY_VOTED");
 
   const count = async () =>
     (await quorate("outcomes", "--json", "--node", urls[0]!)).stdout.trim().split("\n").length;

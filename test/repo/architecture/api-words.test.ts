@@ -6,8 +6,9 @@ import {
   REMEDIES,
   SUBMITTER_API,
 } from "@quorate/api";
-import { DIAGNOSED_REMEDIES } from "@quorate/api/internal";
+import { DIAGNOSED_REMEDIES, valueInFull } from "@quorate/api/internal";
 import {
+  formatValue,
   LIMITS,
   parseNodeId,
   parsePeerId,
@@ -20,6 +21,7 @@ import {
   SUBMISSION_MOVES,
   TX_STATUSES,
   VIOLATION_TYPES,
+  WAIT_KINDS,
 } from "@quorate/core";
 import { CHECK_ALERTS, CHECK_REMEDIES, DIAGNOSES } from "@quorate/core/ports";
 import { expect, it } from "vitest";
@@ -34,6 +36,8 @@ it("the API has core's states and reasons", () => {
   expect(slots.element.shape.state.options).toEqual(Object.keys(SLOT_MOVES));
   expect(node.transaction.answer.shape.status.options).toEqual(TX_STATUSES);
   expect(node.question.answer.shape.state.options).toEqual(QUESTION_STATES);
+  const wait = node.question.answer.shape.waitsFor.unwrap().unwrap();
+  expect(wait.shape.kind.options).toEqual(WAIT_KINDS);
   expect(node.evidenceOf.params.shape.type.options).toEqual(VIOLATION_TYPES);
   expect(node.receipts.query.shape.reason.unwrap().options).toEqual(REFUSAL_REASONS);
 });
@@ -111,4 +115,9 @@ it("the document allows the reasons that the submitter takes", () => {
     const isTaken = submitter.freeze.body.safeParse({ reason, operator: "ada" }).success;
     expect([pattern.test(reason), isTaken], reason).toEqual(Array(2).fill(reason.includes("why")));
   }
+});
+
+it("the API formats a value as core does", () => {
+  const values = [0n, 25n * 10n ** 18n, 2n ** 128n - 1n, 2n ** 128n, 2n ** 256n - 1n];
+  expect(values.map((value) => valueInFull(`${value}`))).toEqual(values.map(formatValue));
 });

@@ -135,18 +135,16 @@ test("a name with a later record waits until the tally can be read", async () =>
     { kind: "NAME_UNCHECKED", txId: "plain:2", cause: "unreadable" },
     ...ASKED,
   ]);
-  expect(await ask("plain", 5, [0], 2)).toMatchObject([{ kind: "NAME_UNCHECKED" }]);
   outage.mockRestore();
   expect(await ask("plain", 5, [0])).toEqual(used({ as: "prefix", txId: "plain:2" }));
   expect(await ask("retried", 5, [0])).toMatchObject(ASKED);
 });
 
-test("a record that the tally lacks is a retry only if the backend names its attempt", async () => {
+test("a record that the tally lacks is a retry only if the backend gives its value", async () => {
   const { ask, at, disks } = await openQuestionWorld();
   disks[0].questions.write({ records: [{ name: "ahead", attempt: 3, value: valueOf(5) }] });
   const unchecked = [{ kind: "NAME_UNCHECKED", txId: "ahead:3", attempt: 3, cause: "unknown" }];
-  for (const attempt of [undefined, 2])
-    expect(await ask("ahead", 5, [0], attempt)).toEqual(unchecked);
+  expect(await ask("ahead", 6, [0])).toEqual(unchecked);
   expect(at(0).get("ahead")).toBeNull();
-  expect(await ask("ahead", 5, [0], 3)).toMatchObject([{ question: { state: "answered" } }]);
+  expect(await ask("ahead", 5, [0])).toMatchObject([{ question: { state: "answered" } }]);
 });

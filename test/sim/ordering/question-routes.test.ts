@@ -13,7 +13,7 @@ import { addRoutes } from "../../../packages/node/src/http/routes.ts";
 import { openQuestionWorld } from "./question-world.ts";
 import { CLUSTER, RULES } from "./world.ts";
 
-const [SELF, SECOND, THIRD] = CLUSTER.nodes.map(({ nodeId }) => nodeId);
+const [SELF, SECOND, THIRD, FOURTH] = CLUSTER.nodes.map(({ nodeId }) => nodeId);
 const OVERDUE_MS = 5_000;
 const refused = (status: number, code: string) => ({ status, error: { code } });
 
@@ -114,8 +114,8 @@ test("a name has one meaning, alone and in a batch", async () => {
 test("a name that can't be checked gets a retryable refusal, which names the way forward", async () => {
   const { put, disks } = await begin();
   disks[0].questions.write({ records: [{ name: "ahead", attempt: 3, value: 5n }] });
-  const error = { code: "NAME_UNCHECKED", message: expect.stringContaining("--attempt 3") };
-  expect(await put("ahead", { value: "5" })).toMatchObject({ status: 503, error });
+  const error = { code: "NAME_UNCHECKED", message: expect.stringContaining("equals the record") };
+  expect(await put("ahead", { value: "6" })).toMatchObject({ status: 503, error });
 });
 
 test("a bad question gets the same error alone and in a batch, and spoils no other", async () => {
@@ -126,12 +126,7 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
     ["a", { value: 1 }, 400, "VALUE_INVALID"],
     ["a", { value: "1".repeat(79) }, 400, "VALUE_INVALID"],
     ["a", { value: "1", uri: "x" }, 400, "BODY_INVALID"],
-    ...[0, 65, 1.5, "2", null].map((attempt) => [
-      "a",
-      { value: "1", attempt },
-      400,
-      "BODY_INVALID",
-    ]),
+    ...[2, "", "-1", null].map((replaces) => ["a", { value: "1", replaces }, 400, "VALUE_INVALID"]),
     ["a", { value: "1", attempt: 2 }, 409, "ATTEMPT_INVALID"],
   ];
   for (const [name, body, status, code] of bad)
@@ -150,6 +145,9 @@ test("a bad question gets the same error alone and in a batch, and spoils no oth
     ["PUT", "questions/d"],
     ["POST", "questions"],
     ["DELETE", "questions/b"],
+    ["POST", "questions/b/confirm"],
+    ["POST", "confirmations"],
+    ["POST", "withdrawals"],
   ])
     expect(await call(method, path, {}, "read")).toMatchObject(refused(403, "ROLE_MISSING"));
   expect(await call("DELETE", "questions/b")).toMatchObject({ state: "withdrawn" });
@@ -175,7 +173,7 @@ test("disputed, overruled and overdue questions show in status, problems and met
       ({ alert, cause }) => `${alert} ${cause.split(": ")[1]}`,
     );
   expect(await alerts()).toEqual([]);
-  expect(await gauges()).toMatch(/^(questions\S* 0(, |$)){6}$/);
+  expect(await gauges()).toMatch(/^(questions\S* 0(, |$)){7}$/);
 
   await Promise.all([ask("split", 7, [0, 1]), ask("split", 8, [2, 3]), ask("late", 7, [1, 2, 3])]);
   await reach("split", "disputed");
@@ -189,48 +187,184 @@ test("disputed, overruled and overdue questions show in status, problems and met
   const overdue = "QuestionWaiting q1, q2, q3, q4, q5 and 2 more";
   expect(await alerts()).toEqual([...ended, overdue]);
   expect(await gauges()).toBe(
-    'questions{state="waiting"} 7, questions{state="disputed"} 1, questions{state="overruled"} 1, questions{state="exhausted"} 0, questions_overdue 7, questions_recorded_twice 0',
+    'questions{state="waiting"} 7, questions{state="disputed"} 1, questions{state="overruled"} 1, questions{state="expired"} 0, questions{state="exhausted"} 0, questions_overdue 7, questions_recorded_twice 0',
   );
 
-  const disputed = { state: "disputed", dispute: "dissent", attempt: 1, nextAttempt: 2 };
+  const disputed = { state: "disputed", dispute: "dissent", attempt: 1 };
   expect(await put("split", { value: "7" })).toMatchObject(disputed);
-  const wrong = await put("split", { value: "8", attempt: 3 });
-  expect(wrong.error.message).toContain("the next attempt of split is 2");
-  expect(await put("split", { value: "8", attempt: 2 })).toMatchObject({ state: "waiting" });
+  await put("split", { value: "8", replaces: "7" });
+  await at(1).withdraw(["split"]);
+  await reach("split", "answered", [0, 2, 3]);
   expect(await alerts()).toEqual([ended[0], overdue]);
   time.aheadMs = 86_400_000;
   expect((await alerts()).join()).not.toContain("QuestionOverruled");
 });
 
-test("pending lists what lacks this trustee's vote, without values, also between attempts", async () => {
-  const { put, get, ask, cast, pass, reach } = await begin();
-  const listed = async () =>
-    (await get("pending")).pending.map((one) => `${one.txId} ${one.status}`);
+test("a second value needs the first, and a repeated old request undoes no correction", async () => {
+  const { put, get } = await begin();
+  await put("q", { value: "41" });
+  const second = await put("q", { value: "42" });
+  expect(second).toMatchObject({ status: 409, error: { code: "ALREADY_VOTED", given: "41" } });
+  expect(second.error.message).toContain('"quorate ask q 42 --replace"');
+  expect(await put("q", { value: "42", replaces: "40" })).toEqual(second);
+  expect((await put("q", { value: "42", attempt: 2 })).error.message).toMatch(
+    /quorate ask q VALUE --replace.*quorate questions confirm q/,
+  );
+  const correction = { value: "42", replaces: "0x29" };
+  for (const _ of [1, 2]) expect(await put("q", correction)).toMatchObject({ value: "42" });
+  expect(await put("q", { value: "41" })).toMatchObject({ status: 409, error: { given: "42" } });
+  expect((await get("questions/q")).trustees[0]).toMatchObject({ nodeId: SELF, corrected: true });
+});
+
+test("a correction or a withdrawal after this trustee's vote says that the vote stands", async () => {
+  const { put, call, cast } = await begin();
+  await cast("q:1", 41, [0]);
+  expect(await put("q", { value: "42" })).toMatchObject({ status: 409, error: { given: "41" } });
+  expect(await put("q", { value: "42", replaces: "41" })).toMatchObject({ standingVote: "41" });
+  await cast("w:1", 41, [0]);
+  expect(await put("w", { value: "41" })).not.toHaveProperty("standingVote");
+  expect(await call("DELETE", "questions/w")).toMatchObject({ standingVote: "41" });
+});
+
+test("a held question names its dissenter, and three confirmations overrule it", async () => {
+  const { get, call, ask, at, pass, reach } = await begin();
+  await ask(["held", "also"], 43, [3]);
+  await pass(500);
+  await ask(["held", "also"], 42, [0, 1, 2]);
+  await ask("calm", 42, [0]);
+  await pass(2 * RULES.deadlineMs);
+  expect(await get("questions/held")).toMatchObject({
+    nodeId: SELF,
+    state: "disputed",
+    waitsFor: { kind: "hold", trustees: [FOURTH], until: null },
+    awaited: [FOURTH],
+    trustees: [
+      { nodeId: SELF, stance: "equal", value: "42" },
+      { nodeId: SECOND, stance: "equal", value: "42", heldBy: [FOURTH] },
+      { nodeId: THIRD, stance: "equal", value: "42", heldBy: [FOURTH] },
+      { nodeId: FOURTH, stance: "differs", value: "43", holds: true },
+    ],
+  });
+  expect(await call("POST", "questions/calm/confirm")).toMatchObject(refused(409, "NOT_DISPUTED"));
+  expect(await call("POST", "questions/held/confirm")).toMatchObject({
+    waitsFor: { kind: expect.not.stringMatching("hold") },
+  });
+  const names = ["also", "calm", "unknown", "-"];
+  expect((await call("POST", "confirmations", { names })).results).toMatchObject([
+    { httpStatus: 200, name: "also", trustees: [{ confirmed: true }, {}, {}, {}] },
+    { httpStatus: 409, name: "calm", error: { code: "NOT_DISPUTED" } },
+    { httpStatus: 404, name: "unknown", error: { code: "QUESTION_UNKNOWN" } },
+    { httpStatus: 400, name: null, error: { code: "NAME_INVALID" } },
+  ]);
+  await Promise.all([1, 2].map((index) => at(index).confirm(["held"])));
+  await reach("held", "answered", [0, 1, 2]);
+  expect((await call("POST", "withdrawals", { names: ["held", ...names] })).results).toMatchObject([
+    { state: "answered" },
+    { state: "withdrawn", waitsFor: null },
+    { state: "withdrawn" },
+    { httpStatus: 404 },
+    { httpStatus: 400 },
+  ]);
+});
+
+test("a dry run answers as the request would, stores nothing, and shows no other value", async () => {
+  const { put, get, call, ask, at, pass, until } = await begin();
+  await ask("open", 987_654, [1]);
+  await ask("decided", 7, [1, 2, 3]);
+  await until("the result is known", () => at(0).hasRecord("decided"));
+  await put("given", { value: "7" });
+  const questions = ["open", "decided", "given", "new"].map((name) => ({ name, value: "8" }));
+  const expected = [
+    { state: "disputed", dispute: "dissent" },
+    { state: "overruled" },
+    { httpStatus: 409 },
+    { state: "waiting" },
+  ];
+  const dry = await call("POST", "questions", { questions, dryRun: true });
+  expect(dry.results).toMatchObject(expected);
+  expect(JSON.stringify(dry)).not.toContain("987654");
+  await pass(1_000);
+  expect((await get("questions")).questions).toMatchObject([{ name: "given", value: "7" }]);
+  expect(at(1).get("open").state).toBe("waiting");
+  expect((await call("POST", "questions", { questions })).results).toMatchObject(expected);
+});
+
+test("a read by names costs nothing for the other questions", async () => {
+  const { get, ask, at } = await begin();
+  await ask(["a", "m-1", "m-2", "z"], 7, [0]);
+  const lists = vi.spyOn(at(0), "list");
+  const namesIn = async (query: string) =>
+    (await get(`questions?${query}`)).questions.map(({ name }) => name);
+  expect(await namesIn("names=z,a,unknown,a")).toEqual(["a", "z"]);
+  expect(await namesIn("names=z,a&after=a")).toEqual(["z"]);
+  expect(await namesIn("names=z,a&state=answered")).toEqual([]);
+  expect(await get("questions?names=z,a&limit=1")).toMatchObject({ next: "a" });
+  expect(lists).not.toHaveBeenCalled();
+  for (const names of ["", "a,,z", Array(257).fill("a").join()])
+    expect(await get(`questions?names=${names}`)).toMatchObject(refused(400, "QUERY_INVALID"));
+});
+
+test("pending lists each question and id that lacks this trustee's value once, without values", async () => {
+  const { put, get, ask, cast, pass } = await begin();
+  const listed = async (limit: number) => {
+    const pages = [await get(`pending?limit=${limit}`)];
+    while (pages.at(-1).next)
+      pages.push(await get(`pending?limit=${limit}&after=${pages.at(-1).next}`));
+    const entries = pages.flatMap(({ pending }) => pending);
+    expect(pages[0]).toMatchObject({ nodeId: SELF, total: entries.length, complete: true });
+    expect(JSON.stringify(entries)).not.toContain("987654");
+    return entries.map(
+      ({ txId, status, isQuestion }) => `${txId} ${isQuestion ? "asked" : status}`,
+    );
+  };
   await cast("lone", 987_654, [1]);
   await cast("own", 987_654, [0]);
-  await ask(["report", "taken"], 987_654, [1, 2]);
+  await cast("plain:1", 987_654, [1, 2]);
+  await cast("both:1", 987_654, [3]);
+  await ask(["report", "both", "a"], 987_654, [1]);
+  await ask("report", 987_654, [2]);
   await pass(500);
-  const first = await get("pending?limit=2");
-  const open = { attempt: 1, status: "COLLECTING", voters: [SECOND, THIRD] };
-  const pending = [
-    { ...open, question: "report" },
-    { ...open, question: "taken" },
+  const all = [
+    "plain:1 COLLECTING",
+    "lone COLLECTING",
+    "both:1 asked",
+    "a:1 asked",
+    "report:1 asked",
   ];
-  expect(first).toMatchObject({ nodeId: SELF, total: 3, pending });
-  expect(JSON.stringify(first)).not.toContain("987654");
-  expect(await get(`pending?after=${first.next}`)).toMatchObject({
-    pending: [{ txId: "lone", question: null, deadlineAt: null }],
-    next: null,
+  for (const limit of [1, 2, 100]) expect(await listed(limit)).toEqual(all);
+  expect((await get("pending")).pending.at(-1)).toMatchObject({
+    question: "report",
+    voters: [SECOND, THIRD],
+    deadlineAt: null,
   });
 
   await pass(3 * RULES.deadlineMs);
-  const missed = ["report:1 ABORTED_BYZANTINE", "taken:1 ABORTED_BYZANTINE"];
-  expect(await listed()).toEqual(["lone COLLECTING", ...missed]);
-  await ask("taken", 987_654, [3]);
-  await reach("taken", "answered", [1, 2, 3]);
-  await pass(2 * RULES.deadlineMs);
-  await put("report", { value: "987654" });
-  expect(await listed()).toEqual(["lone COLLECTING"]);
+  await put("a", { value: "1" });
+  await put("both", { value: "1" });
+  expect(await listed(1)).toEqual([
+    "lone COLLECTING",
+    "plain:1 ABORTED_BYZANTINE",
+    "report:1 asked",
+  ]);
+  await put("plain", { value: "1" });
+  expect(await listed(1)).toEqual(["lone COLLECTING", "report:1 asked"]);
+});
+
+test("pending pages through more names than the list of aborts holds, and says if it may lack some", async () => {
+  const { get, ask, at, pass, seats } = await begin({ openMax: 2_000 });
+  const names = Array.from({ length: 1_200 }, (_, i) => `report-${1_000 + i}`);
+  await ask(names, 7, [1]);
+  await pass(5_000);
+  const first = await get("pending?limit=1000");
+  const rest = await get(`pending?limit=1000&after=${first.next}`);
+  expect(rest).toMatchObject({ total: 1_200, complete: true, next: null });
+  expect([...first.pending, ...rest.pending].map(({ question }) => question)).toEqual(names);
+
+  const full = vi.spyOn(seats[0].node.aborts, "list").mockReturnValue({ aborts: [], isFull: true });
+  expect(await get("pending")).toMatchObject({ complete: false });
+  full.mockRestore();
+  vi.spyOn(at(0), "pending").mockReturnValue({ questions: [], total: 0, isComplete: false });
+  expect(await get("pending")).toMatchObject({ complete: false });
 });
 
 /** "kept" and "pay" are answered at all four nodes, and the chain then loses the block of "pay". */

@@ -223,7 +223,7 @@ function proxyAdvice(status: number, url: string): string {
     return ". A proxy in front of it must forward the header Authorization, and ask for no password of its own";
   if (status === 404 && new URL(url).pathname !== "/")
     return ". A proxy in front of it must remove its path prefix";
-  if (status === 413) return ". A proxy in front of it must accept bodies of 64 KiB";
+  if (status === 413) return ". A proxy in front of it must accept bodies of 96 KiB";
   return "";
 }
 

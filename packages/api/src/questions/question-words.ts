@@ -130,8 +130,18 @@ export function nextStepOf(question: QuestionView, program = "quorate"): NextSte
       const held = namesOf((question.trustees ?? []).filter(({ heldBy }) => heldBy !== undefined));
       return none(held && ` A dissent holds the question at ${held}, until it is confirmed there.`);
     }
-    default:
-      return state === "disputed" && !waitsFor ? correct : none();
+    case "values":
+    case "connection":
+    case "oldRelease":
+    case "settling":
+    case "pause":
+    case "votes":
+    case "timeout":
+    case "abort":
+    case "chain":
+      return none();
+    case undefined:
+      return state === "disputed" ? correct : none();
   }
 }
 
@@ -205,7 +215,9 @@ export function dissentersOf({ trustees = [] }: QuestionView): readonly Question
 }
 
 function hasMostSupport(question: QuestionView): boolean {
-  const [own, rival] = groupByValue(question);
+  const [own, rival] = groupByValue(question).filter(
+    ({ stance }) => stance === "equal" || stance === "differs",
+  );
   return own?.stance === "equal" && own.trustees.length > (rival?.trustees.length ?? 0);
 }
 

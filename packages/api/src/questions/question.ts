@@ -98,7 +98,7 @@ export const question = z.object({
   standingVote: value
     .optional()
     .describe(
-      "Only if this trustee has voted for an earlier value on the current attempt. That vote stands, and can still become the result.",
+      "Only if this trustee has voted on the current attempt, and has since corrected or withdrawn its value. That vote stands, and can still become the result.",
     ),
   attempt: attempt.describe(
     "The result's attempt, or else the current one. Its id is NAME:ATTEMPT.",

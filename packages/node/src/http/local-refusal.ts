@@ -2,6 +2,7 @@ import { Refusal, refuse } from "@quorate/api";
 import {
   assert,
   attemptOf,
+  formatValue,
   LIMITS,
   type NodeId,
   type PeerId,
@@ -17,7 +18,8 @@ type Refuser = { node: { receipts: ReceiptBook }; nodeId: NodeId; peerId: PeerId
  * @param whyNoSay the explanation to use if this node is not a trustee for that id
  */
 export function refusalOf(outcome: CastOutcome, txId: TxId, whyNoSay: string): Refusal {
-  if (outcome.kind === "ALREADY_VOTED") return refuse(outcome.kind, { txId, value: outcome.value });
+  if (outcome.kind === "ALREADY_VOTED")
+    return refuse(outcome.kind, { txId, value: formatValue(outcome.value) });
   if (outcome.kind === "ID_OF_QUESTION") {
     const { kind, name } = outcome;
     return refuse(attemptOf(txId)?.name === name ? kind : "NAME_OF_QUESTION", { txId, name });

@@ -14,12 +14,16 @@ const WAITING = {
   askedAt: "2027-01-01T00:00:00.000Z",
   expiresAt: null,
 };
+const disputed = (kind: string) => ({
+  state: "disputed",
+  waitsFor: { kind, trustees: ["bob"], until: null },
+});
 const answered = (value: string) => ({ state: "answered", result: { attempt: 2, value } });
 const refusal = (code: string) => ({ error: { code, message: code } });
 
-/** A client of a server that keeps questions as the test sets them, and lists two on a page. */
-async function scriptedNode() {
-  const node = { stored: new Map(), requests: [], isDown: false, isFull: false };
+/** A client of a server that keeps questions as the test sets them, and lists 100 on a page. */
+async function scriptedNode({ readsNames = true } = {}) {
+  const node = { stored: new Map(), requests: [], listed: [], isDown: false, isFull: false };
   const give = ({ name, value }) => {
     const known = node.stored.get(name);
     if (!known && node.isFull) return { name, httpStatus: 503, ...refusal("QUESTIONS_FULL") };
@@ -30,10 +34,11 @@ async function scriptedNode() {
   const list = (query: URLSearchParams) => {
     const questions = [...node.stored.values()]
       .filter(({ name }) => name > (query.get("after") ?? ""))
-      .filter(({ state }) => query.get("state").includes(state))
+      .filter(({ name }) => !readsNames || query.get("names").split(",").includes(name))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
-      .slice(0, 2);
-    return { questions, next: questions[1]?.name ?? null };
+      .slice(0, 100);
+    node.listed.push(...questions.map(({ name }) => name));
+    return { questions, next: questions[99]?.name ?? null };
   };
   const { url } = await loopbackServer(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url, "http://node");
@@ -88,48 +93,93 @@ test("only the wait for a stored value outlasts two minutes of outage", async ()
   await expect(client.ask("q", "1", options)).rejects.toThrow("enough");
 });
 
-test("many questions share their requests, and each ends in its own way", async () => {
-  const { node, change, client } = await scriptedNode();
-  const ends = {
-    a: { state: "disputed", nextAttempt: 2 },
-    b: { state: "overruled", result: { attempt: 1, value: "7" } },
-    // Another caller has given a new value after a dispute.
-    c: { ...answered("7"), value: "7" },
-    d: { state: "expired" },
-    e: { state: "exhausted" },
-    f: { state: "withdrawn" },
-  };
-  const names = Array.from({ length: 600 }, (_, i) => `g-${i}`);
-  const stop = new AbortController();
-  const ask = (name) =>
-    client.ask(name, "42", { signal: stop.signal }).then(
-      ({ state }) => state,
-      ({ code }) => code,
-    );
-  const oldest = client.ask("z", "42", { signal: stop.signal });
-  const asked = Promise.all([...Object.keys(ends), ...names].map(ask));
-  expect(getEventListeners(stop.signal, "abort")).toHaveLength(1);
-  for (const name of names) await change(name, answered("42"));
-  for (const [name, end] of Object.entries(ends)) await change(name, end);
+test.each([true, false])(
+  "many questions share their requests, and each ends in its own way (the node reads by name: %s)",
+  async (readsNames) => {
+    const { node, change, client } = await scriptedNode({ readsNames });
+    const ends = {
+      a: readsNames ? disputed("correction") : { state: "disputed", nextAttempt: 2 },
+      b: { state: "overruled", result: { attempt: 1, value: "7" } },
+      // Another caller has corrected the value.
+      c: { ...answered("7"), value: "7" },
+      d: { state: "expired" },
+      e: { state: "exhausted" },
+      f: { state: "withdrawn" },
+    };
+    const names = Array.from({ length: 600 }, (_, i) => `g-${i}`);
+    const stop = new AbortController();
+    const ask = (name) =>
+      client.ask(name, "42", { signal: stop.signal }).then(
+        ({ state }) => state,
+        ({ code }) => code,
+      );
+    const oldest = client.ask("z", "42", { signal: stop.signal });
+    const asked = Promise.all([...Object.keys(ends), ...names].map(ask));
+    expect(getEventListeners(stop.signal, "abort")).toHaveLength(1);
+    for (const name of names) await change(name, answered("42"));
+    for (const [name, end] of Object.entries(ends)) await change(name, end);
 
-  const codes = ["DISPUTED", "OVERRULED", "OVERRULED", "EXPIRED", "EXHAUSTED", "WITHDRAWN"];
-  expect(await asked).toEqual([...codes, ...names.map(() => "answered")]);
-  expect(node.stored.get("f").state).toBe("withdrawn");
-  expect(node.requests.filter((line) => line.startsWith("POST")).length).toBeLessThan(20);
-  stop.abort(new Error("enough"));
-  await expect(oldest).rejects.toThrow("enough");
-  expect(getEventListeners(stop.signal, "abort")).toEqual([]);
+    const codes = ["DISPUTED", "OVERRULED", "OVERRULED", "EXPIRED", "EXHAUSTED", "WITHDRAWN"];
+    expect(await asked).toEqual([...codes, ...names.map(() => "answered")]);
+    expect(node.stored.get("f").state).toBe("withdrawn");
+    expect(node.requests.filter((line) => line.startsWith("POST")).length).toBeLessThan(20);
+    stop.abort(new Error("enough"));
+    await expect(oldest).rejects.toThrow("enough");
+    expect(getEventListeners(stop.signal, "abort")).toEqual([]);
+  },
+);
+
+test("a call waits through a dispute that others can end, and reads only its own questions", async () => {
+  const { node, change, client } = await scriptedNode();
+  node.stored.set("m", { ...WAITING, name: "m", value: "1" });
+  for (const name of ["a", "z"])
+    node.stored.set(name, { ...WAITING, name, value: "42", ...disputed("hold") });
+  const onStatus = vi.fn();
+  const asked = Promise.all(["a", "z"].map((name) => client.ask(name, "42", { onStatus })));
+  await vi.waitUntil(() => onStatus.mock.calls.length >= 4, 10_000);
+  for (const name of ["a", "z"]) await change(name, answered("42"));
+  expect(await asked).toMatchObject([{ name: "a" }, { name: "z" }]);
+  expect(node.listed).not.toContain("m");
+});
+
+test("the longest names are read in requests that a proxy takes", async () => {
+  const lengths: number[] = [];
+  const { url } = await loopbackServer((request, response) => {
+    lengths.push(request.url.length);
+    response.end(JSON.stringify({ questions: [], next: null }));
+  });
+  const names = Array.from({ length: 256 }, (_, i) => `${i}`.padEnd(125, ":"));
+  expect(await createNodeClient({ url, token: undefined }).readBatch(names)).toEqual(new Map());
+  expect(Math.max(...lengths)).toBeLessThan(8_000);
+});
+
+test("an error prints a hash as a hash", async () => {
+  const { node, client } = await scriptedNode();
+  const [own, other] = ["0a", "0b"].map((byte) => `0x${byte.repeat(32)}`);
+  const result = { attempt: 1, value: `${BigInt(other)}` };
+  node.stored.set("q", {
+    ...WAITING,
+    name: "q",
+    value: `${BigInt(own)}`,
+    state: "overruled",
+    result,
+  });
+  await expect(client.ask("q", `${BigInt(own)}`)).rejects.toThrow(
+    `the result ${other}, and not the given value ${own}`,
+  );
 });
 
 test("a full node is asked again, and a malformed question fails alone, unsent", async () => {
   const { node, client } = await scriptedNode();
   node.isFull = true;
   const [good, ...bad] = await Promise.allSettled([
-    client.give("q", "1", { attempt: 2, onRetry: () => (node.isFull = false) }),
+    client.give("q", "1", { replaces: "0", onRetry: () => (node.isFull = false) }),
     client.give("n".repeat(126), "1"),
     client.give("q", "1".repeat(70_000)),
     client.give("q", 1n),
     client.withdraw(".."),
+    client.give("q", "1", { replaces: 0 }),
+    client.ask("q", "1", { attempt: 2 }),
   ]);
   expect(good.value).toMatchObject({ name: "q", state: "waiting" });
   expect(bad.map(({ reason }) => reason.code)).toEqual([
@@ -137,9 +187,11 @@ test("a full node is asked again, and a malformed question fails alone, unsent",
     "VALUE_INVALID",
     "VALUE_INVALID",
     "NAME_INVALID",
+    "VALUE_INVALID",
+    "ATTEMPT_INVALID",
   ]);
   await client.withdraw("q");
-  const post = 'POST /v1/questions {"questions":[{"name":"q","value":"1","attempt":2}]}';
+  const post = 'POST /v1/questions {"questions":[{"name":"q","value":"1","replaces":"0"}]}';
   expect(node.requests).toEqual([post, post, "DELETE /v1/questions/q"]);
 });
 

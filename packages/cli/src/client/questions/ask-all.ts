@@ -19,6 +19,8 @@ export interface AskOptions {
   readonly timeout: number | undefined;
 }
 
+const MANY_CORRECTIONS = "To correct many values, give the corrected file with --replace.";
+
 interface NodeReport {
   readonly url: string;
   readonly nodeId: string | null;
@@ -110,6 +112,7 @@ function renderFile({ url, nodeId, stopped, run }: NodeReport): string {
   const lines = [
     `${nodeId}: ${countsOf(run)}`,
     someFailures.toString(),
+    someFailures.toString().includes("--replace") ? MANY_CORRECTIONS : "",
     standingVotes.toString(),
     ...waitLines(run, true),
     stopped === null ? "" : `${nodeId} stopped: ${stopped}`,

@@ -39,14 +39,11 @@ const ANSWERS = {
   "/v1/status": NODE_STATUS,
   "/v1/transactions/asked:1": { ...ABORTED, txId: "asked:1" },
   "/v1/transactions/other:1": { ...ABORTED, txId: "other:1" },
-  "/v1/transactions/pausing": { ...ABORTED, txId: "pausing" },
   "/v1/transactions/both": { ...ABORTED, txId: "both", status: "CONFIRMED", value: "41" },
   "/v1/transactions/other": { ...ABORTED, txId: "other" },
   "/v1/transactions/lost": { ...ABORTED, txId: "lost", status: "SUBMITTED", lost: "missing" },
   "/v1/questions/both": { ...QUESTION, name: "both" },
   "/v1/questions/asked": QUESTION,
-  "/v1/questions/due": { ...QUESTION, retryAt: TIME },
-  "/v1/questions/pausing": { ...QUESTION, retryAt: "9999-01-01T00:00:00.000Z" },
   "/v1/questions": { results: [{ ...QUESTION, lost: "missing", httpStatus: 200 }] },
   "/v1/pending": { nodeId: "n", total: 1, pending: [MISSED], next: null },
 };
@@ -65,8 +62,7 @@ async function run(...words: string[]) {
 it("tx advises no new id for an aborted attempt of this trustee's question", async () => {
   expect(await run("tx", "asked:1")).toMatchObject({
     code: 0,
-    stderr:
-      "asked:1 is an attempt of the question asked, which is waiting: attempt 1 waits for trustee-3",
+    stderr: "asked:1 is an attempt of the question asked, which is waiting: it waits for trustee-3",
   });
 });
 
@@ -105,11 +101,6 @@ it("pending says that a question is asked by its name, and not by its attempt's 
     code: 0,
     stderr: expect.stringContaining("ask other VALUE"),
   });
-});
-
-it("status gives the time of a retry only while it is in the future", async () => {
-  expect((await run("status", "pausing")).stdout).toContain("votes again at 9999-01-01");
-  expect((await run("status", "due")).stdout).toContain("waits for trustee-3\n");
 });
 
 it("a file that has both a name and the id of its attempt is refused whole", async () => {

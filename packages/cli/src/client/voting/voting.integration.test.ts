@@ -63,32 +63,39 @@ const stateAt = async (number, name) =>
 test("a question waits, is withdrawn and resumed, and a late trustee with another value is overruled", async () => {
   expect(await quorate("ask", "q", "42", "--timeout", "1s", ...at(1))).toMatchObject({
     code: 1,
-    stdout: "trustee-1: q is waiting: attempt 1 waits for trustee-2, trustee-3",
+    stdout: expect.stringMatching(
+      /^trustee-1: q is waiting: .*trustee-2 and trustee-3.* needs no command/,
+    ),
     stderr: expect.stringContaining("The time is up"),
   });
   await expect.poll(() => pendingAt(2), { timeout: 20_000 }).toMatchObject([{ question: "q" }]);
-  expect(await done("tx", "q", ...at(1))).toMatch(/question +q\n[^]*transaction +q:1\n/);
-  expect(await quorate("tx", "q", ...at(2))).toEqual(failure(1, "there are votes on q:1"));
+  expect(await done("pending", ...at(2))).toMatch(/^q +question +none yet +trustee-1$/m);
+  expect(await done("tx", "q", ...at(1))).toMatch(/question +q\n[^]*no votes on it/);
   expect(await quorate("status", "q", ...at(2))).toEqual(failure(1, "has not asked q"));
   expect(await quorate("ask", "q", "7", "--dry-run", ...at(2))).toMatchObject({
     code: 1,
-    stdout: expect.stringContaining("1 of the trustees voted 42 on q:1"),
+    stdout: expect.stringContaining("q would be disputed: 7 differs from the value of trustee-1"),
   });
   expect(await quorate("ask", "q", "7", ...at(1))).toMatchObject({
     code: 1,
-    stdout: expect.stringContaining("double vote"),
+    stdout: expect.stringContaining("quorate ask q 7 --replace"),
   });
 
   await done("questions", "withdraw", "q", ...at(1));
   expect(await done("questions", "list", "--state", "withdrawn", ...at(1))).toMatch(
-    /^q +withdrawn +1 +42/m,
+    /^q +withdrawn +42/m,
   );
   await done("ask", "q", "0x2a", "--no-wait", ...at(1));
   expect(await stateAt(1, "q")).toBe("waiting");
 
-  expect(await done("ask", "q", "42", ...at(2))).toBe(
-    "trustee-2: q is answered: attempt 1 has recorded 42",
-  );
+  expect(await done("ask", "q", "42", ...at(2))).toBe("trustee-2: q is answered: the result is 42");
+  expect(await done("tx", "q", ...at(1))).toMatch(/question +q\n[^]*transaction +q:1\n/);
+  expect(await quorate("tx", "q", ...at(3))).toEqual(failure(1, "there are votes on q:1"));
+  await expect
+    .poll(async () => (await quorate("ask", "q", "7", "--dry-run", ...at(3))).stdout, {
+      timeout: 20_000,
+    })
+    .toContain("q would be overruled");
   expect(await quorate("ask", "q", "7", ...at(3))).toMatchObject({
     code: 1,
     stdout: expect.stringContaining("q is overruled: the result is 42"),
@@ -113,22 +120,64 @@ test("a file of questions is checked whole, and a refused row does not stop the 
   );
 });
 
-test("a dispute ends only with a value that names the next attempt", async () => {
-  const ask = (number, ...words) => quorate("ask", "split", ...words, "-t", "1m", ...at(number));
-  const disputed = {
+test("one corrected file ends a dispute, and the others' commands wait through it", async () => {
+  const hashes = ["0a", "0b"].map((byte) => `0x${byte.repeat(32)}`);
+  await done(
+    "ask",
+    "--file",
+    save(`id,value\nfix-1,${hashes[1]}\nfix-2,2\n`),
+    "--no-wait",
+    ...at(2),
+  );
+  await expect
+    .poll(() => pendingAt(1), { timeout: 20_000 })
+    .toContainEqual(expect.objectContaining({ question: "fix-2" }));
+  const file = save(`id,value\nfix-1,${hashes[0]}\nfix-2,1\n`);
+  const waiting = quorate("ask", "--file", file, "-t", "1m", ...at(1));
+  await expect.poll(() => stateAt(2, "fix-1"), { timeout: 20_000 }).toBe("disputed");
+  const shown = await done("status", "fix-1", ...at(2));
+  expect(shown).toMatch(RegExp(`${hashes[1]}: trustee-2 .*\n +${hashes[0]}: trustee-1`));
+  expect(shown).toMatch(/^next .* ask fix-1 VALUE --replace$/m);
+
+  const refused = await quorate("ask", "--file", file, ...at(2));
+  expect(refused).toMatchObject({
     code: 1,
-    stdout: expect.stringMatching(/split is disputed: .* ask split VALUE --attempt 2$/),
-  };
-  const first = await Promise.all([1, 2, 3].map((number) => ask(number, String(number))));
-  expect(first).toMatchObject([disputed, disputed, disputed]);
-  expect(await ask(3, "3")).toMatchObject(disputed);
-  // Otherwise it would vote its old value as soon as another node opens the attempt.
-  await done("questions", "withdraw", "split", ...at(1));
-  await done("ask", "split", "3", "--attempt=2", "--no-wait", ...at(2));
-  expect(await ask(3, "3", "--attempt=2")).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining("attempt 2 has recorded 3"),
+    stdout: expect.stringContaining(`has given ${hashes[1]} for fix-1`),
   });
+  await done("ask", "--file", file, "--replace", "--dry-run", ...at(2));
+  expect(await done("ask", "--file", file, "--replace", "-t", "1m", ...at(2))).toContain(
+    "2 answered",
+  );
+  expect(await waiting).toMatchObject({ code: 0 });
+});
+
+test("two confirmations overrule a dissenter, whose own command ends at once", async () => {
+  const file = save("id,value\nheld-1,1\nheld-2,1\nheld-3,1\n");
+  await done("ask", "--file", file, "--no-wait", ...at(1));
+  for (const number of [2, 3])
+    await expect
+      .poll(() => pendingAt(number), { timeout: 20_000 })
+      .toContainEqual(expect.objectContaining({ question: "held-3" }));
+  save("id,value\nheld-1,2\nheld-2,2\nheld-3,2\n");
+  await done("ask", "--file", file, "--no-wait", ...at(2));
+  await expect.poll(() => stateAt(1, "held-3"), { timeout: 20_000 }).toBe("disputed");
+  await done("ask", "--file", file, "--no-wait", ...at(3));
+  await expect
+    .poll(() => done("status", "held-3", ...at(2)), { timeout: 20_000 })
+    .toMatch(/ questions confirm held-3$/);
+  await expect
+    .poll(() => quorate("ask", "held-3", "1", "-t", "5s", ...at(1)), { timeout: 20_000 })
+    .toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("trustee-2 and trustee-3 agree on another value"),
+    });
+
+  expect(await done("questions", "confirm", "--held-by", "trustee-1", ...at(2))).toBe(
+    "3 confirmed, 0 failed",
+  );
+  await done("questions", "confirm", "--file", file, ...at(3));
+  expect(await done("ask", "--file", file, "-t", "1m", ...at(3))).toContain("3 answered");
+  await expect.poll(() => stateAt(1, "held-3"), { timeout: 20_000 }).toBe("overruled");
 });
 
 test("with the ledger off, audit says so, and export reads the node's submitter", async () => {

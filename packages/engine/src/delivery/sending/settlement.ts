@@ -1,4 +1,4 @@
-import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
+import { formatValue, LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
 import type { SenderLease, SenderStore, Submission } from "@quorate/core/ports";
 import { throwIfFenced } from "@quorate/core/runtime";
 import type { Options } from "../../shared/uses.ts";
@@ -72,7 +72,7 @@ export class Settlement {
       if (record === null || record.blockNumber > final.number) continue;
       const { blockNumber } = record;
       const same = record.value === value;
-      const reason = `the contract holds ${record.value} since block ${blockNumber}`;
+      const reason = `the contract holds ${formatValue(record.value)} since block ${blockNumber}`;
       throwIfFenced(
         same
           ? await submissions.markAlreadyRecorded(this.#lease, txId, blockNumber, options)

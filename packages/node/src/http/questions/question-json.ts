@@ -7,9 +7,11 @@ const NOT_AWAITED: ReadonlySet<WaitKind> = new Set(["correction", "timeout"]);
 
 /** @param isDryRun whether the other trustees' values are withheld, although the node knows them */
 export function questionJson(question: Stored, nodeId: NodeId, isDryRun = false): QuestionView {
-  const { name, state, attempt, wait, trustees, standingVote, result, lost } = question;
+  const { name, state, attempt, wait, trustees, result, lost } = question;
   const isOpen = lost === null && (state === "waiting" || state === "disputed");
   const until = wait === null || wait.untilMs === null ? null : isoTime(wait.untilMs);
+  const ownVote = trustees.find((one) => one.nodeId === nodeId)?.vote ?? null;
+  const standingVote = state === "withdrawn" && lost === null ? ownVote : question.standingVote;
   const isDissentKnown =
     isDryRun || trustees.some(({ stance, value }) => stance === "differs" && value !== null);
   return {
