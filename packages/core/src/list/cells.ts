@@ -1,6 +1,6 @@
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { assertNever, err, ok, type Result } from "../result.ts";
-import { type ListType, shapeOf, showCell } from "./list-types.ts";
+import { type IntegerRange, type ListType, shapeOf, showCell } from "./list-types.ts";
 
 /**
  * A row's cells in canonical form: hexadecimal in lower case, integers in decimal, and `true` or
@@ -87,12 +87,8 @@ function parseText(type: ListType, text: string, keccak: Keccak): Result<string,
       return isHex(text, shape.size)
         ? ok(text.toLowerCase())
         : err(`is not a ${type}: write 0x and ${2 * shape.size} hexadecimal digits`);
-    case "integer": {
-      const integer = parseInteger(text);
-      if (!integer.ok) return integer;
-      const fits = integer.value >= shape.min && integer.value <= shape.max;
-      return fits ? ok(integer.value.toString()) : err(`is outside the range of ${type}`);
-    }
+    case "integer":
+      return parseInteger(type, shape, text);
     default:
       return assertNever(shape);
   }
@@ -102,14 +98,17 @@ function isHex(text: string, bytes: number): boolean {
   return text.length === 2 + 2 * bytes && /^0[xX][\da-fA-F]+$/.test(text);
 }
 
-function parseInteger(text: string): Result<bigint, string> {
-  if (/^(?:0|-?[1-9]\d{0,99})$/.test(text)) return ok(BigInt(text));
+function parseInteger(type: ListType, range: IntegerRange, text: string): Result<string, string> {
+  const isDecimal = /^(?:0|-?[1-9]\d{0,99})$/.test(text);
+  if (!isDecimal && !/^0x[\da-f]{1,64}$/i.test(text))
+    return err(
+      numberMistakeIn(text) ??
+        "is not a whole number: write only digits, without a unit or leading zeros",
+    );
   if (isHex(text, 20)) return err("looks like an address, but its column holds numbers");
-  if (/^0x[\da-f]{1,64}$/i.test(text)) return ok(BigInt(text));
-  return err(
-    numberMistakeIn(text) ??
-      "is not a whole number: write only digits, without a unit or leading zeros",
-  );
+  const integer = BigInt(text);
+  if (integer < range.min || integer > range.max) return err(`is outside the range of ${type}`);
+  return ok(isDecimal ? text : integer.toString());
 }
 
 function parseAddress(text: string, keccak: Keccak): Result<string, string> {
@@ -123,14 +122,19 @@ function parseAddress(text: string, keccak: Keccak): Result<string, string> {
 
 const addressDigits = new Uint8Array(40);
 const LOWER_CASE_BIT = 0x20;
-const LOWER_A = 0x61;
 
 /** EIP-55: a letter is in upper case if the hash of the digits has 8 or more in its place. */
 function isChecksumRight(address: string, keccak: Keccak): boolean {
   for (let at = 0; at < 40; at++) addressDigits[at] = address.charCodeAt(at + 2) | LOWER_CASE_BIT;
   const hash = keccak(addressDigits);
-  return addressDigits.every((digit, at) => {
-    const wantsUpperCase = ((hash[at >> 1] ?? 0) & (at % 2 === 0 ? 0x80 : 0x08)) !== 0;
-    return digit < LOWER_A || wantsUpperCase === (address.charCodeAt(at + 2) !== digit);
-  });
+  // Random digits defeat the processor's branch prediction, so the bits are combined instead.
+  let wrongBits = 0;
+  for (let at = 0; at < 40; at++) {
+    const code = address.charCodeAt(at + 2);
+    const isLetter = code >> 6;
+    const isLowerCase = code >> 5;
+    const wantsUpperCase = (hash[at >> 1] ?? 0) >> (at % 2 === 0 ? 7 : 3);
+    wrongBits |= isLetter & ~(isLowerCase ^ wantsUpperCase);
+  }
+  return wrongBits === 0;
 }

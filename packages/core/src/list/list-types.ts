@@ -17,10 +17,16 @@ export const LIST_LIMITS = {
   columnsMax: 16,
 } as const;
 
+export interface IntegerRange {
+  readonly kind: "integer";
+  readonly min: bigint;
+  readonly max: bigint;
+}
+
 export type TypeShape =
   | { readonly kind: "address" | "bool" }
   | { readonly kind: "bytes"; readonly size: number }
-  | { readonly kind: "integer"; readonly min: bigint; readonly max: bigint };
+  | IntegerRange;
 
 const shapes = new Map<string, TypeShape>();
 

@@ -34,11 +34,13 @@ export function parseSavedJson(text: string): Result<unknown, string> {
   const undecoded = text.indexOf("\uFFFD");
   if (undecoded !== -1)
     return err(`has an unknown encoding at ${placeOf(text, undecoded)}: save it as UTF-8`);
-  if (text.split(/[,[{]/, JSON_VALUES_MAX + 1).length > JSON_VALUES_MAX)
+  const isLong = text.length >= JSON_VALUES_MAX;
+  if (isLong && text.split(/[,[{]/, JSON_VALUES_MAX + 1).length > JSON_VALUES_MAX)
     return err(`has more than ${JSON_VALUES_MAX} values`);
   try {
-    const repeated = findRepeatedKey(parse(text).body);
-    if (repeated === null) return ok(JSON.parse(text));
+    const json: unknown = JSON.parse(text);
+    const repeated = mayRepeatKey(text, json) ? findRepeatedKey(parse(text).body) : null;
+    if (repeated === null) return ok(json);
     const { key, offset } = repeated;
     return err(`repeats the key ${showKey(key)} at ${placeOf(text, offset)}: keep one of them`);
   } catch (error) {
@@ -74,6 +76,18 @@ function lineWithin(node: ValueNode, path: string): number {
  */
 export function showKey(key: string): string {
   return /^[$A-Za-z_-]{1,30}\d{0,3}$/.test(key) ? `"${key}"` : "(not shown)";
+}
+
+/**
+ * False for flat JSON with a key for each colon, such as most lines of JSON Lines. A syntax tree
+ * costs ten times as much as parsing.
+ */
+function mayRepeatKey(text: string, json: unknown): boolean {
+  const values = typeof json === "object" && json !== null ? Object.values(json) : [];
+  if (values.some((value) => typeof value === "object")) return true;
+  let colons = 0;
+  for (let at = text.indexOf(":"); at !== -1; at = text.indexOf(":", at + 1)) colons++;
+  return colons > values.length;
 }
 
 function findRepeatedKey(node: ValueNode): { key: string; offset: number } | null {

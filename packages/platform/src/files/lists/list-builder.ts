@@ -2,6 +2,7 @@ import { assert, LIST_LIMITS, type ListRow, type ListType } from "@quorate/core"
 import { InputError } from "../rows/stream.ts";
 import { headOf, TOO_LARGE, TOO_MANY_ROWS } from "./canonical.ts";
 import { GrowingBytes } from "./growing-bytes.ts";
+import { sortRows } from "./sort-rows.ts";
 
 /** A valid list in memory. Dispose of it to free that memory at once. */
 export interface CanonicalList extends Disposable {
@@ -20,6 +21,9 @@ export interface RepeatedKey {
 }
 
 const CHUNK_BYTES = 65_536;
+/** The lowest and the highest character of a key. */
+const MINUS = 0x2d;
+const LETTER_X = 0x78;
 
 /**
  * Collects rows as their canonical lines in one buffer, and sorts them. As strings and arrays they
@@ -66,8 +70,12 @@ export class ListBuilder implements CanonicalList {
 
   /** Sorts the rows by key, and yields those that repeat a key. Call it after the last row. */
   *sort(): Generator<RepeatedKey> {
-    const order = new Uint32Array(this.#count).map((_, row) => row);
-    this.#order = order.sort((a, b) => this.#compareKeys(a, b) || a - b);
+    const order = sortRows(
+      this.#count,
+      (row) => this.#rankOf(row),
+      (a, b) => this.#compareKeys(a, b),
+    );
+    this.#order = order;
     let first: number | null = null;
     for (const row of order) {
       if (first === null || this.#compareKeys(first, row) !== 0) first = row;
@@ -107,6 +115,19 @@ export class ListBuilder implements CanonicalList {
 
   #keyLengthOf(row: number): number {
     return this.#keyLengths[row] ?? 0;
+  }
+
+  /** A key's length and its first four characters, as digits to the base of 80. */
+  #rankOf(row: number): number {
+    const { bytes } = this.#text;
+    const start = this.#startOf(row);
+    const length = this.#keyLengthOf(row);
+    // Either all keys begin with 0x, or none does.
+    const first = bytes[start + 1] === LETTER_X ? 2 : 0;
+    let rank = length;
+    for (let at = first; at < first + 4; at++)
+      rank = rank * 80 + (at < length ? (bytes[start + at] ?? 0) - MINUS : 0);
+    return rank;
   }
 
   /** The order of core's `compareKeys`, on the stored bytes. */

@@ -4,6 +4,7 @@
 
 import { assert, keccak256, LIST_LIMITS, parentOf } from "@quorate/core";
 import { GrowingBytes } from "./growing-bytes.ts";
+import { sortRows } from "./sort-rows.ts";
 
 export const NODE_BYTES = 32;
 const NODES_PER_CHUNK = 2_048;
@@ -28,8 +29,11 @@ export class TreeBuilder implements Disposable {
 
   /** @returns for each leaf, in ascending order, the number of its row */
   sort(): Uint32Array {
-    const rows = new Uint32Array(this.#count).map((_, row) => row);
-    return rows.sort((a, b) => this.#hashes.compare(a * NODE_BYTES, b * NODE_BYTES, NODE_BYTES));
+    return sortRows(
+      this.#count,
+      (row) => this.#hashes.bytes.readUInt32BE(row * NODE_BYTES),
+      (a, b) => this.#hashes.compare(a * NODE_BYTES, b * NODE_BYTES, NODE_BYTES),
+    );
   }
 
   /**

@@ -141,9 +141,9 @@ describe("decimals", () => {
   });
 
   it("reads 1.500 where the format or the user says that the point marks decimals", async () => {
-    expect(await amounts(["1.500"], { decimals: 3 }, ",")).toEqual(["1500"]);
+    expect(await read(`["${A}",1.500]`, { decimals: 3 })).toMatch(/,1500\n$/);
     expect(await amounts(["1.500"], { decimals: 3, asWritten: true })).toEqual(["1500"]);
-    expect(await amounts(['"1,500"'], { decimals: 3 }, ",")).toMatch(/may separate thousands/);
+    expect(await amounts(["1.500"], { decimals: 3 }, ",")).toMatch(/may separate thousands/);
   });
 
   it("needs a number for each column of amounts, and leaves the key alone", async () => {

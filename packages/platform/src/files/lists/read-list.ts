@@ -56,12 +56,12 @@ export async function readList(
   const draft = new Draft(options, "line");
   try {
     const text = textBlocksOf(bytes, LINES_MAX);
-    const delimiter = await readRows(text, listLayout(types, columns), options, (row) => {
+    const format = await readRows(text, listLayout(types, columns), options, (row) => {
       if (row.cells.ok) draft.add(row.cells.value, row.line);
       else draft.refuse(row.line, row.cells.error);
     });
-    // Where decimals have a comma, spreadsheets use another delimiter.
-    if (!options.asWritten) draft.refuseDoubts(delimiter === null || delimiter === ",");
+    // Programs write JSON, with a decimal point. A spreadsheet writes CSV in its user's notation.
+    if (!options.asWritten) draft.refuseDoubts(format === "json-lines");
     return draft.finish();
   } catch (error) {
     return draft.fail(error);

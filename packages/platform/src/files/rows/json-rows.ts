@@ -34,7 +34,9 @@ function rememberingLast(layout: Layout): Layout["findColumns"] {
 function pickCells(text: string, layout: Layout, findColumns: Layout["findColumns"]): Row["cells"] {
   const checked = parseSavedJson(text);
   if (!checked.ok) return err(`it ${checked.error.replace("line 1, ", "")}`);
-  const values = wantedValues(JSON.parse(text, keepDigits), layout, findColumns);
+  let values = wantedValues(checked.value, layout, findColumns);
+  if (values.ok && values.value.some((value) => typeof value === "number"))
+    values = wantedValues(JSON.parse(text, keepDigits), layout, findColumns);
   if (!values.ok) return values;
   const cells: string[] = [];
   for (const value of values.value) {

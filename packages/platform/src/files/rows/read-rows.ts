@@ -10,7 +10,7 @@ const BLANK_OR_COMMENT = /^\s*(?:$|\/\/|#)/;
 /**
  * Passes each row of a CSV or JSON Lines text to `take`. The format is detected from the content,
  * because standard input has no file name.
- * @returns the delimiter, or null if the text is not CSV
+ * @returns the format, or null for an empty text
  * @throws InputError
  */
 export async function readRows(
@@ -18,7 +18,7 @@ export async function readRows(
   layout: Layout,
   options: CsvOptions,
   take: (row: Row) => void,
-): Promise<string | null> {
+): Promise<"csv" | "json-lines" | null> {
   await using blocks = joined([], text);
   const start: string[] = [];
   let head: string[] = [];
@@ -34,13 +34,13 @@ export async function readRows(
 
   if (isJsonLines(head, layout)) {
     await readJsonRows(joined(start, blocks), layout, take);
-    return null;
+    return "json-lines";
   }
   const header = findHeader(head, layout);
   const bodyAt = head.slice(0, header.line).reduce((sum, line) => sum + line.length + 1, 0);
   const body = joined([start.join("").slice(bodyAt)], blocks);
   await readCsvRows({ head, header, body }, layout, options, take);
-  return header.delimiter;
+  return "csv";
 }
 
 async function* joined(start: readonly string[], rest: TextBlocks): AsyncGenerator<string> {
