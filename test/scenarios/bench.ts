@@ -9,6 +9,7 @@ import { etcdMemory } from "./lib/bench/etcd-memory.ts";
 import { feed } from "./lib/bench/feed.ts";
 import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
+import { lists } from "./lib/bench/lists.ts";
 import { manyQuestions } from "./lib/bench/many-questions.ts";
 import { newcomer } from "./lib/bench/newcomer.ts";
 import { order } from "./lib/bench/order.ts";
@@ -53,6 +54,7 @@ const PARTS: readonly Part[] = [
   feed,
   questions,
   manyQuestions,
+  lists,
   backlog,
   etcdMemory,
   oneNode,
@@ -86,6 +88,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     feed: null,
     questions: null,
     manyQuestions: null,
+    lists: null,
     backlog: null,
     etcdMemory: null,
     oneNode: null,
@@ -165,7 +168,7 @@ const program = new Command("bench")
   )
   .option(
     "--ids <n,n>",
-    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); backlog: undelivered results (default: 100000)",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); lists: rows (default: 1000,100000,1000000); backlog: undelivered results (default: 100000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))

@@ -44,6 +44,7 @@ export type Figures = Record<
   | "feed"
   | "questions"
   | "manyQuestions"
+  | "lists"
   | "backlog"
   | "etcdMemory"
   | "oneNode"
