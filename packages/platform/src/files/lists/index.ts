@@ -3,7 +3,6 @@ export { countDifferences, differingRows } from "./diff-lists.ts";
 export { findRow } from "./find-row.ts";
 export { hashList } from "./hash-list.ts";
 export { writePublishedList } from "./publish-list.ts";
-export { type ListOptions, listOfRows, readList } from "./read-list.ts";
+export { type ListOptions, readList } from "./read-list.ts";
 export { saveList } from "./save-list.ts";
-export { DamagedListError, type ListFiles } from "./stored-list.ts";
 export type { Progress } from "./work.ts";
