@@ -287,7 +287,7 @@ export {
   stateOf,
 } from "./question/question.ts";
 export { type Stance, type Standing, standingsOf } from "./question/standings.ts";
-export { WAIT_KINDS, type Wait, type WaitKind } from "./question/wait.ts";
+export { WAIT_KINDS, type Wait, type WaitKind, waitFor } from "./question/wait.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";

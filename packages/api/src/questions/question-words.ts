@@ -71,7 +71,9 @@ function describeWait(
     case "readiness":
       return `enough trustees agree, and it waits for ${names} to be ready to vote`;
     case "ownNode":
-      return "it waits for this node, which can't sign a vote now";
+      return "it waits for this node's vote, which it can't sign or get recorded now";
+    case "charter":
+      return "a round of votes was opened under a charter that has ended, and it waits up to a day for that round to be dropped";
     case "votes":
       return `it waits for the votes of ${names || "the other trustees"}${time(", until")}`;
     case "timeout":
@@ -126,6 +128,8 @@ export function nextStepOf(question: QuestionView, program = "quorate"): NextSte
       return step("See why, and how a ban ends", "bans");
     case "ownNode":
       return step("If this lasts, see", "status");
+    case "charter":
+      return step("A new charter ends this wait. To propose one", "trustee renew");
     case "readiness": {
       const held = namesOf((question.trustees ?? []).filter(({ heldBy }) => heldBy !== undefined));
       return none(held && ` A dissent holds the question at ${held}, until it is confirmed there.`);

@@ -42,13 +42,14 @@ export const questionWait = z.object({
       "pause",
       "readiness",
       "ownNode",
+      "charter",
       "votes",
       "timeout",
       "abort",
       "chain",
     ])
     .describe(
-      "values: more of `trustees` must give a value. hold: `trustees` have another value, so this node does not vote until they correct it or this trustee confirms its own. agreement: no value has enough trustees, and `trustees` have other values. correction: `trustees` agree on another value, and are enough for a result. connection: this node can't reach `trustees`. ban: `trustees` are needed, and banned. oldRelease: `trustees` run 0.7.0, and must give a value for `attempt`. settling: the node waits for any dissent. pause: the next attempt has yet to begin. readiness: `trustees` agree, but are not ready to vote. ownNode: this node can't sign. votes: the votes of `trustees` are due. timeout: `trustees` voted for an earlier value, so the attempt must time out. abort: an abort is not final yet. chain: the result is not final yet.",
+      "values: more of `trustees` must give a value. hold: `trustees` have another value, so this node does not vote until they correct it or this trustee confirms its own. agreement: no value has enough trustees, and `trustees` have other values. correction: `trustees` agree on another value, and are enough for a result. connection: this node can't reach `trustees`. ban: `trustees` are needed, and banned. oldRelease: `trustees` run 0.7.0, and must give a value for `attempt`. settling: the node waits for any dissent. pause: the next attempt has yet to begin. readiness: `trustees` agree, but are not ready to vote. ownNode: this node can't sign. charter: the attempt was opened under a charter that has ended, and is dropped within a day. votes: the votes of `trustees` are due. timeout: `trustees` voted for an earlier value, so the attempt must time out. abort: an abort is not final yet. chain: the result is not final yet.",
     ),
   trustees: z.array(text),
   until: time.nullable().describe("Null if the wait has no known end."),

@@ -25,6 +25,8 @@ export interface TrusteeFacts {
 export interface AttemptFacts {
   /** The charter under which the attempt is decided. */
   readonly charter: Charter;
+  /** Whether the tally has the attempt under another charter, which has ended. */
+  readonly isStranded: boolean;
   /** Whether the tally has aborted the attempt. Only `isAbortFinal` rules out a result. */
   readonly isAborted: boolean;
   readonly isAbortFinal: boolean;

@@ -84,6 +84,7 @@ function factsOf(question: Question, scene: Scene): QuestionFacts {
     })),
     attempt: {
       charter,
+      isStranded: false,
       isAborted: false,
       isAbortFinal: false,
       endsAtMs: null,

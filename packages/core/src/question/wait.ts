@@ -26,6 +26,8 @@ export const WAIT_KINDS = [
   "readiness",
   /** This node can't sign its vote yet. It may be catching up, or overloaded. */
   "ownNode",
+  /** The attempt was opened under a charter that has ended, and the tally has yet to drop it. */
+  "charter",
   /** The votes of `trustees` are due. The attempt times out at `untilMs`. */
   "votes",
   /** `trustees` have voted for another value, so the attempt must time out, at `untilMs`. */

@@ -113,7 +113,7 @@ export class Backend {
     if (replaces === undefined && before !== undefined && before !== value)
       laws.accuse("undo", `${this.#seat.name} goes back from ${before} to ${value} on ${name}`);
     this.accepted.set(name, value);
-    if (this.#seat.syncedValue(name) !== value)
+    if (this.#seat.isHonest && this.#seat.syncedValue(name) !== value)
       laws.accuse("durable", `${this.#seat.name} accepts ${name} before its sync`);
     return null;
   }

@@ -4,7 +4,7 @@ import type { QuestionName, Value, Wait } from "@quorate/core";
 import type { QuestionView } from "@quorate/engine";
 import { valueOf } from "@quorate/testkit";
 import type { Seat } from "./seat.ts";
-import type { World } from "./world.ts";
+import { DAY_MS, type World } from "./world.ts";
 
 export const [RIGHT, WRONG] = [valueOf(7), valueOf(8)];
 
@@ -62,6 +62,8 @@ function isTrue(world: World, { seat, view: { name, value }, wait }: Waiting): b
         one.backend.view(name)?.wait?.kind !== "readiness";
       return named.length > 0 && known.every((one) => agrees(one) && waitsItself(one));
     }
+    case "charter":
+      return world.charter !== world.first;
     case "pause":
     case "abort":
       return (wait.untilMs ?? 0) > world.clock.nowMs();
@@ -90,9 +92,11 @@ export function removeCauses(world: World): void {
   }
 }
 
-/** How long until the first pause or abort that the questions wait for is over, in ms. */
+/** How long until the first timed wait of the questions is over, in ms. */
 export function timedWaitMs(world: World): number | null {
-  const ends = waitsIn(world).flatMap(({ wait }) => wait.untilMs ?? []);
+  const ends = waitsIn(world).flatMap(({ wait }) =>
+    wait.kind === "charter" ? world.clock.nowMs() + DAY_MS : (wait.untilMs ?? []),
+  );
   const waitsMs = ends.map((endMs) => endMs - world.clock.nowMs()).filter((ms) => ms > 0);
   return waitsMs.length > 0 ? Math.min(...waitsMs) : null;
 }

@@ -114,6 +114,7 @@ export class FactsReader {
     const endsAtMs = isAborted ? results.pendingAbortOf(txId)?.finalAfterMs : record?.deadlineAtMs;
     return {
       charter,
+      isStranded: record !== null && record.epoch !== charter.epoch,
       isAborted,
       isAbortFinal: isAbortFinal(txId, outcomes),
       endsAtMs: endsAtMs ?? null,

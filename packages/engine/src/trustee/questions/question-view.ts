@@ -12,12 +12,10 @@ import {
   standingsOf,
   stateOf,
   type Wait,
+  waitFor,
 } from "@quorate/core";
 import type { Loss } from "../outcomes/known-results.ts";
 import type { QuestionView, TrusteeView } from "./questions.ts";
-
-const OWN_VOTE: Wait = { kind: "ownNode", trustees: [], untilMs: null };
-const CHAIN: Wait = { kind: "chain", trustees: [], untilMs: null };
 
 export function viewOf(question: Question, facts: QuestionFacts, settledMs: number): QuestionView {
   const { name, value, result, secondRecord, askedAtMs, expiresAtMs, changedAtMs } = question;
@@ -48,7 +46,7 @@ export function viewOf(question: Question, facts: QuestionFacts, settledMs: numb
 /** The stored result never changes, so that the node votes no more. Only clients see its loss. */
 export function withLoss(view: QuestionView, lost: Loss): QuestionView {
   if (lost === "dropped") return { ...view, state: "withdrawn", result: null, lost };
-  return { ...view, state: "waiting", wait: CHAIN, result: null, lost };
+  return { ...view, state: "waiting", wait: waitFor("chain"), result: null, lost };
 }
 
 /** A backend that has given no value must not learn the others', or it could just copy them. */
@@ -63,7 +61,10 @@ export function withoutOthersValues(view: QuestionView, self: NodeId): QuestionV
 function waitOf(question: Question, facts: QuestionFacts, settledMs: number): Wait {
   const step = nextStep(question, facts, settledMs);
   if (step.kind === "store") return waitOf(step.question, facts, settledMs);
-  return step.kind === "wait" ? step.wait : OWN_VOTE;
+  if (step.kind === "wait") return step.wait;
+  // In BFT mode the log refuses votes on a lone id of an ended charter, and the node repeats them.
+  const { isStranded, ownVote } = facts.attempt;
+  return waitFor(isStranded && ownVote !== null ? "charter" : "ownNode");
 }
 
 function trusteeView(
