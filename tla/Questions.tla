@@ -44,7 +44,7 @@ EarlierAttempts(a) == {b \in Attempts : b < a /\ (b = a - 1 \/ ~Flawed("only-las
 
 RecordsThatStop(a) == {b \in known : b <= a \/ ~Flawed("later-record-ignored")}
 
-(* The node's other rules only delay or withhold a vote: disputes, back-off, expiry, withdrawal. *)
+(* The node's other rules only delay or withhold a vote. PreVotes.tla has them. *)
 MayVote(a) ==
   /\ \A b \in EarlierAttempts(a) : IsAborted(b)
   /\ RecordsThatStop(a) = {}

@@ -17,6 +17,13 @@ const SMALL_INSTANCES = [
   "Consensus-four-lockstep.cfg",
   "Handover-honest.cfg",
   "Handover-liar.cfg",
+  "PreVotes-confirmations.cfg",
+  "PreVotes-corrections.cfg",
+  "PreVotes-crash.cfg",
+  "PreVotes-dissent.cfg",
+  "PreVotes-faulty.cfg",
+  "PreVotes-holds.cfg",
+  "PreVotes-retry.cfg",
   "Questions-four.cfg",
   "Questions-half.cfg",
   "Questions-newcomers.cfg",
@@ -33,6 +40,7 @@ const SMALL_INSTANCES = [
 // Each of these takes from ten seconds to a minute, so only `npm run check -- tla` plays them.
 const SLOW_DEFECTS = new Set([
   "abort-after-claim",
+  "announced-vote-spared",
   "clock-from-first-vote",
   "equivocator-counts",
   "foreign-at-head",
@@ -40,8 +48,12 @@ const SLOW_DEFECTS = new Set([
   "guard-dropped",
   "judged-once-only",
   "newcomer-signs",
+  "old-vote-never-sent",
+  "old-votes-count",
   "one-charter-aborts",
   "opinion-over-proof",
+  "own-vote-ends-readiness",
+  "places-are-fixed",
   "refused-unheeded",
   "settle-restarts",
   "threshold-left-standing",
@@ -115,6 +127,7 @@ describe("the model", () => {
       "Segments",
       "Handover",
       "Questions",
+      "PreVotes",
     ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
     const planted = [...modules.join("").matchAll(/Flawed\("([\w-]+)"\)/g)].map(([, name]) => name);
     expect(new Set(planted)).toEqual(new Set(mutants().map(({ defect }) => defect)));
