@@ -504,6 +504,7 @@ export const SENT: readonly SentFormat[] = [
     name: "request to dial back, observers' routes",
     tags: { "/quorate/CLUSTER/dial-back/1": "0.2.0", "/quorate/CLUSTER/routes/1": "0.3.0" },
   },
+  { name: "pre-votes", tags: { "/quorate/CLUSTER/pre-votes/1": "0.8.0" } },
   { name: "request for a node's time", tags: { "/quorate/CLUSTER/clock/1": "0.7.0" } },
   { name: "request for a document", tags: { "/quorate/CLUSTER/documents/1": "0.8.0" } },
   { name: "watches' reports", tags: { "/quorate/CLUSTER/watches/1": "0.4.0" } },

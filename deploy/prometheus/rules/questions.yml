@@ -57,3 +57,13 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} disagrees with the other trustees"
           description: "Its value has differed from t equal ones, or from a result. quorate status names the questions. Compare the values: quorate status NAME. If a result is wrong, pause the consumers, and call the other trustees. Otherwise that trustee fixes its backend, and corrects its values: quorate ask NAME VALUE --replace"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeDisagrees"
+      # A trustee may misbehave towards one node only, so one node's report is enough.
+      - alert: PreVotesFaulty
+        expr: count by (quorate_cluster, node) (trustee_pre_votes_faulty == 1)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} sends faulty pre-votes"
+          description: "A node reports that the trustee floods it, keeps changing a value, sends malformed messages, or never lets it catch up. quorate status at that node says which. Ask that trustee's operator to check its backend and its node. If the fault goes on, propose a charter without the trustee."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PreVotesFaulty"

@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ProcessUnhealthy
         expr: |
-          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|stale journal|ledger|account|chain endpoint|.*records"} == 0
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|pre-votes|stale journal|ledger|account|chain endpoint|.*records"} == 0
         for: 2m
         labels:
           severity: warning

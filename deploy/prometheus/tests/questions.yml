@@ -122,3 +122,26 @@ tests:
       - expr: count(ALERTS{alertname="TrusteeAbsent"})
         eval_time: 10m
         exp_samples: [{ labels: '{}', value: 1 }]
+  - name: 'a trustee with faulty pre-votes has one alert, and the nodes that report it have none'
+    external_labels: { quorate_url: 'https://node.example' }
+    interval: 1m
+    input_series:
+      - { series: 'trustee_pre_votes_faulty{node="dora",instance="a"}', values: '0 1x9 0' }
+      - { series: 'trustee_pre_votes_faulty{node="dora",instance="b"}', values: '0 1x9 0' }
+      - { series: 'trustee_pre_votes_faulty{node="cem",instance="a"}', values: '0x11' }
+      - { series: 'node_check{check="pre-votes",instance="a"}', values: '_ 0x9' }
+    alert_rule_test:
+      - alertname: PreVotesFaulty
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { node: dora, severity: warning }
+            exp_annotations:
+              summary: dora sends faulty pre-votes
+              description: "A node reports that the trustee floods it, keeps changing a value, sends malformed messages, or never lets it catch up. quorate status at that node says which. Ask that trustee's operator to check its backend and its node. If the fault goes on, propose a charter without the trustee."
+              runbook_url: https://node.example/runbooks#PreVotesFaulty
+      - alertname: ProcessUnhealthy
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: PreVotesFaulty
+        eval_time: 11m
+        exp_alerts: []

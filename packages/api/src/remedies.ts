@@ -46,6 +46,8 @@ export const REMEDIES = {
   PaymentsReverting:
     "Check whether the token is paused, or has blocked the guard, and whether the guard has funds. If a new small deposit is paid, only those recipients are at fault. See: quorate deposit TXHASH",
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
+  PreVotesFaulty:
+    "Ask that trustee's operator to check its backend and its node. If the fault goes on, propose a charter without the trustee.",
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
   QuestionDisputed:
     "See who has which value: quorate status NAME. If yours is wrong, correct it: quorate ask NAME VALUE --replace. If it is right, and the dissenter does not correct its own: quorate questions confirm NAME",

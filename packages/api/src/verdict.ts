@@ -73,6 +73,7 @@ const HEADLINES: Readonly<Record<AlertName | "ObserverLagging", string>> = {
   QuestionExpired: "A question has expired without a result",
   QuestionOverruled: "A result differs from this trustee's value",
   QuestionRecordedTwice: "A question has two results",
+  PreVotesFaulty: "A trustee's pre-votes are faulty",
   QuestionWaiting: "A question has waited long",
   QuorumAtRisk: "The quorum is at risk",
   RecordsUnjudged: "Records in the contract are not verified",

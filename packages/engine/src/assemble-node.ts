@@ -23,6 +23,7 @@ import { KnownResults } from "./trustee/outcomes/known-results.ts";
 import { MayCosign } from "./trustee/outcomes/may-cosign.ts";
 import { MissedAborts } from "./trustee/outcomes/missed-aborts.ts";
 import { RecentAborts } from "./trustee/outcomes/recent-aborts.ts";
+import { boundsFor } from "./trustee/pre-votes/bounds.ts";
 import { PreVoteExchange } from "./trustee/pre-votes/pre-vote-exchange.ts";
 import { questionResults, unfinishedAttempts } from "./trustee/questions/attempt-ids.ts";
 import { NameUses } from "./trustee/questions/name-uses.ts";
@@ -244,7 +245,9 @@ export function assembleNode(
   /** Tells the other trustees this one's values, and follows theirs. */
   const preVotes: PreVoteExchange = new PreVoteExchange(nodeId, {
     ...basics,
+    bounds: boundsFor(deps.questions.openMax),
     link: deps.preVoteLink,
+    set: () => config().set,
     host: () => preVoteHost,
   });
 

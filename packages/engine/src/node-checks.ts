@@ -26,6 +26,7 @@ export function checksOf(
     diskProblem: deps.diskProblem(),
     staleMark: deps.staleMark.read(),
     secondProcess: parts.announcer.secondProcess,
+    preVoteFaults: parts.preVotes.faults(),
     loadProblem: parts.intake.problem,
   });
   const all = [

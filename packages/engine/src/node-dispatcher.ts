@@ -152,6 +152,7 @@ export class Dispatcher {
     const status = { ...gossip.status(), self: gossip.localPeerId };
     const checks = checksOf(this.#options, this.#deps, this.#parts);
     board.refresh(current.config.set, view, status, checks);
+    board.noteFaults(this.#parts.preVotes.faults());
     board.noteParked(intake.parkedVotes);
   }
 

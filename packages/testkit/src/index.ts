@@ -34,6 +34,7 @@ export { realClock, SimClock } from "./clocks.ts";
 export { auditLogContract } from "./contracts/audit-log.contract.ts";
 export { CHAIN_CLUSTER, chainContract } from "./contracts/chain.contract.ts";
 export { gossipContract, Listener as GossipListener } from "./contracts/gossip.contract.ts";
+export { preVoteLinkContract } from "./contracts/pre-vote-link.contract.ts";
 export {
   charterFileContract,
   outcomeJournalContract,

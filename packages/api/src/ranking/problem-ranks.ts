@@ -38,6 +38,7 @@ const FOREMOST: readonly string[] = [
   "ProcessUnhealthy",
   "TrusteeAbsent",
   "QuestionWaiting",
+  "PreVotesFaulty",
   "NodeOverloaded",
   "DepositsUntracked",
   "GuardLowBalance",

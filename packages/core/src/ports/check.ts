@@ -14,6 +14,7 @@ export const CHECK_ALERTS = [
   "OutcomeFeedStalled",
   "OutcomeForged",
   "PostgreSQLDown",
+  "PreVotesFaulty",
   "ProcessUnhealthy",
   "QuorumLost",
   "RecordsUnjudged",

@@ -11,6 +11,7 @@ export const NODE_CHECKS = [
   "log",
   "delivery",
   "peers",
+  "pre-votes",
   "membership",
   "charter",
   "standing",
@@ -41,6 +42,8 @@ export interface NodeState {
   readonly staleMark: string | null;
   /** Describes another process that has recently started with this trustee's keys. */
   readonly secondProcess: string | null;
+  /** What each trustee does wrong in the exchange of pre-votes. */
+  readonly preVoteFaults: ReadonlyMap<NodeId, string>;
   /** Absent unless the EVM key is in a remote signer. */
   readonly signerProblem?: string | null;
 }
@@ -48,6 +51,8 @@ export interface NodeState {
 /** The checks that both ordering modes share. */
 const CHECKS = {
   peers: { name: "peers", alert: "NetworkPartitionSuspected" },
+  // Advisory, because the fault is another node's.
+  preVotes: { name: "pre-votes", alert: "PreVotesFaulty", advisory: true },
   membership: { name: "membership", alert: "ProcessUnhealthy" },
   charter: { name: "charter", alert: "ProcessUnhealthy" },
   standing: { name: "standing", alert: "TrusteeBanned" },
@@ -82,6 +87,7 @@ export function readinessOf(node: NodeState): readonly Check[] {
   const hasItsKey = member === undefined || member.evmAddress === node.evmAddress;
   const isDisconnected = node.isBanned && connected < needed;
   const cause = isDisconnected ? ": they disconnect this node, because it is banned" : "";
+  const faults = Array.from(node.preVoteFaults, ([nodeId, fault]) => `${nodeId} ${fault}`);
   return [
     {
       ...CHECKS.peers,
@@ -99,6 +105,7 @@ export function readinessOf(node: NodeState): readonly Check[] {
     checkOf(CHECKS.standing, node.isBanned ? "this node is banned" : null, "not banned"),
     checkOf(CHECKS.load, node.loadProblem, "it accepts all votes"),
     checkOf(CHECKS.disk, node.diskProblem, "the journals have room"),
+    ...(faults.length > 0 ? [checkOf(CHECKS.preVotes, faults.join("; "), "")] : []),
     ...(node.staleMark ? [checkOf(CHECKS.staleJournal, node.staleMark, "")] : []),
     ...(node.secondProcess ? [checkOf(CHECKS.secondProcess, node.secondProcess, "")] : []),
     ...(node.signerProblem === undefined

@@ -48,6 +48,11 @@ export function trusteeMetrics(factory: MetricsFactory) {
       help: "1 while the trustee is banned and still in the charter.",
       labels,
     }),
+    faultyPreVotes: factory.gauge({
+      name: "trustee_pre_votes_faulty",
+      help: "1 while this node reports the trustee for its pre-votes: it floods, keeps changing a value, sends malformed messages, or never lets this node catch up.",
+      labels,
+    }),
     connected: factory.gauge({
       name: "trustee_connected",
       help: "1 while this node has an open connection to the trustee; there is no series for the node itself.",
@@ -138,6 +143,12 @@ export class TrusteeBoard {
       this.#metrics.votes.inc({ node }, votes);
       if (late > 0) this.#metrics.lateVotes.inc({ node }, late);
     }
+  }
+
+  /** @param faults by the trustees that misuse the exchange of pre-votes */
+  noteFaults(faults: ReadonlyMap<NodeId, string>): void {
+    for (const node of this.#known)
+      this.#metrics.faultyPreVotes.set({ node }, faults.has(node) ? 1 : 0);
   }
 
   noteParked(votes: number): void {

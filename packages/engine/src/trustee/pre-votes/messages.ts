@@ -33,6 +33,8 @@ const FLAGS = { hasGivenUp: 1, isReady: 2, isConfirmed: 4, all: 7 } as const;
 export const PAGE_MAX = 1_024;
 /** A page ends once it has this size. One more pre-vote of at most 7 kB stays within the link's limit. */
 export const PAGE_BYTES = 256 * 1_024;
+/** A pre-vote without its name and dissenters. */
+const FIXED_BYTES_MAX = 71;
 
 /** Some of the sender's pre-votes. Without any, it is a heartbeat. */
 export interface Changes {
@@ -45,7 +47,7 @@ export interface Changes {
   readonly head: number;
   /** The number of the newest change that replaced a pre-vote and is no longer offered, or 0. */
   readonly forgotten: number;
-  /** `preVotes` has all offered changes with a number above `after`, up to `through`. */
+  /** `preVotes` has all offered changes with a number above `after`, up to `through`, and maybe others. */
   readonly after: number;
   readonly through: number;
   /** The id of the request that this message answers, or 0. */
@@ -75,7 +77,13 @@ export type Message = Changes | Fetch | LookUp;
 
 /** At least the size of a pre-vote's encoding, in bytes. */
 export function sizeOf({ name, heldBy }: PreVote): number {
-  return heldBy.reduce((bytes, nodeId) => bytes + 1 + nodeId.length, name.length + 71);
+  return heldBy.reduce((bytes, nodeId) => bytes + 1 + nodeId.length, name.length + FIXED_BYTES_MAX);
+}
+
+/** How many names a node looks up at once. Their pre-votes fit a page, whoever they are held by. */
+export function lookUpMaxOf({ trustees }: Charter): number {
+  const heldByBytes = trustees.length * (1 + LIMITS.nodeIdCharsMax);
+  return Math.floor(PAGE_BYTES / (LIMITS.questionNameCharsMax + FIXED_BYTES_MAX + heldByBytes));
 }
 
 export function encodeMessage(message: Message): Uint8Array {

@@ -1,16 +1,18 @@
 import type { PreVote, QuestionName } from "@quorate/core";
 import { type Body, bodyOf, isSameBody, named } from "./body.ts";
-import { PAGE_BYTES, PAGE_MAX, sizeOf } from "./messages.ts";
+import { PAGE_BYTES, sizeOf } from "./messages.ts";
 
 /** How long a pre-vote is offered after its question has ended, in ms. */
 const ENDED_MS = 86_400_000;
+/** For `ms`, `factor` times the usual number are offered, so that the peers can fetch a large batch. */
+const GRACE = { ms: 60_000, factor: 5 };
 
 /**
- * Why a pre-vote is offered. An `open` question's is offered until it changes or has a record. `overruled`
- * is a value that differs from the result, and `ended` is any other. Each of those two has its own bound,
- * so that many equal late values do not push out a differing one.
+ * Why a pre-vote is offered: its question is `open`, has `stopped` without a result, or has a result
+ * that has `agreed` with the value or `overruled` it. The last three each have their own bound, so that
+ * many equal late values do not push out a differing one.
  */
-export type Reason = "open" | "ended" | "overruled";
+export type Reason = "open" | "stopped" | "agreed" | "overruled";
 
 interface Change {
   readonly number: number;
@@ -38,7 +40,8 @@ export class OwnChanges {
   #changes: Change[] = [];
   /** When the pre-votes of questions that are not open were published, oldest first. */
   readonly #publishedAtMs: Record<Exclude<Reason, "open">, Map<QuestionName, number>> = {
-    ended: new Map(),
+    stopped: new Map(),
+    agreed: new Map(),
     overruled: new Map(),
   };
 
@@ -46,8 +49,10 @@ export class OwnChanges {
     this.#endedMax = endedMax;
   }
 
-  get size(): number {
-    return this.#byName.size;
+  /** How many of the offered pre-votes are on open questions. */
+  get openCount(): number {
+    const { stopped, agreed, overruled } = this.#publishedAtMs;
+    return this.#byName.size - stopped.size - agreed.size - overruled.size;
   }
 
   get(name: QuestionName): PreVote | null {
@@ -62,9 +67,9 @@ export class OwnChanges {
     const earlier = this.#byName.get(name);
     this.#unlist(name);
     if (reason !== "open") this.#publishedAtMs[reason].set(name, nowMs);
-    if (earlier?.body != null && isSameBody(earlier.body, body)) return;
+    if (earlier?.body && isSameBody(earlier.body, body)) return;
     if (earlier !== undefined) earlier.body = null;
-    const isReplacement = earlier !== undefined;
+    const isReplacement = earlier !== undefined || reason === "stopped" || preVote.correctedOn > 0;
     const change: Change = { number: ++this.head, name, body, isReplacement };
     this.#byName.set(name, change);
     this.#changes.push(change);
@@ -81,17 +86,15 @@ export class OwnChanges {
     this.#compact();
   }
 
-  /**
-   * Stops offering the pre-votes of ended questions that are too old or too many.
-   * @param sent the number up to which changes were pushed. Later ones are kept
-   */
-  forgetEnded(nowMs: number, sent: number): void {
+  /** Stops offering the pre-votes of ended questions that are too old or too many. */
+  forgetEnded(nowMs: number): void {
     for (const times of Object.values(this.#publishedAtMs))
       for (const [name, atMs] of times) {
+        const ageMs = nowMs - atMs;
+        const countMax = this.#endedMax * (ageMs < GRACE.ms ? GRACE.factor : 1);
+        if (ageMs < ENDED_MS && times.size <= countMax) break;
         const change = this.#byName.get(name);
-        const isDue = times.size > this.#endedMax || nowMs - atMs >= ENDED_MS;
-        if (!isDue || change === undefined || change.number > sent) break;
-        if (change.isReplacement) this.forgotten = Math.max(this.forgotten, change.number);
+        if (change?.isReplacement) this.forgotten = Math.max(this.forgotten, change.number);
         this.delete(name);
       }
   }
@@ -104,7 +107,7 @@ export class OwnChanges {
       const change = this.#changes[index];
       if (change === undefined) return { through: this.head, preVotes };
       if (change.body === null) continue;
-      if (preVotes.length === Math.min(countMax, PAGE_MAX) || bytes >= PAGE_BYTES)
+      if (preVotes.length === countMax || bytes >= PAGE_BYTES)
         return { through: change.number - 1, preVotes };
       const preVote = named(change.name, change.body);
       preVotes.push(preVote);
@@ -124,7 +127,8 @@ export class OwnChanges {
   }
 
   #unlist(name: QuestionName): void {
-    this.#publishedAtMs.ended.delete(name);
+    this.#publishedAtMs.stopped.delete(name);
+    this.#publishedAtMs.agreed.delete(name);
     this.#publishedAtMs.overruled.delete(name);
   }
 

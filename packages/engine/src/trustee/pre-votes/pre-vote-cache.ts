@@ -1,19 +1,19 @@
-import type { NodeId, PreVote, QuestionName } from "@quorate/core";
+import type { NodeId, PreVote, QuestionName, Value } from "@quorate/core";
 import { type Body, bodyOf, isSameBody, isWaiting, named } from "./body.ts";
 import { SortedNames } from "./sorted-names.ts";
 
 /** A name's question at this node: open, ended without a record, or never asked. */
 export type Here = "open" | "ended" | "unasked";
 
-/** One trustee's part of the cache. Only the cache changes it. */
+/** One trustee's part of the cache. */
 export interface Author {
   readonly nodeId: NodeId;
   /** Its position in each row. */
   readonly slot: number;
   /** The names that count against its share, oldest first. */
   readonly charged: Set<QuestionName>;
-  /** Whether one of its pre-votes found no room, or was evicted. */
-  isIncomplete: boolean;
+  /** Whether one of its pre-votes found no room, or was evicted. Reset it when they are fetched again. */
+  hasLost: boolean;
 }
 
 /** The pre-votes on one name, by slot. It has at least one. */
@@ -37,31 +37,21 @@ const NONE: ReadonlyMap<NodeId, PreVote> = new Map();
  * pre-votes, so none can displace another's that are within an equal share.
  */
 export class PreVoteCache {
-  readonly #namesMax: number;
+  readonly #namesMax: () => number;
   readonly #authors: (Author | undefined)[] = [];
   readonly #rows = new Map<QuestionName, Row>();
   readonly #charges = new Map<QuestionName, Charge>();
   /** The names that were never asked here, and on which another trustee waits. */
   readonly pending = new SortedNames();
 
-  constructor(namesMax: number) {
+  constructor(namesMax: () => number) {
     this.#namesMax = namesMax;
-  }
-
-  /** How many names are cached. */
-  get size(): number {
-    return this.#rows.size;
-  }
-
-  /** How many more names fit that are not open here. */
-  get room(): number {
-    return this.#namesMax - this.#charges.size;
   }
 
   addAuthor(nodeId: NodeId): Author {
     const free = this.#authors.indexOf(undefined);
     const slot = free === -1 ? this.#authors.length : free;
-    const author: Author = { nodeId, slot, charged: new Set(), isIncomplete: false };
+    const author: Author = { nodeId, slot, charged: new Set(), hasLost: false };
     this.#authors[slot] = author;
     return author;
   }
@@ -75,15 +65,26 @@ export class PreVoteCache {
   clear(author: Author): void {
     for (const [name, row] of this.#rows)
       if (row[author.slot] !== undefined) this.#remove(author, name, row);
-    author.isIncomplete = false;
+    author.hasLost = false;
   }
 
   has(name: QuestionName): boolean {
     return this.#rows.has(name);
   }
 
-  bodyOf(author: Author, name: QuestionName): Body | undefined {
-    return this.#rows.get(name)?.[author.slot];
+  /** @returns undefined if the author has no cached pre-vote on the name */
+  valueOf(author: Author, name: QuestionName): Value | null | undefined {
+    return this.#rows.get(name)?.[author.slot]?.value;
+  }
+
+  /** Whether many more of the author's names would be kept. */
+  hasRoomFor(author: Author): boolean {
+    return this.#room > this.#namesMax() / 10 || author.charged.size < this.#share / 2;
+  }
+
+  /** Call now and then, because `namesMax` may have shrunk. */
+  trim(): void {
+    while (this.#room < 0) if (!this.#evict(0)) return;
   }
 
   on(name: QuestionName): ReadonlyMap<NodeId, PreVote> {
@@ -109,17 +110,21 @@ export class PreVoteCache {
       .toSorted();
   }
 
-  /** Adds the first pre-vote on a name, if there is room for it. */
-  add(author: Author, preVote: PreVote, here: Here): void {
+  /**
+   * Adds the first pre-vote on a name.
+   * @returns false if there is no room for it
+   */
+  add(author: Author, preVote: PreVote, here: Here): boolean {
     if (here !== "open" && !this.#makeRoom(author)) {
-      author.isIncomplete = true;
-      return;
+      author.hasLost = true;
+      return false;
     }
     // An array that is created with its length has no spare capacity.
     const row: Row = this.#authors.map(() => undefined);
     row[author.slot] = bodyOf(preVote);
     this.#rows.set(preVote.name, row);
     if (here !== "open") this.#charge(preVote.name, row, author, here === "unasked");
+    return true;
   }
 
   /** Sets an author's pre-vote on a name that is cached. */
@@ -153,7 +158,7 @@ export class PreVoteCache {
     if (payer !== undefined && this.#makeRoom(payer)) {
       this.#rows.set(name, row);
       this.#charge(name, row, payer, false);
-    } else for (const holder of this.#holdersOf(row)) holder.isIncomplete = true;
+    } else for (const holder of this.#holdersOf(row)) holder.hasLost = true;
   }
 
   delete(name: QuestionName): void {
@@ -186,20 +191,35 @@ export class PreVoteCache {
     else this.pending.delete(name);
   }
 
+  /** How many more names fit that are not open here. */
+  get #room(): number {
+    return this.#namesMax() - this.#charges.size;
+  }
+
+  get #share(): number {
+    return Math.floor(this.#namesMax() / this.#authors.filter((one) => one !== undefined).length);
+  }
+
   /** @returns whether the author may have one more charged name */
   #makeRoom(author: Author): boolean {
-    while (this.room <= 0) {
-      const authors = this.#authors.filter((one) => one !== undefined);
-      const most = authors.reduce((a, b) => (b.charged.size > a.charged.size ? b : a));
-      const share = Math.floor(this.#namesMax / authors.length);
-      const excess = most.charged.size - Math.max(share, author.charged.size + 1);
-      if (excess <= 0) return false;
-      most.isIncomplete = true;
-      // Several go at once, because finding the oldest entry of a Set is slow after many deletions.
-      const count = Math.ceil(Math.min(excess / 2, this.#namesMax / 1_000));
-      for (const name of most.charged.values().take(count).toArray())
-        this.#remove(most, name, this.#rows.get(name) ?? []);
-    }
+    while (this.#room <= 0) if (!this.#evict(author.charged.size + 1)) return false;
+    return true;
+  }
+
+  /**
+   * Drops the oldest pre-votes of the author with the most charged names.
+   * @returns false if it has no more than its share, or than `spared`
+   */
+  #evict(spared: number): boolean {
+    const authors = this.#authors.filter((one) => one !== undefined);
+    const most = authors.reduce((a, b) => (b.charged.size > a.charged.size ? b : a));
+    const excess = most.charged.size - Math.max(this.#share, spared);
+    if (excess <= 0) return false;
+    most.hasLost = true;
+    // Several go at once, because finding the oldest entry of a Set is slow after many deletions.
+    const count = Math.ceil(Math.min(excess / 2, this.#namesMax() / 1_000));
+    for (const name of most.charged.values().take(count).toArray())
+      this.#remove(most, name, this.#rows.get(name) ?? []);
     return true;
   }
 

@@ -1,30 +1,34 @@
 import type { Charter, NodeId, PeerId, PreVote, QuestionName } from "@quorate/core";
 import type { PreVoteLink } from "@quorate/core/ports";
-import type { Options } from "../../shared/uses.ts";
-import type { NodeUses } from "../uses.ts";
+import type { TallyView } from "../../shared/tally/tally-view.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import type { Bounds } from "./bounds.ts";
 import {
   type Changes,
   decodeMessage,
   encodeMessage,
   type Fetch,
   type LookUp,
-  PAGE_MAX,
+  lookUpMaxOf,
 } from "./messages.ts";
-import { OwnChanges, type Page, type Reason } from "./own-changes.ts";
-import { LOOK_UP_MAX, PeerProgress } from "./peer-progress.ts";
+import { OwnChanges, type Reason } from "./own-changes.ts";
+import { PeerConduct } from "./peer-conduct.ts";
+import { PeerProgress } from "./peer-progress.ts";
 import { type Author, PreVoteCache } from "./pre-vote-cache.ts";
 import type { PreVoteHost, PreVotes } from "./pre-votes.ts";
+import { Sender } from "./sender.ts";
 
 const HEARTBEAT_MS = 2_000;
-/** A few pushes in a row go at once, as an idle question needs. Under load there is one per interval. */
-const PUSHES = { burst: 8, intervalMs: 25 };
+/** The name under which a failure of the question store is reported. */
 const JOB = "exchanging pre-votes";
+const CROWDS = "has more values for questions that are not open here than this node keeps";
 
-const BOUNDS = { namesMax: 120_000, endedMax: 10_000, pageMax: PAGE_MAX };
-
-export interface ExchangeDependencies
-  extends NodeUses<"clock" | "logger" | "problems" | "config" | "view"> {
+export interface ExchangeDependencies extends Uses<"clock" | "problems"> {
+  readonly bounds: Bounds;
   readonly link: PreVoteLink;
+  readonly view: Pick<TallyView, "bans">;
+  /** The current charter. */
+  readonly set: () => Charter;
   readonly host: () => PreVoteHost;
 }
 
@@ -32,30 +36,40 @@ interface Peer {
   readonly peerId: PeerId;
   readonly author: Author;
   readonly progress: PeerProgress;
+  readonly conduct: PeerConduct;
   /** What the host was last told. */
   presence: "disconnected" | "connected" | "online";
 }
 
-/** Tells the other trustees this node's pre-votes, and follows theirs. See docs/internals/pre-votes.md. */
+/**
+ * Tells the other trustees this node's pre-votes, and follows theirs. docs/internals/pre-votes.md
+ * describes the protocol.
+ *
+ *     host → own → sender → link → progress, conduct → cache → host
+ */
 export class PreVoteExchange implements PreVotes {
   readonly #nodeId: NodeId;
   readonly #deps: ExchangeDependencies;
-  readonly #own = new OwnChanges(BOUNDS.endedMax);
-  readonly #cache = new PreVoteCache(BOUNDS.namesMax);
-  /** The other trustees of `#charter`, without those that are proven faulty. */
+  readonly #own: OwnChanges;
+  readonly #sender: Sender;
+  readonly #cache: PreVoteCache;
+  /** The other trustees of `#charter`, without those that are proven faulty. Empty unless it runs. */
   readonly #peers = new Map<NodeId, Peer>();
+  /** Null unless it runs. */
   #charter: Charter | null = null;
-  #isRunning = false;
-  #isLoaded = false;
-  /** The number up to which own changes were pushed. */
-  #pushed = 0;
-  /** When the pushes so far are paid off, at one per interval. */
-  #paidAtMs = -Infinity;
-  #cancelPush: (() => void) | null = null;
+  #isStoreFailing = false;
 
   constructor(nodeId: NodeId, dependencies: ExchangeDependencies) {
+    const { bounds, clock, link } = dependencies;
+    const own = new OwnChanges(bounds.endedMax);
+    const peers = (): Iterable<PeerId> => this.#peers.values().map(({ peerId }) => peerId);
     this.#nodeId = nodeId;
     this.#deps = dependencies;
+    this.#own = own;
+    this.#sender = new Sender({ clock, link, own, peers, pageMax: bounds.pageMax });
+    this.#cache = new PreVoteCache(() =>
+      Math.max(bounds.otherNamesMin, bounds.namesMax - own.openCount),
+    );
   }
 
   /** Call it before gossip starts. */
@@ -65,51 +79,47 @@ export class PreVoteExchange implements PreVotes {
       onMessage: (from, data) => this.#onMessage(from, data),
       onConnection: (peerId) => this.#onConnection(peerId),
     });
-    this.#isRunning = true;
     try {
       while (!signal.aborted) {
         this.#onHeartbeat();
         await clock.sleep(HEARTBEAT_MS, { signal });
       }
     } finally {
-      this.#isRunning = false;
-      this.#cancelPush?.();
+      this.#charter = null;
+      this.#peers.clear();
+      this.#sender.stop();
     }
   }
 
   publish(preVotes: readonly PreVote[]): void {
+    const host = this.#deps.host();
     const nowMs = this.#deps.clock.monotonicMs();
-    const open: QuestionName[] = [];
     for (const preVote of preVotes) {
       const { name } = preVote;
-      this.#own.add(preVote, this.#reasonFor(preVote), nowMs);
-      if (this.#deps.host().isOpen(name)) open.push(name);
-      else this.#cache.end(name);
+      const reason = this.#reasonFor(preVote);
+      this.#own.add(preVote, reason, nowMs);
+      if (host.isOpen(name)) continue;
+      this.#cache.end(name);
+      if (reason === "stopped") this.#cancelLookUps(name);
     }
-    // Questions from before this start are open only now.
-    if (!this.#isLoaded) this.onAsked(open);
-    this.#pushSoon();
+    // The cache did not know that the questions from before this start are open.
+    if (!this.#sender.isLoaded)
+      this.onAsked(preVotes.map(({ name }) => name).filter((name) => host.isOpen(name)));
+    this.#sender.pushSoon();
   }
 
   onLoaded(): void {
-    this.#isLoaded = true;
-    this.#push();
+    if (this.#sender.isLoaded) return;
+    this.#sender.isLoaded = true;
+    this.#sender.push();
   }
 
   onAsked(names: readonly QuestionName[]): void {
     for (const name of names) this.#cache.open(name);
     for (const peer of this.#peers.values()) {
-      if (!peer.author.isIncomplete) continue;
+      if (!hasGaps(peer)) continue;
       for (const name of names)
-        if (this.#cache.bodyOf(peer.author, name) === undefined) peer.progress.want(name);
-      this.#sendRequest(peer);
-    }
-  }
-
-  onReopened(names: readonly QuestionName[]): void {
-    for (const name of names) this.#cache.open(name);
-    for (const peer of this.#peers.values()) {
-      for (const name of names) peer.progress.want(name);
+        if (this.#cache.valueOf(peer.author, name) === undefined) peer.progress.want(name);
       this.#sendRequest(peer);
     }
   }
@@ -118,7 +128,7 @@ export class PreVoteExchange implements PreVotes {
     for (const name of names) {
       this.#own.delete(name);
       this.#cache.delete(name);
-      for (const { progress } of this.#peers.values()) progress.forget(name);
+      this.#cancelLookUps(name);
     }
   }
 
@@ -139,8 +149,8 @@ export class PreVoteExchange implements PreVotes {
   }
 
   isConnected(nodeId: NodeId): boolean {
-    const { config, link } = this.#deps;
-    const trustee = config().set.byNodeId.get(nodeId);
+    const { set, link } = this.#deps;
+    const trustee = set().byNodeId.get(nodeId);
     return trustee !== undefined && link.isConnected(trustee.peerId);
   }
 
@@ -150,65 +160,46 @@ export class PreVoteExchange implements PreVotes {
     return {
       questions: names.map((name) => ({ name, trustees: this.#cache.waitingOn(name) })),
       total: pending.size,
-      isComplete: this.#peers.values().every(({ author }) => !author.isIncomplete),
+      isComplete: !this.#peers.values().some((peer) => hasGaps(peer) || isBehind(peer)),
     };
+  }
+
+  /** The trustees that misuse the exchange, each with the rest of a sentence that begins with its name. */
+  faults(): ReadonlyMap<NodeId, string> {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const faults = new Map<NodeId, string>();
+    for (const [nodeId, { author, conduct }] of this.#peers) {
+      const isCrowding = author.hasLost && !this.#cache.hasRoomFor(author);
+      const fault = conduct.faultAt(nowMs) ?? (isCrowding ? CROWDS : null);
+      if (fault !== null) faults.set(nodeId, fault);
+    }
+    return faults;
   }
 
   #reasonFor({ name, value, hasGivenUp }: PreVote): Reason {
     const host = this.#deps.host();
-    if (value === null || hasGivenUp) return "ended";
+    if (value === null || hasGivenUp) return "stopped";
     if (host.isOpen(name)) return "open";
-    return this.#reading(() => host.isOverruled(name)) === false ? "ended" : "overruled";
+    return this.#usingStore(() => host.isOverruled(name)) === false ? "agreed" : "overruled";
   }
 
-  /** @returns null if the store fails */
-  #reading<T>(work: () => T): T | null {
-    const { problems } = this.#deps;
-    try {
-      const result = work();
-      problems.advise(JOB, null);
-      return result;
-    } catch (error) {
-      problems.advise(JOB, error);
-      return null;
-    }
-  }
-
-  #pushSoon(): void {
-    const { clock } = this.#deps;
-    if (this.#cancelPush !== null || this.#pushed === this.#own.head) return;
-    const waitMs = this.#paidAtMs - clock.monotonicMs() - PUSHES.burst * PUSHES.intervalMs;
-    if (waitMs <= 0) this.#push();
-    else this.#cancelPush = clock.schedule(Math.ceil(waitMs), () => this.#push());
-  }
-
-  /** Sends every peer the first page of the new changes, which may be empty. A peer fetches the rest. */
-  #push(): void {
-    const { clock, link } = this.#deps;
-    const nowMs = clock.monotonicMs();
-    const after = this.#pushed;
-    this.#cancelPush?.();
-    this.#cancelPush = null;
-    this.#pushed = this.#own.head;
-    if (!this.#isRunning) return;
-    this.#paidAtMs = Math.max(this.#paidAtMs, nowMs) + PUSHES.intervalMs;
-    const data = this.#encode(after, this.#own.pageAfter(after, BOUNDS.pageMax), 0);
-    for (const { peerId } of this.#peers.values()) link.send(peerId, data);
-  }
-
-  #encode(after: number, page: Page, answers: number): Uint8Array {
-    const { head, forgotten } = this.#own;
-    const own = { series: this.#deps.link.startId, isLoaded: this.#isLoaded, head, forgotten };
-    return encodeMessage({ kind: "changes", ...own, ...page, after, answers });
+  #cancelLookUps(name: QuestionName): void {
+    for (const { progress } of this.#peers.values()) progress.forget(name);
   }
 
   #onHeartbeat(): void {
+    const nowMs = this.#deps.clock.monotonicMs();
     this.#refreshPeers();
-    this.#own.forgetEnded(this.#deps.clock.monotonicMs(), this.#pushed);
-    this.#push();
+    this.#sender.push();
+    this.#own.forgetEnded(nowMs);
+    this.#cache.trim();
     for (const peer of this.#peers.values()) {
-      peer.progress.onHeartbeat();
+      const { author, progress, conduct } = peer;
+      progress.onHeartbeat();
       this.#notePresence(peer);
+      conduct.onHeartbeat(isBehind(peer) && !this.#isStoreFailing, nowMs);
+      if (author.hasLost && this.#cache.hasRoomFor(author) && progress.startRescan())
+        author.hasLost = false;
       this.#sendRequest(peer);
     }
   }
@@ -217,124 +208,163 @@ export class PreVoteExchange implements PreVotes {
     const peer = this.#peerOf(peerId);
     if (peer === undefined) return;
     this.#notePresence(peer);
-    this.#sendPage(peer, this.#pushed, 0);
+    this.#sender.announce(peerId);
+    peer.progress.dropRequest();
+    this.#sendRequest(peer);
   }
 
+  /** @returns the time that the message cost, in ms */
   #onMessage(from: PeerId, data: Uint8Array): number {
-    const { clock, config } = this.#deps;
+    const { clock, set } = this.#deps;
     const peer = this.#peerOf(from);
     if (peer === undefined) return 0;
     const startMs = clock.monotonicMs();
-    const decoded = decodeMessage(data, config().set);
-    if (!decoded.ok) return 1;
-    const message = decoded.value;
-    if (message.kind === "changes") this.#onChanges(peer, message);
-    else this.#onRequest(peer, message);
-    return clock.monotonicMs() - startMs;
+    const message = decodeMessage(data, set());
+    let items = 0;
+    if (!message.ok) peer.conduct.onMalformed(message.error, startMs);
+    else if (message.value.kind !== "changes") items = this.#onRequest(peer, message.value);
+    else {
+      items = message.value.preVotes.length;
+      this.#onChanges(peer, message.value, startMs);
+    }
+    const estimateMs = peer.conduct.charge(data.length, items, startMs);
+    return Math.max(estimateMs, clock.monotonicMs() - startMs);
   }
 
-  #onRequest(peer: Peer, request: Fetch | LookUp): void {
-    const { link, host } = this.#deps;
-    const { head } = this.#own;
-    if (request.series !== link.startId) return this.#sendPage(peer, this.#pushed, 0);
-    if (request.kind === "fetch")
-      return this.#sendPage(peer, Math.min(request.after, head), request.id);
-    // The answer fits only if the peer has all earlier changes.
-    if (this.#pushed < head) this.#push();
-    const names = request.names.slice(0, LOOK_UP_MAX);
-    // An open question that is not offered yet is not durable yet. It will be pushed.
-    const find = (name: QuestionName): PreVote | null =>
-      this.#own.get(name) ?? (host().isOpen(name) ? null : host().own(name));
-    const preVotes = this.#reading(() => names.flatMap((name) => find(name) ?? []));
-    if (preVotes !== null)
-      link.send(peer.peerId, this.#encode(head, { through: head, preVotes }, request.id));
-  }
-
-  #sendPage({ peerId }: Peer, after: number, answers: number): void {
-    const page = this.#own.pageAfter(after, BOUNDS.pageMax);
-    this.#deps.link.send(peerId, this.#encode(after, page, answers));
-  }
-
-  #onChanges(peer: Peer, changes: Changes): void {
-    const { author, progress } = peer;
+  /** @returns how many pre-votes were read */
+  #onRequest({ peerId }: Peer, request: Fetch | LookUp): number {
     const host = this.#deps.host();
+    // An open question that is not offered is not durable yet. It will be pushed.
+    const find = (name: QuestionName): PreVote | null =>
+      host.isOpen(name) ? null : host.own(name);
+    return this.#usingStore(() => this.#sender.answer(peerId, request, find)) ?? 0;
+  }
+
+  #onChanges(peer: Peer, changes: Changes, nowMs: number): void {
+    const { author, progress, conduct } = peer;
+    if (progress.isStale(changes)) return;
     if (progress.mustRestart(changes)) {
+      if (!conduct.admitRestart(nowMs)) {
+        progress.onDisconnect();
+        return this.#notePresence(peer);
+      }
       progress.restart(changes);
       this.#cache.clear(author);
-      this.#notePresence(peer, true);
+      peer.presence = "connected";
+      this.#deps.host().onPresence();
     }
-    const hasNews = changes.preVotes.length > 0 && progress.fits(changes);
-    const storeAll = (): void => {
-      const news = changes.preVotes.filter((preVote) => this.#store(author, preVote));
-      if (news.length > 0) host.onPreVotes(author.nodeId, news);
-    };
-    // After a failure the page is fetched again.
-    if (!hasNews || this.#reading(storeAll) !== null) progress.note(changes);
+    const { preVotes } = changes;
+    // After a failure the pre-votes count as missed, and are fetched again.
+    if (preVotes.length > 0 && this.#usingStore(() => this.#take(peer, preVotes, nowMs)) === null)
+      return;
+    progress.note(changes);
     this.#notePresence(peer);
     this.#sendRequest(peer);
   }
 
-  /** @returns whether the host must hear of the pre-vote */
-  #store(author: Author, preVote: PreVote): boolean {
-    const { name } = preVote;
+  #take({ author, conduct }: Peer, preVotes: readonly PreVote[], nowMs: number): void {
     const host = this.#deps.host();
-    if (this.#cache.has(name)) this.#cache.replace(author, preVote);
-    else if (host.isOpen(name)) this.#cache.add(author, preVote, "open");
-    else if (host.hasRecord(name)) return true;
-    else this.#cache.add(author, preVote, host.own(name) === null ? "unasked" : "ended");
-    return this.#cache.has(name);
+    const taken: PreVote[] = [];
+    for (const preVote of preVotes) {
+      const { name, value } = preVote;
+      if (this.#cache.has(name)) {
+        const before = this.#cache.valueOf(author, name);
+        if (before !== undefined && before !== value) conduct.onValueChanged(name, nowMs);
+        this.#cache.replace(author, preVote);
+      } else if (host.isOpen(name)) {
+        this.#cache.add(author, preVote, "open");
+      } else if (host.hasRecord(name)) {
+        // A late value is not kept, so each may be a change.
+        conduct.onValueChanged(name, nowMs);
+      } else if (!this.#cache.add(author, preVote, host.own(name) === null ? "unasked" : "ended")) {
+        continue;
+      }
+      taken.push(preVote);
+    }
+    if (taken.length > 0) host.onPreVotes(author.nodeId, taken);
   }
 
   #sendRequest({ peerId, progress }: Peer): void {
-    const request = this.#isRunning ? progress.takeRequest() : null;
-    if (request !== null) this.#deps.link.send(peerId, encodeMessage(request));
+    const { link, set } = this.#deps;
+    const request = progress.takeRequest(lookUpMaxOf(set()));
+    if (request !== null) link.send(peerId, encodeMessage(request));
   }
 
-  #notePresence(peer: Peer, isNews = false): void {
+  /** Tells the host if the peer's presence has changed. */
+  #notePresence(peer: Peer): void {
     const { host, link } = this.#deps;
     const before = peer.presence;
-    if (link.isConnected(peer.peerId))
+    if (link.isConnected(peer.peerId)) {
       peer.presence = peer.progress.isOnline ? "online" : "connected";
-    else {
+    } else {
       peer.presence = "disconnected";
       peer.progress.onDisconnect();
     }
-    if (isNews || peer.presence !== before) host().onPresence();
+    if (peer.presence !== before) host().onPresence();
   }
 
   /** The trustee whose messages arrive from this peer, unless they are ignored. */
   #peerOf(peerId: PeerId): Peer | undefined {
-    const { set } = this.#deps.config();
-    if (!this.#isRunning) return undefined;
-    if (set !== this.#charter) this.#refreshPeers();
+    const set = this.#deps.set();
+    if (this.#charter !== null && this.#charter !== set) this.#refreshPeers();
     const trustee = set.byPeerId.get(peerId);
     const peer = trustee && this.#peers.get(trustee.nodeId);
     return peer !== undefined && this.#isAuthor(peer) ? peer : undefined;
   }
 
   #isAuthor({ peerId, author }: Peer): boolean {
-    const isTrustee = this.#deps.config().set.byNodeId.get(author.nodeId)?.peerId === peerId;
-    return isTrustee && !this.#isFaulty(peerId);
+    const isTrustee = this.#deps.set().byNodeId.get(author.nodeId)?.peerId === peerId;
+    return isTrustee && !this.#isProvenFaulty(peerId);
   }
 
-  #isFaulty(peerId: PeerId): boolean {
+  #isProvenFaulty(peerId: PeerId): boolean {
     return this.#deps.view.bans.get(peerId) === "PROOF";
   }
 
   #refreshPeers(): void {
-    const { config, host } = this.#deps;
-    this.#charter = config().set;
+    const { set, host } = this.#deps;
+    this.#charter = set();
     const gone = [...this.#peers.values()].filter((peer) => !this.#isAuthor(peer));
     for (const { author } of gone) {
       this.#peers.delete(author.nodeId);
       this.#cache.removeAuthor(author);
     }
     for (const { nodeId, peerId } of this.#charter.trustees) {
-      if (nodeId === this.#nodeId || this.#peers.has(nodeId) || this.#isFaulty(peerId)) continue;
-      const author = this.#cache.addAuthor(nodeId);
-      const progress = new PeerProgress();
-      this.#peers.set(nodeId, { peerId, author, progress, presence: "disconnected" });
+      const isKnown = nodeId === this.#nodeId || this.#peers.has(nodeId);
+      if (isKnown || this.#isProvenFaulty(peerId)) continue;
+      this.#peers.set(nodeId, {
+        peerId,
+        author: this.#cache.addAuthor(nodeId),
+        progress: new PeerProgress(),
+        conduct: new PeerConduct(),
+        presence: "disconnected",
+      });
     }
     if (gone.length > 0) host().onPresence();
   }
+
+  /** @returns null if the question store fails, which is reported */
+  #usingStore<Result>(work: () => Result): Result | null {
+    const { problems } = this.#deps;
+    try {
+      const result = work();
+      this.#isStoreFailing = false;
+      problems.advise(JOB, null);
+      return result;
+    } catch (error) {
+      this.#isStoreFailing = true;
+      problems.advise(JOB, error);
+      return null;
+    }
+  }
+}
+
+/** Whether the cache may lack pre-votes that the peer has sent. */
+function hasGaps({ author, progress }: Peer): boolean {
+  return author.hasLost || progress.isRescanning;
+}
+
+/** Whether the peer is known to have pre-votes that it has not sent yet. */
+function isBehind({ progress }: Peer): boolean {
+  return progress.isHeard && !progress.isOnline;
 }

@@ -12,8 +12,6 @@ export interface PreVotes {
   onLoaded(): void;
   /** Call when the backend asks or resumes these names. The node then gets all pre-votes on them. */
   onAsked(names: readonly QuestionName[]): void;
-  /** Call when these names are open again because their results were lost. All pre-votes are fetched anew. */
-  onReopened(names: readonly QuestionName[]): void;
   /**
    * Call when the names have a record, asked here or not. The others' pre-votes on them are dropped, and this trustee's are
    * no longer offered. A later `publish` of such a name is a late value, which is offered for a day.
