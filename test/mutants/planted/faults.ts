@@ -28,9 +28,101 @@ const RELAY = "packages/bridge/src/relay/relay.integration.test.ts";
 const RELAY_SCRIPTED = "packages/bridge/src/relay/relay.test.ts";
 const DEPOSIT_RULES = "packages/bridge/src/deposits/rules";
 const PAYMENTS = "packages/cli/src/bridge/payments/payments.integration.test.ts";
+const EXCHANGE = "packages/engine/src/trustee/pre-votes/pre-vote-exchange.test.ts";
+const CONVERGENCE = "packages/engine/src/trustee/pre-votes/convergence.test.ts";
 const SCOPE = "packages/bridge/src/observer/source/scope.test.ts";
 
 const BY_PART: Record<string, Omit<Fault, "part">[]> = {
+  "pre-votes": [
+    {
+      name: "pre-vote-gap-skipped",
+      rule: "a missed change is fetched",
+      module: "engine/src/trustee/pre-votes/peer-progress.ts",
+      text: "if (after <= this.#cursor) this.#cursor =",
+      instead: "this.#cursor =",
+      test: [CONVERGENCE, "after a storm every node"],
+    },
+    {
+      name: "pre-vote-overtaken-counts",
+      rule: "an overtaken message changes nothing",
+      module: "engine/src/trustee/pre-votes/peer-progress.ts",
+      text: "return head < this.#head;",
+      instead: "return false;",
+      test: [EXCHANGE, "a message that was overtaken"],
+    },
+    {
+      name: "pre-vote-old-series-returns",
+      rule: "a message of the last series changes nothing",
+      module: "engine/src/trustee/pre-votes/peer-progress.ts",
+      text: "return series === this.#earlierSeries && this.isHeard;",
+      instead: "return false;",
+      test: [EXCHANGE, "a message that was overtaken"],
+    },
+    {
+      name: "pre-votes-outlive-their-series",
+      rule: "a new series replaces its author's pre-votes",
+      module: "engine/src/trustee/pre-votes/pre-vote-exchange.ts",
+      text: "this.#cache.clear(author);",
+      instead: "",
+      test: [EXCHANGE, "a new series replaces"],
+    },
+    {
+      name: "pre-vote-withdrawal-lost",
+      rule: "a peer that missed a forgotten replacement starts anew",
+      module: "engine/src/trustee/pre-votes/own-changes.ts",
+      text: "if (change?.isReplacement)",
+      instead: "if (false)",
+      test: [EXCHANGE, "leaves no outdated value behind"],
+    },
+    {
+      name: "online-before-loading",
+      rule: "a trustee is online only once it has loaded",
+      module: "engine/src/trustee/pre-votes/peer-progress.ts",
+      text: "this.isOnline ||= isLoaded;",
+      instead: "this.isOnline = true;",
+      test: [EXCHANGE, "online only once it has loaded"],
+    },
+    {
+      name: "online-while-behind",
+      rule: "a trustee whose changes are lacking goes offline",
+      module: "engine/src/trustee/pre-votes/peer-progress.ts",
+      text: "if (isBehind || !this.isHeard)",
+      instead: "if (!this.isHeard)",
+      test: [EXCHANGE, "announces changes and never sends them"],
+    },
+    {
+      name: "faulty-trustee-pre-votes",
+      rule: "a proven double voter's pre-votes are ignored",
+      module: "engine/src/trustee/pre-votes/pre-vote-exchange.ts",
+      text: '.get(peerId) === "PROOF"',
+      instead: '.get(peerId) === "none"',
+      test: [EXCHANGE, "is proven faulty stands for nothing"],
+    },
+    {
+      name: "flood-displaces-pre-votes",
+      rule: "an eviction takes only the flooder's pre-votes",
+      module: "engine/src/trustee/pre-votes/pre-vote-cache.ts",
+      text: "this.#remove(most, name, this.#rows.get(name) ?? []);",
+      instead: "this.delete(name);",
+      test: [EXCHANGE, "a flood displaces nothing"],
+    },
+    {
+      name: "evicted-pre-vote-lost",
+      rule: "an asked name is looked up if it may have been evicted",
+      module: "engine/src/trustee/pre-votes/pre-vote-exchange.ts",
+      text: "if (!hasGaps(peer)) continue;",
+      instead: "continue;",
+      test: [EXCHANGE, "gets the pre-votes that had no room"],
+    },
+    {
+      name: "late-values-push-out-dissent",
+      rule: "equal late values push out no differing one",
+      module: "engine/src/trustee/pre-votes/pre-vote-exchange.ts",
+      text: '? "agreed" : "overruled"',
+      instead: '? "agreed" : "agreed"',
+      test: [EXCHANGE, "push out no differing one"],
+    },
+  ],
   consensus: [
     {
       name: "quorum-too-small",

@@ -50,11 +50,15 @@ export async function reach({ nodeId, addresses }: Pick<Presence, "nodeId" | "ad
   return { name: String(nodeId), reachable: answers.includes(true), addresses };
 }
 
-/** @param live the nodes that etcd lists as online */
+/**
+ * Checks the links between nodes in etcd mode. Plain votes also arrive through etcd, but pre-votes do
+ * not. The check needs no running node, so it works before an upgrade.
+ * @param live the nodes that etcd lists as online
+ */
 export function checkPeers(live: readonly Awaited<ReturnType<typeof reach>>[]): DoctorCheck {
   const { ok, warn, fail } = verdicts("peers");
   const open =
-    "allow this machine to dial the other nodes' network ports (firewall, DNS), and check their network.announce";
+    "allow this machine to dial the other nodes' network ports (firewall, DNS), and check their network.announce: a question gets no result unless t nodes are connected with each other, directly or through a relay";
   const away = live.filter(({ reachable }) => !reachable);
   const names = away.map(({ name, addresses }) => `${name} (${addresses.join(" ")})`).join(", ");
   if (live.length === 0)

@@ -46,7 +46,7 @@ it.each([
 
 it.each([
   [[true, true], /^ok peers: .* → null$/],
-  [[true, false], /^warn peers: not reached: trustee-1 .*network\.announce/],
+  [[true, false], /^warn peers: not reached: trustee-1 .*network\.announce: a question gets no/],
   [[false, false], /^fail peers: none of 2 live nodes .* → allow .*\(firewall/],
   [[], /^warn peers: no other node is up.* → start the others/],
 ])("nodes that are not reached are named, with what to change: %j", (reached, said) => {

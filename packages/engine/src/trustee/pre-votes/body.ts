@@ -46,6 +46,14 @@ export function isSameBody(a: Body, b: Body): boolean {
   );
 }
 
+/** An equal body that takes as little further memory as the others allow. */
+export function sharedWith(others: readonly (Body | undefined)[], body: Body): Body {
+  const same = others.find((other) => other !== undefined && isSameBody(other, body));
+  if (same !== undefined) return same;
+  const value = others.find((other) => other?.value === body.value)?.value ?? body.value;
+  return { value, earlyVote: body.earlyVote, heldBy: body.heldBy, bits: body.bits };
+}
+
 /** Whether the author has a value and would still vote for it. */
 export function isWaiting({ value, bits }: Body): boolean {
   return value !== null && (bits & 1) === 0;

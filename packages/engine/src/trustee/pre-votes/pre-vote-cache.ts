@@ -1,5 +1,5 @@
 import type { NodeId, PreVote, QuestionName, Value } from "@quorate/core";
-import { type Body, bodyOf, isSameBody, isWaiting, named } from "./body.ts";
+import { type Body, bodyOf, isWaiting, named, sharedWith } from "./body.ts";
 import { SortedNames } from "./sorted-names.ts";
 
 /** A name's question at this node: open, ended without a record, or never asked. */
@@ -131,9 +131,7 @@ export class PreVoteCache {
   replace(author: Author, preVote: PreVote): void {
     const { name } = preVote;
     const row = this.#rows.get(name) ?? [];
-    const body = bodyOf(preVote);
-    const shared = row.find((other) => other !== undefined && isSameBody(other, body));
-    row[author.slot] = shared ?? body;
+    row[author.slot] = sharedWith(row, bodyOf(preVote));
     const charge = this.#charges.get(name);
     if (charge === undefined) return;
     if (author.charged.size + 1 < charge.payer.charged.size) this.#transfer(name, charge, author);
