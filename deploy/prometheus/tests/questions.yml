@@ -139,9 +139,13 @@ tests:
               summary: dora sends faulty pre-votes
               description: "A node reports that the trustee floods it, keeps changing a value, sends malformed messages, or never lets it catch up. quorate status at that node says which. Ask that trustee's operator to check its backend and its node. If the fault goes on, propose a charter without the trustee."
               runbook_url: https://node.example/runbooks#PreVotesFaulty
-      - alertname: ProcessUnhealthy
-        eval_time: 9m
-        exp_alerts: []
-      - alertname: PreVotesFaulty
+    promql_expr_test:
+      - expr: min by (node) (ALERTS{alertname="PreVotesFaulty", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{node="dora"}', value: 1 }]
+      - expr: min by (node) (ALERTS{alertname="PreVotesFaulty", alertstate="firing"})
         eval_time: 11m
-        exp_alerts: []
+        exp_samples: []
+      - expr: count(ALERTS{alertname="ProcessUnhealthy"})
+        eval_time: 9m
+        exp_samples: []

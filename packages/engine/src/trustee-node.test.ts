@@ -72,6 +72,26 @@ test("who is banned is disconnected, and who may speak is known, before the port
   expect(told).toEqual([[nodeAt(CLUSTER, 1).peerId], [5]]);
 });
 
+test("a trustee that sends malformed pre-votes is named by an advisory check and a metric", async () => {
+  const { tally, node, network, gossip, metrics } = stage();
+  await node.start();
+  const faulty = nodeAt(CLUSTER, 1);
+  const reports = () => [
+    node.checks().find(({ name }) => name === "pre-votes"),
+    metrics.value("trustee_pre_votes_faulty", { node: faulty.nodeId }),
+  ];
+  expect(reports()).toEqual([undefined, 0]);
+  const peer = new MemoryGossip(faulty, network);
+  await peer.start();
+  peer.preVoteLink.send(gossip.localPeerId, Uint8Array.of(1));
+  await tally.pass(5_100);
+  const detail = `${faulty.nodeId} has sent a malformed message (it is cut short)`;
+  expect(reports()).toMatchObject([
+    { ok: false, advisory: true, alert: "PreVotesFaulty", detail },
+    1,
+  ]);
+});
+
 test("a forged ban that is there at the start disconnects nobody, and holds up no vote", async () => {
   const { tally, node, store, told, banned } = stage();
   const { violation, ban } = minorityOffence(CLUSTER, 0);

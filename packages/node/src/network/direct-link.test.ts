@@ -1,4 +1,8 @@
-import { expect, it } from "vitest";
+import { setImmediate } from "node:timers/promises";
+import { UnsupportedProtocolError } from "@libp2p/interface";
+import { realClock } from "@quorate/testkit";
+import { expect, it, vi } from "vitest";
+import { Lane } from "./direct-link.ts";
 import { eventually, testNode } from "./testing/test-kit.ts";
 
 /** Two linked nodes. The receiver notes the first byte of each message, and is charged `workMs` for it. */
@@ -28,4 +32,17 @@ it("consensus goes on while a peer's other messages have used up their budget", 
   await eventually("the costly message is handled", () => heard.length > 0);
   for (const byte of [3, 4]) link.sendConsensus(to, Uint8Array.of(byte));
   await expect.poll(() => heard).toEqual([1, 3, 4]);
+});
+
+it.each([
+  [new UnsupportedProtocolError(), 1],
+  [new Error("timeout"), 3],
+])("a lane opens its stream again unless the peer lacks the protocol: %s", async (error, tries) => {
+  const lane = new Lane("/test/1", realClock);
+  const connection = { newStream: vi.fn(() => Promise.reject(error)) };
+  for (const byte of [1, 2, 3]) {
+    lane.write(connection, Uint8Array.of(byte));
+    await setImmediate();
+  }
+  expect(connection.newStream).toHaveBeenCalledTimes(tries);
 });

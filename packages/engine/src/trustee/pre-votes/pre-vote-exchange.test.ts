@@ -396,7 +396,7 @@ describe("a faulty trustee", () => {
       d.forge(b, changesOf(d, { series: 1_000 + round })),
     "floods this node with messages": (d, b, round) => {
       if (round < 99) return;
-      const { series } = changesOf(d);
+      const { series } = changesOf(b);
       const names = namesOf("n".repeat(120), 1_000);
       for (let id = 1; id <= 180; id++) d.forge(b, { kind: "lookUp", series, id, names });
     },
