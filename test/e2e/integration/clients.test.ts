@@ -187,7 +187,10 @@ test("the two recipes finish each job, and store each outcome once across crashe
     ...["early", "invoice-17", ...names].map((name) => `${name}:1 result 42`),
     "other:1 result 7",
   );
-  await addJobs("early", "other");
+  await addJobs("early");
+  await inBoth(
+    "INSERT INTO job (name, value, answer, given) VALUES ('other', '42', 'waiting', '42')",
+  );
   await expectJobs("bad name NAME_INVALID", "other overruled", "split disputed");
   for (const { printed } of running) expect(printed()).toMatch(/other: overruled/);
 

@@ -55,7 +55,7 @@ export async function readVotes(
   try {
     // A file that is too large is refused before any row is parsed.
     const chunks = await Array.fromAsync(withinLimit(bytes));
-    await readRows(textBlocksOf(chunks), voteLayout(options), options, (row) => {
+    await readRows(textBlocksOf(drained(chunks)), voteLayout(options), options, (row) => {
       const vote = checkRow(row, options.valueBits, votes);
       if (!vote.ok) {
         if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
@@ -73,6 +73,11 @@ export async function readVotes(
   if (votes.size === 0) return err(["it holds no votes"]);
   const sorted = [...votes.values()].sort((a, b) => (a.txId < b.txId ? -1 : 1));
   return ok({ votes: sorted, duplicates });
+}
+
+/** Lets go of each chunk once it is read, so that the bytes and the votes are not both in memory. */
+function* drained(chunks: Uint8Array[]): Generator<Uint8Array> {
+  for (let chunk = chunks.shift(); chunk !== undefined; chunk = chunks.shift()) yield chunk;
 }
 
 function checkRow(
