@@ -15,6 +15,21 @@ export type {
   TransactionView,
   TrusteeView,
 } from "./node-answers.ts";
+export type {
+  DocumentOptions,
+  FileContent,
+  ListContent,
+  ListOptions,
+  ProgressOptions,
+} from "./client/documents/document-calls.ts";
+export type {
+  DocumentComparison,
+  DocumentDiff,
+  DocumentPage,
+  DocumentView,
+  ProvenRow,
+  StoredDocument,
+} from "./documents/document.ts";
 export { LEDGER_API } from "./ledger-api.ts";
 export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type NodeClient } from "./client/node-client.ts";

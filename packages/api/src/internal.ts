@@ -41,6 +41,8 @@ export type {
   TrackedBridge,
   TrackedDeposit,
 } from "./bridge/tracked-deposits.ts";
+export type { DocumentRequest } from "./documents/document-routes.ts";
+export { OCTET_STREAM } from "./route.ts";
 export { LOSS_WORDS } from "./lost/loss-words.ts";
 export { namedOpenApiDocument } from "./openapi.ts";
 export { DETAILS_WITHHELD, publicCheck, publicProblem } from "./public-readiness.ts";

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { DOCUMENT_ROUTES } from "./documents/document-routes.ts";
 import { eventMessage } from "./event-messages.ts";
 import { EVIDENCE_FILTERS, evidencePage, violationId } from "./evidence.ts";
 import {
@@ -248,6 +249,7 @@ export const NODE_API = {
     },
     outcomes: OUTCOMES_ROUTE,
     ...LOST_RESULT_ROUTES,
+    ...DOCUMENT_ROUTES,
     recordKey: RECORD_KEY_ROUTE,
     search: SEARCH_ROUTE,
     events: {

@@ -58,6 +58,7 @@ export function openApiDocument({ title, description, routes }: Api, version: st
 
 function operation(operationId: string, route: Route): object {
   const { summary, description, access, params, query, headers, body } = route;
+  const bodyType = { mediaType: route.bodyMediaType ?? "application/json" };
   const responses: Record<string, object> = {};
   for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
     responses[status] = { description: summary, content: content(schema, route) };
@@ -77,7 +78,7 @@ function operation(operationId: string, route: Route): object {
       ...parameters("query", query),
       ...parameters("header", headers),
     ],
-    requestBody: body && { required: true, content: content(body) },
+    requestBody: body && { required: true, content: content(body, bodyType) },
     responses,
   };
 }

@@ -221,6 +221,35 @@ const QUESTIONS = {
   QUESTIONS_UNAVAILABLE: detailed(503, "the node can't read or write its file of questions"),
 } as const satisfies Record<string, Row>;
 
+const DOCUMENTS = {
+  UPLOAD_INCOMPLETE: {
+    status: 409,
+    message:
+      "the node has {has} bytes of this upload, and the request needs {needs}: send the file again from its start",
+  },
+  DOCUMENT_TOO_LARGE: {
+    status: 413,
+    message: "a file may have at most {bytes} bytes, so the upload was dropped: split the file",
+  },
+  DOCUMENT_INVALID: detailed(400, "the file can't give a value; the message names each bad line"),
+  DOCUMENT_PENDING: detailed(
+    503,
+    "the node is reading, fetching or comparing; the message has its progress. Repeat the request",
+  ),
+  DOCUMENT_MISSING: detailed(404, "the node lacks the document, and can't fetch it from a peer"),
+  DOCUMENTS_UNAVAILABLE: detailed(503, "the node's store of documents fails, or is too busy"),
+  RESULT_UNKNOWN: {
+    status: 404,
+    message:
+      "this node knows no final result of {name}, and serves its document only then: see quorate status {name}",
+  },
+  NOT_A_LIST: {
+    status: 409,
+    message: "the result of {name} is a document, and has no rows: read it as a whole",
+  },
+  ROW_UNKNOWN: { status: 404, message: "the list of {name} has no row with the key {key}" },
+} as const satisfies Record<string, Row>;
+
 const FEED = {
   CURSOR_INVALID: {
     status: 400,
@@ -305,6 +334,7 @@ const TABLE = {
   ...VOTES,
   ...NODE,
   ...QUESTIONS,
+  ...DOCUMENTS,
   ...FEED,
   ...SUBMITTER,
   ...POSTGRES,

@@ -22,6 +22,8 @@ export const REMEDIES = {
   DepositsUntracked:
     "Unpaid deposits could go unseen. Fix the cause, which quorate status and the observer's log name.",
   DiskNearlyFull: "Free some space. Never delete a journal.",
+  DocumentsUnavailable:
+    "See: quorate documents list. If the store is full, raise documents.bytesMax or delete old documents. The node fetches missing files from its peers. Votes go on meanwhile.",
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
   FinalityLost:
     "Pause the programs that act on results. Then have the lost results delivered again, as the runbook says.",

@@ -22,6 +22,8 @@ export interface Route {
   /** Optional request headers. They are only documented, and not checked. */
   readonly headers?: z.ZodObject;
   readonly body?: z.ZodType;
+  /** The media type of `body`, if it is not JSON. */
+  readonly bodyMediaType?: string;
   /** Overrides the server's default limit on the body's size. */
   readonly bodyBytesMax?: number;
   /** The schema of the response body for HTTP 200. */
@@ -37,6 +39,7 @@ export interface Route {
 }
 
 export const EVENT_STREAM = "text/event-stream";
+export const OCTET_STREAM = "application/octet-stream";
 
 export interface Api {
   readonly title: string;

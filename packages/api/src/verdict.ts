@@ -61,6 +61,7 @@ const HEADLINES: Readonly<Record<AlertName | "ObserverLagging", string>> = {
   CertificateExpiring: "A TLS certificate must be renewed",
   ClockSkew: "The trustees' clocks differ",
   DiskNearlyFull: "A disk is nearly full",
+  DocumentsUnavailable: "Some documents can't be stored or fetched",
   GuardChangeAnnounced: "A guard's owner has announced a change",
   LedgerDegraded: "New entries of the ledger are not certified",
   NetworkPartitionSuspected: "This node reaches too few trustees",

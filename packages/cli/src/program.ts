@@ -34,6 +34,12 @@ const GROUPS = {
     words(() => import("./client/questions/questions.ts"), {
       questions: "list this trustee's questions, confirm its values, or withdraw them",
     }),
+    words(() => import("./client/documents/diff.ts"), {
+      diff: "show the rows or lines in which the other trustees' files differ from this one's",
+    }),
+    words(() => import("./client/documents/documents.ts"), {
+      documents: "read a result's document or one row with its proof, publish a list, or delete it",
+    }),
     words(() => import("./client/voting/vote.ts"), {
       vote: "cast a trustee's vote on a single-use id, or a file of votes",
     }),

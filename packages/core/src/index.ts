@@ -297,6 +297,7 @@ export {
   isRecord,
   listOf,
   nullable,
+  objectOf,
   optional,
   parsedBy,
   parseJson,

@@ -25,6 +25,7 @@ export { LogProbe } from "./client/log-probe.ts";
 export { LogUnion } from "./client/log-union.ts";
 export { describeRevert } from "./client/revert.ts";
 export { type CommandReader, openCommandReader } from "./consumer/command-reader.ts";
+export { openListHost } from "./consumer/list-host.ts";
 export type { Reading } from "./consumer/result-reader.ts";
 export {
   deployRecorder,

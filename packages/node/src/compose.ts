@@ -72,10 +72,12 @@ import {
   watchDisks,
   watchStorageGrowth,
 } from "@quorate/platform/telemetry";
+import { composeDocuments } from "./compose-documents.ts";
 import { composeEtcd } from "./compose-etcd.ts";
 import { composeLog } from "./compose-log.ts";
 import type { NodePorts } from "./composed-order.ts";
 import { addCertificateRoute } from "./http/certificate-route.ts";
+import { addDocumentRoutes } from "./http/documents/document-routes.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { addOutcomeRoute } from "./http/outcome-route.ts";
@@ -98,12 +100,14 @@ export type { NodePorts };
 
 /**
  * Builds a node from its settings. Nothing is opened before `start`.
+ * @param program the file that a worker thread runs. There it must call `runDocumentThread`
  * @param wrap decorates the ports of etcd mode. `main.ts` does not pass it
  * @throws SettingFileError, KeyError
  */
 export function composeNode(
   settings: NodeSettings,
   version: string,
+  program: string,
   wrap?: (ports: NodePorts) => NodePorts,
 ): App {
   const { clusterId, nodeId, api } = settings;
@@ -180,6 +184,7 @@ export function composeNode(
   let certificateChecks: ReturnType<typeof watchCertificates> = () => [];
   let oldIds: OldIdList | undefined;
   let startedAtMs = 0;
+  const questionStore = createQuestionFile(questionsPathOf(settings.journalFile), owner);
   const node = new TrusteeNode(
     {
       ...self,
@@ -209,16 +214,18 @@ export function composeNode(
       feedFile: createFeedFile(feedPathOf(settings.journalFile), owner),
       lostFile: createLostFile(lostPathOf(settings.journalFile), owner),
       idSources: [order.ledgerIds ?? [], submitterIds(submitter) ?? []].flat(),
-      questions: {
-        ...settings.questions,
-        store: createQuestionFile(questionsPathOf(settings.journalFile), owner),
-      },
+      questions: { ...settings.questions, store: questionStore },
       bans: journalAt(bansFile, "the journal of bans"),
       openOldIds: async (sha256) => (oldIds ??= await OldIdList.open(settings.oldIdsFile, sha256)),
       onFatal: fatal.resolve,
       diskProblem: () => diskProblem(),
       tracer: tracing.tracer,
     },
+  );
+  const documents = composeDocuments(
+    settings,
+    { node, questionStore },
+    { ...shared, program, requests: gossip.documents },
   );
   const stalls = new StallMonitor("chain", settings.chain, {
     clock,
@@ -253,6 +260,7 @@ export function composeNode(
         lagMs: lagMsOf(status),
         events: [
           ...recentEvents(node, others.nowMs),
+          ...documents.problems(),
           ...problemsOfChecks(nodeId, certificateChecks(others.nowMs)),
         ],
       });
@@ -307,6 +315,7 @@ export function composeNode(
       feed: () => node.outcomeFeed,
       questions: () => node.questions,
     });
+    addDocumentRoutes(app, documents);
     desk.addRoutes(app);
     addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
     if (ledger) addLedgerRoutes(app, ledger, { open: api.open, checkWriter: order.checkWriter });
@@ -335,6 +344,8 @@ export function composeNode(
       if (isRemoteSigner(trusteeSigner))
         tasks.start("signer", (until) => watchSigner(trusteeSigner, { ...shared, ...until }));
       await startUp.reach(() => node.start(options), options);
+      await documents.open();
+      tasks.start("documents", documents.run);
       endFeed = feedEvents(routes, feed);
       node.subscribeToGaps(feed.interrupt);
       startUp.done();
@@ -348,6 +359,7 @@ export function composeNode(
     stop: (options = {}) => {
       const ended = tasks.stop(new Error("the node is stopping"));
       const steps = {
+        "end the work on documents": () => documents.stop(),
         // The node stops before the server, so that a vote request in flight is answered while the
         // pipeline still works.
         "stop the node": () => node.stop(options),
@@ -356,6 +368,7 @@ export function composeNode(
         "close the event streams": () => feed.close(),
         "answer waiting connections": () => emptyAcceptQueue(server.app.server, { clock }),
         "stop the server": () => server.stop(options),
+        "close the documents": () => documents.store.close(),
         "close the mode's files": () => order.close?.(),
         "export the traces": () => tracing.shutdown(),
       };

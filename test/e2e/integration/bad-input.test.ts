@@ -248,6 +248,6 @@ test("a node whose key is in no trustee set runs, says why it is not ready, and 
   } finally {
     await outsider.stop();
   }
-  for (const name of (await readdir(home)).filter((file) => file.includes("journal")))
+  for (const name of (await readdir(home)).filter((file) => /journal(?!\.documents)/.test(file)))
     expect(await readFile(join(home, name), "utf8")).not.toContain("t 1");
 });

@@ -23,7 +23,7 @@ const destination = { chainId: 2, consumer: ADDRESS };
 const options = { logger: SILENT, signal: AbortSignal.abort() };
 
 test.each([
-  ["node", "chain", nodeSchema, NODE, (settings) => composeNode(settings, "0")],
+  ["node", "chain", nodeSchema, NODE, (settings) => composeNode(settings, "0", "")],
   [
     "submitter",
     "chain",

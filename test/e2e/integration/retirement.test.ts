@@ -32,7 +32,7 @@ async function loseJournalAndIndex(node): Promise<void> {
   const directory = dirname(node.configFile);
   const files = (await readdir(directory)).filter((name) => name.startsWith("votes.journal"));
   expect(files).toContain("votes.journal.spent");
-  for (const name of files) await rm(join(directory, name));
+  for (const name of files) await rm(join(directory, name), { recursive: true });
 }
 
 test("a result leaves etcd with its silence, history keeps that, and an abort stays", async () => {

@@ -4,6 +4,7 @@ import { NODE_API } from "../node-api.ts";
 import type { fundsReport, watchReport } from "../bridge/observed-guards.ts";
 import type { routesReport } from "../bridge/observed-routes.ts";
 import { type Ballot, type BatchAnswer, checkAnswered, refuseBigints } from "./ballots.ts";
+import { documentCalls } from "./documents/document-calls.ts";
 import { type EventOptions, readEvents } from "./event-reader.ts";
 import { type OutcomeOptions, readOutcomes } from "./outcome-reader.ts";
 import type { OutcomeEntry } from "../outcomes.ts";
@@ -73,6 +74,7 @@ export function createNodeClient(access: ApiAccess) {
     url,
     token: access.token,
     ...questionCalls(server),
+    ...documentCalls(server),
     /**
      * Casts the node's own vote, and retries until it is recorded or `retryMs` has passed.
      * Idempotent for the same value. Any number of calls may run at once: their votes go out in the

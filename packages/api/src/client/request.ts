@@ -1,7 +1,7 @@
 import type { z } from "zod";
 import { isTransientAnswer, OWN_ANSWER_HEADER, retryAfterMsOf } from "../http-status.ts";
 import type { Receipt } from "../refusals.ts";
-import { type Answer, EVENT_STREAM, fits, type Route } from "../route.ts";
+import { type Answer, EVENT_STREAM, fits, OCTET_STREAM, type Route } from "../route.ts";
 import { ownRefusalIn } from "./own-refusal.ts";
 import { tokenRefusal } from "./plain-text.ts";
 import { fetchOverHttp1 } from "./transport.ts";
@@ -95,14 +95,17 @@ function send(
   { body, signal, prefer }: RawCall = {},
   method: Route["method"] = body === undefined ? "GET" : "POST",
 ): Promise<Response> {
+  const isBytes = body instanceof Uint8Array;
+  const mediaType = isBytes ? OCTET_STREAM : "application/json";
+  const content = isBytes ? (body as Uint8Array<ArrayBuffer>) : JSON.stringify(body);
   return fetch(`${url}${path}`, {
     method,
     headers: {
       ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-      ...(body === undefined ? {} : { "content-type": "application/json" }),
+      ...(body === undefined ? {} : { "content-type": mediaType }),
       ...(prefer === undefined ? {} : { prefer }),
     },
-    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    ...(body === undefined ? {} : { body: content }),
     redirect: "manual",
     signal: signal ?? null,
   });
@@ -161,6 +164,12 @@ export function connect(given: Server) {
     },
     /** Calls a route and returns the response's body as unmodified text. */
     askText: async (route: Route, call?: Call) => (await request(server, route, call)).text,
+    /** Calls a route whose answer is a file. */
+    download: async (route: Route, call?: Call): Promise<Blob> => {
+      const { file, response } = await request(server, route, call);
+      if (file === null) throw unexpectedAnswer(server, response, false, undefined);
+      return file;
+    },
     /** Opens an event stream, which is closed when the call times out. */
     open: async (route: Route, call?: Call) => (await request(server, route, call)).response,
   };
@@ -168,11 +177,11 @@ export function connect(given: Server) {
 
 /** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
 async function request<R extends Route>(server: Connection, route: R, call: Call = {}) {
-  const { response, body } = await exchange(server, route, call);
+  const { response, body, file } = await exchange(server, route, call);
   const answer = isStream(response) ? body : parseJson(body);
   if (response.ok && fits<R["answer"]>(route.answer, answer)) {
     server.hasAnswered = true;
-    return { answer, text: body, response };
+    return { answer, text: body, file, response };
   }
   const isMarked = response.headers.has(OWN_ANSWER_HEADER);
   const refusal = response.ok ? null : ownRefusalIn(answer, isMarked);
@@ -223,7 +232,7 @@ function proxyAdvice(status: number, url: string): string {
     return ". A proxy in front of it must forward the header Authorization, and ask for no password of its own";
   if (status === 404 && new URL(url).pathname !== "/")
     return ". A proxy in front of it must remove its path prefix";
-  if (status === 413) return ". A proxy in front of it must accept bodies of 96 KiB";
+  if (status === 413) return ". A proxy in front of it must accept bodies of 512 KiB";
   return "";
 }
 
@@ -241,7 +250,9 @@ async function exchange(server: Server, route: Route, call: Call) {
     const either = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
     const raw = { body, prefer, signal: either };
     const response = await send(server, pathOf(route, call), raw, route.method);
-    return { response, body: isStream(response) ? "" : await response.text() };
+    const isFile = route.mediaType === OCTET_STREAM && hasMediaType(response, OCTET_STREAM);
+    if (isFile) return { response, body: "", file: await response.blob() };
+    return { response, body: isStream(response) ? "" : await response.text(), file: null };
   } catch (cause) {
     signal?.throwIfAborted();
     const advice = server.advice === undefined ? "" : ` (${server.advice})`;
@@ -250,10 +261,12 @@ async function exchange(server: Server, route: Route, call: Call) {
   }
 }
 
+const isStream = (response: Response): boolean => hasMediaType(response, EVENT_STREAM);
+
 /** A proxy may add a charset to the media type, or change its case. */
-function isStream({ ok, headers }: Response): boolean {
+function hasMediaType({ ok, headers }: Response, wanted: string): boolean {
   const [mediaType = ""] = (headers.get("content-type") ?? "").split(";");
-  return ok && mediaType.trim().toLowerCase() === EVENT_STREAM;
+  return ok && mediaType.trim().toLowerCase() === wanted;
 }
 
 const retryAfterOf = ({ status, headers }: Response): number | null =>

@@ -9,9 +9,11 @@ import {
   hostOf,
   parseClusterId,
   parseEvmAddress,
+  parseTxId,
   type QuestionName,
   recordKeyOf,
   type TxId,
+  unwrap,
 } from "@quorate/core";
 import { lacksSecondProvider, sharedDomainAdvice } from "@quorate/core/connections";
 import { ChainError, type FinalityMode } from "@quorate/core/ports";
@@ -39,7 +41,7 @@ const DEVELOPMENT_CONFIRMATIONS = 2;
 /** After this many ms without a block, suggest that the chain may mine only on demand. */
 const STILL_MS = 15_000;
 
-const PLACE = {
+export const PLACE = {
   rpc: flag(
     "--rpc <urls>",
     "EVM endpoints, separated by commas; of several, two must agree",
@@ -136,6 +138,23 @@ Exit code 0: the result is final, 1: there is none, it is ambiguous or not final
 });
 
 export const COMMANDS = { result };
+
+/**
+ * A question's final result, from the chain alone.
+ * @throws CliError if it has none
+ */
+export async function readFinalValue(
+  name: QuestionName,
+  given: ValuesOf<typeof PLACE>,
+  context: CommandContext,
+): Promise<bigint> {
+  const place = await findPlace(given, context);
+  await using reader = openCommandReader(place, toolDependencies());
+  const text = unwrap(parseTxId(name));
+  const { record, final } = await readResult(reader, place.clusterId, text, attemptsOf(name));
+  if (record !== null && final === true) return record.value;
+  throw new CliError(`the chain has no final result of ${name}: see "quorate result ${name}"`);
+}
 
 export function describeReading(reading: Reading): readonly (readonly [string, string])[] {
   const { record } = reading;

@@ -36,6 +36,7 @@ import {
 } from "@quorate/platform/settings";
 import { messageOf } from "../shell/failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
+import { checkDocuments } from "./documents/stored-documents.ts";
 import { checkFreeSpace } from "./free-space.ts";
 import { checkJournal, checkVoteJournal } from "./keys/key-file.ts";
 import { checkOldIds } from "./old-ids.ts";
@@ -74,6 +75,7 @@ export async function checkKeptFiles(
     await checkAccusations("journal of bans", bansPathOf(accusationsFile)),
     await checkCharters(settings.chartersFile),
     ...(await checkOldIds(settings)),
+    await checkDocuments(settings),
     ...(settings.order === "trustees"
       ? await checkLog(settings, isRunning)
       : await checkLedger(settings)),

@@ -16,7 +16,7 @@ const READ = 0o4;
 const READ_WRITE = 0o6;
 /** What a process appends to a state file's name. An operator's copy, such as `.bak`, is not listed. */
 const RELATED =
-  /^(?:\.(?:index|spent|records|feed|bans|etcd|stale|refused|(?:.+\.)?db))?(?:-wal|-shm)?$/;
+  /^(?:\.(?:index|spent|records|feed|lost|questions|documents|bans|etcd|stale|refused|(?:.+\.)?db))?(?:-wal|-shm)?$/;
 /** A longer list would hide the advice. */
 const LISTED_MAX = 5;
 

@@ -5,6 +5,7 @@ import { expect, it } from "vitest";
 import { ObserverDesk } from "../../../bridge/src/reports/observer-desk.ts";
 import { testServer } from "../testing/test-server.ts";
 import { addCertificateRoute } from "./certificate-route.ts";
+import { addDocumentRoutes, type DocumentContext } from "./documents/document-routes.ts";
 import { addOutcomeRoute } from "./outcome-route.ts";
 import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
@@ -27,6 +28,7 @@ it("the node serves the routes of its contract and no others, and tells that con
       questions: () => ({ nameOf: () => null }),
     });
     addRoutes(app, {} as RouteContext);
+    addDocumentRoutes(app, {} as DocumentContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
     new ObserverDesk({ notices: { listen: () => {} } }).addRoutes(app);
     addProblemRoute({ app, problems: () => [] }, async () => []);

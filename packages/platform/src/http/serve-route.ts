@@ -1,11 +1,15 @@
+import { Readable } from "node:stream";
 import { type Answer, type Checked, checkRequest, Refusal, type Route } from "@quorate/api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { HTTP_LIMITS } from "./limits.ts";
 
 const COSTLY = { rateLimit: { max: HTTP_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } };
 
-/** The result of a route's handler. A string is taken as serialized JSON, and is sent unchanged. */
-type Outcome<R extends Route> = Answer<R> | Refusal | string;
+/**
+ * The result of a route's handler. A string is taken as serialized JSON, and is sent unchanged. A
+ * stream is sent with the headers that the handler has set.
+ */
+type Outcome<R extends Route> = Answer<R> | Refusal | string | Readable;
 
 export type Handler<R extends Route> = (
   request: Checked<R>,
@@ -38,6 +42,7 @@ export function serve<R extends Route>(
       if (checked instanceof Refusal) return sendRefusal(reply, checked);
       const outcome = await Promise.try(handle, checked, reply, request.headers).catch(refusalOf);
       if (outcome instanceof Refusal) return sendRefusal(reply, outcome);
+      if (outcome instanceof Readable) return reply.send(outcome);
       return reply.type("application/json; charset=utf-8").send(outcome);
     },
   });

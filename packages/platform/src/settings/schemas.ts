@@ -412,6 +412,15 @@ const node = z.strictObject({
       }),
     })
     .prefault({}),
+  documents: z
+    .strictObject({
+      bytesMax: whole(0, 2 ** 50)
+        .default(2 * 2 ** 30)
+        .meta({
+          help: "the quota for the documents and lists in the folder votes.journal.documents; beyond it, the node takes a value without its file",
+        }),
+    })
+    .prefault({}),
   ...NODE_TUNING,
   ledger: z
     .strictObject({

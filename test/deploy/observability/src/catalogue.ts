@@ -25,6 +25,7 @@ import { postgresMetrics } from "@quorate/etcd-mode/postgres-store";
 import { garbageMetrics, submitterWatchMetrics } from "@quorate/etcd-mode/submitter";
 import { rpcCallCounter, stallGauges } from "@quorate/evm";
 import { ledgerMetrics } from "@quorate/ledger";
+import { documentMetrics } from "@quorate/node";
 import { createGossipMetrics } from "@quorate/node/network";
 import {
   certificateMetrics,
@@ -64,6 +65,12 @@ const none = (): number => 0;
 const SOURCES: readonly Source[] = [
   { subject: "Votes", apps: ["node"], declare: nodeMetrics },
   { subject: "Questions", apps: ["node"], declare: (f) => questionMetrics(f, () => null) },
+  {
+    subject: "Documents",
+    apps: ["node"],
+    declare: (f) =>
+      documentMetrics(f, { store: { usedBytes: 0, bytesMax: 0 }, problems: () => [] }),
+  },
   { subject: "Trustees and quorum", apps: ["node"], declare: trusteeMetrics },
   { subject: "Refusals", apps: ["node"], declare: (f) => receiptMetrics(f, none) },
   {

@@ -1,10 +1,21 @@
-import { parseQuestionName, parseValueInput } from "@quorate/core";
+import { parseQuestionName, parseValueInput, unwrap } from "@quorate/core";
+import { HASH_ALGORITHMS } from "@quorate/platform/files/votes";
 import { Option } from "commander";
-import { argument, command, flag, option, toggle, type ValuesOf } from "../../shell/command.ts";
+import {
+  argument,
+  choice,
+  command,
+  flag,
+  option,
+  toggle,
+  type ValuesOf,
+} from "../../shell/command.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { timeoutSeconds } from "../../shell/duration-flags.ts";
 import { usageError, usageErrors } from "../../shell/failure.ts";
+import { parsedBy } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
+import { checkFileFlags, FILE_INPUTS, pathOf, valueOfFile } from "../documents/given-file.ts";
 import {
   checkFlags,
   checkWidth,
@@ -19,6 +30,12 @@ import { type Row, readRows } from "./rows.ts";
 const INPUTS = {
   name: argument<string | undefined>("[name]", "the question: 1 to 125 of A-Z a-z 0-9 . _ : -"),
   ...VALUE_INPUTS,
+  algorithm: choice(
+    "--algorithm <name>",
+    "with --hash or --document; the default is sha256",
+    HASH_ALGORITHMS,
+  ),
+  ...FILE_INPUTS,
   dryRun: toggle("--dry-run", "ask the node what it would answer, and give no value"),
   yes: toggle("-y, --yes", "give a value that differs from another trustee's without being asked"),
   replace: toggle("--replace", "correct the value that this trustee has given before"),
@@ -38,13 +55,15 @@ const ask = command({
   examples: [
     "quorate ask report-1 42 --all",
     "quorate ask report-2 --hash report.pdf && ./publish",
+    "quorate ask payout-7 --list rewards.csv --decimals 18",
     "quorate ask --file payouts.csv --no-wait",
     "quorate ask report-3 43 --replace",
   ],
   notes: `Each trustee gives its value to its own node, at any time. The node keeps it on disk, compares it
 with the others' values, and votes once enough agree, also when this command has ended. Repeating
 the command is safe. Another value needs --replace, and a vote that the node has cast stands.
-A file has the header id,value, and its ids are the questions' names.
+The file of --file has the header id,value, and its ids are the questions' names.
+--hash shares nothing. Every unbanned trustee can fetch the file of --document or --list.
 Exit code 0: each value is the final result, or with --no-wait is stored. 1: a value is refused or
 overruled, enough others agree on another one, the chain has lost the result, or the time is up.
 With --dry-run, also if a question would be disputed. 2: bad input, and no value was given.`,
@@ -53,7 +72,11 @@ With --dry-run, also if a question would be disputed. 2: bad input, and no value
       throw usageError(
         `a value no longer names an attempt, so nothing was given. To correct a value, give --replace in place of --attempt. To keep it against a dissenter, run: ${COMMAND} questions confirm ${given.name ?? "--disputed"}`,
       );
-    checkFlags(given, given.name);
+    checkFileFlags(given);
+    // With a document or a list, these two flags have been checked.
+    const checked =
+      pathOf(given) === undefined ? {} : { algorithm: undefined, asWritten: undefined };
+    checkFlags({ ...given, ...checked }, given.name);
     const { file, wait, timeout } = given;
     const replace = given.replace === true;
     const { clients, rows } = await (file === undefined
@@ -71,6 +94,8 @@ export const COMMANDS = { ask };
 
 async function readOne(given: Given, out: Output) {
   if (given.name === undefined) throw usageError("missing required argument 'name', or --file");
+  const path = pathOf(given);
+  if (path !== undefined) return await readDocument(given.name, path, given, out);
   const text = await valueTextOf(given, out);
   const name = parseQuestionName(given.name);
   const value = parseValueInput(text, 256);
@@ -79,6 +104,14 @@ async function readOne(given: Given, out: Output) {
   const clients = clientsOf(given);
   await checkWidth(text, given, clients);
   const rows: Row[] = [{ txId: name.value, value: value.value }];
+  return { clients, rows };
+}
+
+async function readDocument(text: string, path: string, given: Given, out: Output) {
+  const name = parsedBy(parseQuestionName)(text);
+  const clients = clientsOf(given);
+  const value = unwrap(parseValueInput(await valueOfFile(name, path, given, clients, out), 256));
+  const rows: Row[] = [{ txId: name, value }];
   return { clients, rows };
 }
 

@@ -31,7 +31,7 @@ export const VALUE_INPUTS = {
   ),
   asWritten: toggle(
     "--as-written",
-    "with --file: read a row such as a,1,500 as three cells, and take a pipe without a last line end; check with --dry-run first",
+    "read a file's row such as a,1,500 as three cells, and take a pipe without a last line end; check with --dry-run first",
   ),
   hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
   algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),

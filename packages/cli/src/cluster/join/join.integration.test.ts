@@ -78,7 +78,7 @@ const copy = (from: string, to: string, flags = "-a") =>
 async function startAndStop(directory: string): Promise<void> {
   const file = at(directory, "node.json");
   const env = { QUORATE_LOG_LEVEL: "error" };
-  const node = composeNode(unwrap(loadSettings({ schema: nodeSchema, file, env })), "test");
+  const node = composeNode(unwrap(loadSettings({ schema: nodeSchema, file, env })), "test", "");
   await node.start().finally(() => node.stop());
 }
 

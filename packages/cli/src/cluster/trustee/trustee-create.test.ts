@@ -222,7 +222,7 @@ describe("cluster create", () => {
     await rm(submitter.tokenFile);
     const detail = `token file ${submitter.tokenFile} does not exist`;
     expect(await checkSubmitterToken(submitter)).toMatchObject([{ level: "fail", detail }]);
-    expect(() => composeNode({ ...made, submitter }, "0")).toThrow(detail);
+    expect(() => composeNode({ ...made, submitter }, "0", "")).toThrow(detail);
   });
 
   it("refuses a card twice, and one that was changed, and says whose it is", async () => {

@@ -1,0 +1,175 @@
+// The part of `ask` that takes its value from --document or --list.
+
+import { openAsBlob } from "node:fs";
+import { ApiError, type NodeClient, type StoredDocument } from "@quorate/api";
+import { LIST_LIMITS, messageOf, PAYOUT_TYPES } from "@quorate/core";
+import { hashList, readList } from "@quorate/platform/files/lists";
+import {
+  type HashAlgorithm,
+  hashFile,
+  InputError,
+  isPipe,
+  streamInput,
+} from "@quorate/platform/files/votes";
+import { flag, type ValuesOf } from "../../shell/command.ts";
+import { type CliError, usageError } from "../../shell/failure.ts";
+import { wholeNumber } from "../../shell/options.ts";
+import type { Output } from "../../shell/terminal.ts";
+import { firstAnswering } from "../voting/look-up.ts";
+import { progressOf } from "../voting/progress.ts";
+import { nameOfInput } from "../voting/value-inputs.ts";
+import { listProgress, TYPES } from "./calls.ts";
+import { describeDocument } from "./render.ts";
+
+export const FILE_INPUTS = {
+  document: flag(
+    "--document <file>",
+    "give this file's hash, and let every unbanned trustee fetch the file; - is standard input",
+  ),
+  list: flag(
+    "--list <file>",
+    "give the Merkle root of a CSV or JSON Lines list, and let every unbanned trustee fetch its rows",
+  ),
+  types: TYPES,
+  columns: flag(
+    "--columns <names>",
+    "with --list: the columns to take, by their names in the header and separated by commas",
+    (text) => text.split(","),
+  ),
+  decimals: flag(
+    "--decimals <number>",
+    "with --list: convert amounts such as 1.5 to base units; one that would be rounded is refused",
+    wholeNumber(0, 77),
+  ),
+};
+
+export interface GivenFile extends ValuesOf<typeof FILE_INPUTS> {
+  readonly algorithm: HashAlgorithm | undefined;
+  readonly asWritten: true | undefined;
+  readonly dryRun: true | undefined;
+}
+
+/** The path of --document or --list, or undefined. */
+export const pathOf = ({ document, list }: ValuesOf<typeof FILE_INPUTS>): string | undefined =>
+  document ?? list;
+
+/** @param given with the other sources of a value */
+export function checkFileFlags(
+  given: GivenFile & Readonly<Record<"number" | "hash" | "file", string | undefined>>,
+): void {
+  const { document, list, number, hash, file } = given;
+  const { types, columns, decimals, algorithm, asWritten } = given;
+  const sources = {
+    "--document": document,
+    "--list": list,
+    "a value": number,
+    "--hash": hash,
+    "--file": file,
+  };
+  const named = Object.entries(sources).flatMap(([name, one]) => (one === undefined ? [] : name));
+  if (pathOf(given) !== undefined && named.length > 1)
+    throw usageError(`give only one of ${named.join(" and ")}`);
+  if (list === undefined && (types ?? columns ?? decimals) !== undefined)
+    throw usageError("--types, --columns and --decimals need --list");
+  if (list !== undefined && algorithm !== undefined)
+    throw usageError("a list's value is its Merkle root: leave out --algorithm");
+  if (document !== undefined && asWritten) throw usageError("--as-written needs --file or --list");
+}
+
+/**
+ * Stores the file at each node, which computes its value. A dry run computes it here, and sends
+ * nothing.
+ */
+export async function valueOfFile(
+  name: string,
+  path: string,
+  given: GivenFile,
+  clients: readonly NodeClient[],
+  out: Output,
+): Promise<string> {
+  const source = nameOfInput(path);
+  try {
+    if (given.dryRun) return await computeHere(path, given, out);
+    const file = await openFile(path);
+    const outcomes = await Promise.allSettled(
+      clients.map((client) => storeAt(client, name, file, { ...given, path }, out)),
+    );
+    const [stored] = outcomes.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
+    const failures = outcomes.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
+    if (stored === undefined) throw failures[0];
+    for (const failure of failures) out.warn(`a node lacks the file: ${messageOf(failure)}`);
+    out.note(`${source} is ${describeDocument(stored)}. Its value is ${stored.valueHex}`);
+    return stored.valueHex;
+  } catch (error) {
+    const isRefused = error instanceof ApiError && error.code === "DOCUMENT_INVALID";
+    throw isRefused || error instanceof InputError ? badFile(source, error.message) : error;
+  }
+}
+
+function badFile(source: string, problems: string): CliError {
+  return usageError([`no value was given from ${source}:`, ...problems.split("\n")].join("\n  "));
+}
+
+async function storeAt(
+  client: NodeClient,
+  name: string,
+  file: Blob,
+  { list, path, algorithm, types, columns, decimals, asWritten }: GivenFile & { path: string },
+  out: Output,
+): Promise<StoredDocument> {
+  // A mistyped URL should fail at once. After this answer, the node may restart.
+  const { nodeId } = (await firstAnswering([client])).status;
+  const progress = progressOf(out);
+  const options = {
+    onProgress: (text: string) => progress(`${nodeId}: ${text}`),
+    onRetry: ({ message }: ApiError) => progress(`${nodeId}: retrying: ${message}`),
+  };
+  const reading = { types, columns, decimals, asWritten, isPipe: isPipe(path) };
+  const stored = await (list === undefined
+    ? client.storeDocument(name, file, { ...options, algorithm })
+    : client.storeList(name, file, { ...options, ...reading }));
+  if (stored.missing !== null)
+    out.warn(`${nodeId} takes the value, but its file is missing: ${stored.missing}`);
+  return stored;
+}
+
+/** A file on a disk is read as it is sent. A pipe is read first, because it may be sent again. */
+async function openFile(path: string): Promise<Blob> {
+  if (path === "-" || isPipe(path))
+    return new Blob((await Array.fromAsync(bounded(path))) as Uint8Array<ArrayBuffer>[]);
+  // This names the cause if the file is unreadable, which `openAsBlob` does not.
+  for await (const _first of streamInput(path)) break;
+  const file = await openAsBlob(path);
+  if (file.size > LIST_LIMITS.bytesMax) throw tooLarge();
+  return file;
+}
+
+async function* bounded(path: string): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for await (const chunk of streamInput(path)) {
+    bytes += chunk.length;
+    if (bytes > LIST_LIMITS.bytesMax) throw tooLarge();
+    yield chunk;
+  }
+}
+
+const tooLarge = (): InputError =>
+  new InputError(
+    `it is larger than ${LIST_LIMITS.bytesMax / 2 ** 20} MiB: split it, or give only its hash with --hash`,
+  );
+
+async function computeHere(path: string, given: GivenFile, out: Output): Promise<string> {
+  const { algorithm = "sha256", types = PAYOUT_TYPES, columns, decimals, asWritten } = given;
+  if (given.list === undefined) return await hashFile(bounded(path), algorithm);
+  const work = listProgress(out);
+  const reading = { types, columns, decimals, asWritten, isPipe: isPipe(path) };
+  const read = await readList(bounded(path), { ...reading, ...work });
+  if (!read.ok) throw new InputError(read.error.join("\n"));
+  using list = read.value;
+  const hashed = await hashList(list.chunks(), { types, ...work });
+  if (!hashed.ok) throw new InputError(hashed.error);
+  const { root, count: rows, totals } = hashed.value;
+  const form = { kind: "list", algorithm: null, types, bytes: list.sizeBytes } as const;
+  out.note(`${nameOfInput(path)} is ${describeDocument({ ...form, rows, totals })}`);
+  return root;
+}
