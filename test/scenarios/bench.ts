@@ -23,6 +23,7 @@ import { DESIGN_LOADS } from "./lib/committee/loads.ts";
 import { idleBridge } from "./lib/cost/idle-bridge.ts";
 import { trickle } from "./lib/cost/trickle.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
+import { payout } from "./lib/lists/payout.ts";
 import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
 import { oneNode } from "./lib/one-node/one-node.ts";
 import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
@@ -55,6 +56,7 @@ const PARTS: readonly Part[] = [
   questions,
   manyQuestions,
   lists,
+  payout,
   backlog,
   etcdMemory,
   oneNode,
@@ -89,6 +91,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     questions: null,
     manyQuestions: null,
     lists: null,
+    payout: null,
     backlog: null,
     etcdMemory: null,
     oneNode: null,
@@ -168,7 +171,7 @@ const program = new Command("bench")
   )
   .option(
     "--ids <n,n>",
-    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); lists: rows (default: 1000,100000,1000000); backlog: undelivered results (default: 100000)",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); lists: rows (default: 1000,100000,1000000); payout: rows (default: 1000,100000,1000000); backlog: undelivered results (default: 100000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
@@ -226,7 +229,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(16)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, questions, many-questions, backlog, one-node and committee run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, questions, many-questions, payout, backlog, one-node and committee run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

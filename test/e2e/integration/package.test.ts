@@ -182,11 +182,14 @@ test("quorate/consumer has types that need no other package", SLOW, async () => 
   );
 });
 
-test("the tutorial's commands print what it shows", SLOW, async () => {
-  const { installation, script, outputs } = readTutorial();
+test.for([
+  ["bridge/tutorial.md", 9],
+  ["build/pay-a-list.md", 3],
+] as const)("the commands of %s print what it shows", SLOW, async ([page, shown]) => {
+  const { installation, script, outputs } = readTutorial(page);
   expect(installation).toContain("npm install git+file://");
   const printed = (await type(script)).stdout.split(STEP_END);
-  expect(outputs).toHaveLength(9);
+  expect(outputs).toHaveLength(shown);
   for (const { step, pattern } of outputs) expect(printed[step]).toMatch(pattern);
 });
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-const PAGE = new URL("../../../docs/bridge/tutorial.md", import.meta.url);
+const DOCS = new URL("../../../docs/", import.meta.url);
 const BLOCK = /(?:^Save as `(.+)`:\n\n)?^```(\w+)\n([^]*?)^```/gm;
 /** The script prints it after each block of commands. */
 export const STEP_END = "--- end of step ---\n";
@@ -16,9 +16,9 @@ function patternOf(shown: string): RegExp {
   return new RegExp(`^${parts.join("\\S+").replaceAll("\\S+\\n", "\\S.*\\n")}`);
 }
 
-/** The tutorial as one shell script without its installation, and what each step must print. */
-export function readTutorial() {
-  const [installation, ...blocks] = readFileSync(PAGE, "utf8").matchAll(BLOCK);
+/** A tutorial as one shell script without its installation, and what each step must print. */
+export function readTutorial(page: string) {
+  const [installation, ...blocks] = readFileSync(new URL(page, DOCS), "utf8").matchAll(BLOCK);
   let script = PRELUDE;
   const outputs: { step: number; pattern: RegExp }[] = [];
   let step = -1;

@@ -53,6 +53,7 @@ export { costOfCall, finalizedDepth, hasCode, readWord, readWords } from "./setu
 export { bareName, creationDataOf, integerOf } from "./setup/constructor-arguments.ts";
 export { addressOfCreation, ContractCreator, type Creation } from "./setup/contract-creator.ts";
 export { type Bridge, deployBridge, DEPOSIT_EVENT } from "./setup/deploy-bridge.ts";
+export { deployListPayout, type ListPayout } from "./setup/deploy-list-payout.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./setup/deploy-guarded-bridge.ts";
 export {
   findEventInCode,

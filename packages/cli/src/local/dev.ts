@@ -168,6 +168,7 @@ const demo = command({
     etcd: ETCD,
     order: ORDER,
     only: flag("--only <names>", "scenarios to run, separated by commas"),
+    payout: toggle("--payout", "instead, agree on a list, find a wrong row, and pay a recipient"),
     bridge: toggle("--bridge", "instead, observe a deposit on one chain and pay it out on another"),
     theft: toggle("--theft", "instead, forge deposits with four of five keys, pause, and recover"),
     keep: toggle("--keep", "keep the directory with keys, configurations, data, logs and a ledger"),
@@ -175,6 +176,7 @@ const demo = command({
   json: "print one JSON document on stdout; the story goes to stderr",
   examples: [
     "quorate demo",
+    "quorate demo --payout",
     "quorate demo --bridge",
     "quorate demo --theft",
     "quorate demo --order trustees",

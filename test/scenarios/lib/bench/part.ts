@@ -45,6 +45,7 @@ export type Figures = Record<
   | "questions"
   | "manyQuestions"
   | "lists"
+  | "payout"
   | "backlog"
   | "etcdMemory"
   | "oneNode"

@@ -36,4 +36,8 @@ export function familyCpuMsOf(parent: HasPid): number {
 export const residentMiBOf = (process: HasPid): number =>
   Number(/^VmRSS:\s*(\d+) kB/m.exec(procFile(process, "status"))?.[1]) / 1_024;
 
+/** The most that has been resident so far. NaN as above. */
+export const peakMiBOf = (process: HasPid): number =>
+  Number(/^VmHWM:\s*(\d+) kB/m.exec(procFile(process, "status"))?.[1]) / 1_024;
+
 export const sum = (figures: readonly number[]): number => figures.reduce((a, b) => a + b, 0);

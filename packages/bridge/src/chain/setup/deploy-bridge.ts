@@ -141,7 +141,7 @@ export async function deployBothSides(
   return { bridge, destination, payout };
 }
 
-async function deploy(wallet: Wallet, call: Call): Promise<Hex> {
+export async function deploy(wallet: Wallet, call: Call): Promise<Hex> {
   const { contractAddress } = await wallet.transact(call);
   assert(typeof contractAddress === "string", "a deployment makes a contract");
   return contractAddress;
@@ -157,10 +157,15 @@ async function pay(
   try {
     await simulateContract(wallet.client, { ...call, address: payout });
   } catch (error) {
-    const cause = error instanceof BaseError ? error.cause : null;
-    if (!(cause instanceof ContractFunctionRevertedError) || cause.data === undefined) throw error;
-    return { kind: "refused", error: cause.data.errorName };
+    return refusalOf(error);
   }
   const receipt = await wallet.transact({ to: payout, data: encodeFunctionData(call) });
   return { kind: "paid", hash: receipt.transactionHash };
+}
+
+/** Names the contract's error in a failed simulation. @throws any other error */
+export function refusalOf(error: unknown): PayOutcome {
+  const cause = error instanceof BaseError ? error.cause : null;
+  if (!(cause instanceof ContractFunctionRevertedError) || cause.data === undefined) throw error;
+  return { kind: "refused", error: cause.data.errorName };
 }

@@ -13,6 +13,7 @@ import { ensureServersOf, withPlayground } from "../dev/playground.ts";
 import { playBridge } from "./bridge.ts";
 import { componentVersions } from "./component-versions.ts";
 import { canonical } from "./judge.ts";
+import { playPayout } from "./payout.ts";
 import type { ScenarioResult } from "./play.ts";
 import { playAll } from "./play-all.ts";
 import { type ClusterNeeds, SCENARIOS, type Scenario, THRESHOLD, TRUSTEES } from "./scenarios.ts";
@@ -24,6 +25,7 @@ export interface DemoOptions {
   readonly only?: string | undefined;
   readonly bridge?: true | undefined;
   readonly theft?: true | undefined;
+  readonly payout?: true | undefined;
   readonly keep?: true | undefined;
   readonly json?: boolean;
   /**
@@ -52,6 +54,8 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
     throw usageError("--bridge runs its own scenario: leave out --only");
   if (options.theft && (options.bridge || options.only !== undefined))
     throw usageError("--theft runs its own scenario: leave out --bridge and --only");
+  if (options.payout && (options.theft || options.bridge || options.only !== undefined))
+    throw usageError("--payout runs its own scenario: leave out --theft, --bridge and --only");
   const scenarios = chooseScenarios(options.only);
   const out = outputOf(terminal, options.json === true);
   const { say, style } = out.json
@@ -103,6 +107,13 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
           const theft = await playTheft(build, theatre);
           out.answer({ components, theft, ok: true }, `\n${style.good(describeTheft(theft))}`);
           say("How to choose the limits, and to recover: docs/bridge/theft.md");
+          return EXIT.ok;
+        }
+        if (options.payout) {
+          const payout = await playPayout(build, theatre);
+          const verdict = "One wrong row cost one command, and Alice was paid once.";
+          out.answer({ components, payout, ok: true }, `\n${style.good(verdict)}`);
+          say("To do it yourself: docs/build/pay-a-list.md");
           return EXIT.ok;
         }
         const results = options.bridge
