@@ -25,6 +25,7 @@ test("at least 40 faults have a name of their own, and no part is left out", () 
       "etcd",
       "trustee",
       "questions",
+      "pre-votes",
       "journals",
       "sender",
       "observer",
