@@ -12,7 +12,7 @@ import { fewest, shrink } from "./lib/shrink.ts";
 const SEEDS = Array.from({ length: 6 }, (_, i) => 900_002 + i);
 const SLOW_SEEDS = SEEDS.filter((seed) => seed !== 900_006);
 /** Each once found a fault around a change of charters. */
-const REGRESSIONS = [55, 423, 849];
+const REGRESSIONS = [55, 423, 849, 1018];
 
 for (const seed of [...SEEDS, ...REGRESSIONS])
   test(`seed ${seed} breaks no law, and everything settles`, {

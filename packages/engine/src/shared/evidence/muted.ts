@@ -146,9 +146,13 @@ export class Muted {
     if (muted.size === 0) return verified;
     const heard = this.#without(muted, verified, charter, coming);
     const recorded = excludedBy(heard.record, charter);
+    // A trustee that is recorded as absent was expected at the deadline. Excluding it now would
+    // contradict the evidence of its silence.
+    const isSetAside = (name: NodeId): boolean =>
+      muted.has(name) && !heard.votes.has(name) && heard.record?.absent?.includes(name) !== true;
     const excluded = charter.trustees
       .map(({ nodeId }) => nodeId)
-      .filter((name) => recorded.includes(name) || (muted.has(name) && !heard.votes.has(name)));
+      .filter((name) => recorded.includes(name) || isSetAside(name));
     return withExcluded(heard, charter, excluded);
   }
 
