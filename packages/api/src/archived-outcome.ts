@@ -2,7 +2,7 @@
 // lines of other releases parse that message, so its wording must not change. A hash follows it
 // in its usual form.
 
-import { valueInFull } from "./value-text.ts";
+import { valueInFull } from "./questions/value-text.ts";
 
 /**
  * The outcome of an archived id. RECORDED means that the node has read the value from the contract.

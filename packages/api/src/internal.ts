@@ -56,5 +56,5 @@ export {
   remarksOn,
 } from "./questions/question-words.ts";
 export type { SearchMatch, SearchResult } from "./search/search-route.ts";
-export { valueInFull } from "./value-text.ts";
+export { valueInFull } from "./questions/value-text.ts";
 export { describeTrustees, THE_SUBMITTER, verdictOf } from "./verdict.ts";

@@ -1,8 +1,30 @@
 import { assert, type PeerId } from "@quorate/core";
-import type { PreVoteLink, PreVoteListener } from "@quorate/core/ports";
-import type { Enter, MemoryGossip, MemoryNetwork } from "./memory-gossip.ts";
+import type { Clock, PreVoteLink, PreVoteListener } from "@quorate/core/ports";
 
 const MESSAGE_BYTES_MAX = 768 * 1_024;
+
+/** What the link needs of a `MemoryGossip`. */
+interface Peer {
+  readonly localPeerId: PeerId;
+  readonly isRunning: boolean;
+  readonly preVoteLink: MemoryPreVoteLink;
+}
+
+type Fault = (
+  hop: Record<"author" | "from" | "to", PeerId>,
+) => { readonly drop?: boolean; readonly delayMs?: number } | null | undefined;
+
+/** What the link needs of a `MemoryNetwork`. */
+interface Network {
+  starts: number;
+  readonly clock: Clock;
+  readonly options: { readonly fault?: Fault; readonly preVoteFault?: Fault };
+  readonly peers: ReadonlyMap<PeerId, Peer>;
+  neighbours(peer: Peer): Iterable<Peer>;
+  areNeighbours(one: Peer, other: Peer): boolean;
+}
+
+type Enter = (work: () => void) => void;
 
 /** One direction of a connection. */
 interface Stream {
@@ -18,14 +40,14 @@ export class MemoryPreVoteLink implements PreVoteLink {
   readonly startId: number;
   /** If set, what it returns is sent in place of each message. */
   forge: ((data: Uint8Array, to: PeerId) => readonly Uint8Array[]) | null = null;
-  readonly #gossip: MemoryGossip;
-  readonly #network: MemoryNetwork;
+  readonly #gossip: Peer;
+  readonly #network: Network;
   readonly #enter: Enter;
   /** The connections that the listener was told of. */
-  readonly #streams = new Map<MemoryGossip, Stream>();
+  readonly #streams = new Map<Peer, Stream>();
   #listener: PreVoteListener | null = null;
 
-  constructor(gossip: MemoryGossip, network: MemoryNetwork, enter: Enter) {
+  constructor(gossip: Peer, network: Network, enter: Enter) {
     this.startId = ++network.starts;
     this.#gossip = gossip;
     this.#network = network;
@@ -58,7 +80,7 @@ export class MemoryPreVoteLink implements PreVoteLink {
     }
   }
 
-  #carry(to: MemoryGossip, data: Uint8Array): void {
+  #carry(to: Peer, data: Uint8Array): void {
     const { clock, options } = this.#network;
     const from = this.#gossip.localPeerId;
     const fault = options.preVoteFault ?? options.fault;

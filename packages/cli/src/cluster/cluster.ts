@@ -3,7 +3,7 @@ import { createCluster } from "./create/create-cluster.ts";
 import { deployContract } from "./create/deploy-contract.ts";
 import { init } from "./create/init.ts";
 import { secure } from "./create/secure-etcd.ts";
-import { upgradeCluster } from "./create/upgrade.ts";
+import { upgradeCluster } from "./upgrade/upgrade.ts";
 import { deployCluster } from "./deploy/deploy.ts";
 import { admit } from "./join/admit.ts";
 

@@ -1,6 +1,6 @@
 import type { QuestionView } from "../../questions/question.ts";
 import { describeQuestion, describeStep, nextStepOf } from "../../questions/question-words.ts";
-import { valueInFull } from "../../value-text.ts";
+import { valueInFull } from "../../questions/value-text.ts";
 import { ApiError } from "../request.ts";
 
 /** A question whose result is the value that was given. */

@@ -6,7 +6,7 @@ import { formatValue } from "@quorate/core";
 import { nodeClientFrom } from "../../shell/clients.ts";
 import { command } from "../../shell/command.ts";
 import { describeError, exitCodeIf } from "../../shell/failure.ts";
-import { largeJson } from "../../shell/large-json.ts";
+import { largeJson } from "./large-json.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readPatiently } from "../voting/look-up.ts";
 import { progressOf, Remarks } from "../voting/progress.ts";

@@ -3,7 +3,7 @@ import { dissentersOf } from "@quorate/api/internal";
 import { formatValue } from "@quorate/core";
 import { requireConsent } from "../../shell/consent.ts";
 import { exitCodeIf } from "../../shell/failure.ts";
-import { largeJson, printLines } from "../../shell/large-json.ts";
+import { largeJson, printLines } from "./large-json.ts";
 import type { Output } from "../../shell/terminal.ts";
 import type { Conflict } from "../voting/conflicts.ts";
 import { readPatiently } from "../voting/look-up.ts";

@@ -29,7 +29,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 import type { ClusterAccess } from "../access/cluster-access.ts";
-import { upgradeAction } from "../create/upgrade.ts";
+import { upgradeAction } from "../upgrade/upgrade.ts";
 import { approveAction, signerOf } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
 import { replaceAction } from "./replace-trustee.ts";

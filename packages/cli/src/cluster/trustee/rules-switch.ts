@@ -9,7 +9,7 @@ import {
   processTable,
   readProcesses,
   refuseUnknownNames,
-} from "../create/processes.ts";
+} from "../access/processes.ts";
 
 /**
  * Checks that all processes are ready before a trustee signs a charter that raises the rules

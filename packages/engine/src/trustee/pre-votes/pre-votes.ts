@@ -1,5 +1,16 @@
 import type { NodeId, PreVote, QuestionName } from "@quorate/core";
-import type { Questions } from "../questions/questions.ts";
+
+/** A page of the names for which other trustees have a value, and this trustee has none. */
+export interface PendingQuestions {
+  readonly questions: readonly {
+    readonly name: QuestionName;
+    readonly trustees: readonly NodeId[];
+  }[];
+  /** It counts all pages. */
+  readonly total: number;
+  /** False while the node knows that it lacks some. */
+  readonly isComplete: boolean;
+}
 
 /** The exchange of pre-votes, as the questions use it. No method throws or waits. */
 export interface PreVotes {
@@ -28,7 +39,7 @@ export interface PreVotes {
   /** Whether this node has all the changes that the trustee has recently announced. */
   isOnline(nodeId: NodeId): boolean;
   isConnected(nodeId: NodeId): boolean;
-  pending: Questions["pending"];
+  pending(after: QuestionName | null, limit: number): PendingQuestions;
 }
 
 /** The questions, as the exchange uses them. All but `isOpen` and `onPresence` may throw. */

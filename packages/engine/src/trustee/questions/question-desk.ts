@@ -19,7 +19,7 @@ import {
 import type { OutcomeJournal, QuestionPage } from "@quorate/core/ports";
 import type { Options } from "../../shared/uses.ts";
 import type { LostResults } from "../feed/lost-results.ts";
-import type { PreVotes } from "../pre-votes/pre-votes.ts";
+import type { PendingQuestions, PreVotes } from "../pre-votes/pre-votes.ts";
 import type { NameUses } from "./name-uses.ts";
 import type { QuestionBook } from "./question-book.ts";
 import { type FactsReader, isAbortFinal, type Moment } from "./question-facts.ts";
@@ -148,7 +148,7 @@ export class QuestionDesk implements Questions {
     return [...views.values()].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
   }
 
-  pending(after: QuestionName | null, limit: number): ReturnType<Questions["pending"]> {
+  pending(after: QuestionName | null, limit: number): PendingQuestions {
     this.#deps.book.requireRunning();
     return this.#deps.preVotes.pending(after, limit);
   }

@@ -14,6 +14,7 @@ import type {
 import type { QuestionPage, QuestionStore } from "@quorate/core/ports";
 import type { Options } from "../../shared/uses.ts";
 import type { Loss } from "../outcomes/known-results.ts";
+import type { PendingQuestions } from "../pre-votes/pre-votes.ts";
 
 export interface QuestionOptions {
   /** How long the node votes on a question after it was asked or resumed, in ms. */
@@ -108,12 +109,6 @@ export type Confirmed =
   | { readonly kind: "CONFIRMED" | "NOT_DISPUTED"; readonly question: QuestionView }
   | { readonly kind: "QUESTION_UNKNOWN" };
 
-/** A name for which other trustees have a value, and this trustee has none. */
-export interface PendingQuestion {
-  readonly name: QuestionName;
-  readonly trustees: readonly NodeId[];
-}
-
 /**
  * The questions of this node's backend. Every method throws or rejects if the store fails, and
  * while the node starts or stops. The error's message is meant for the caller.
@@ -154,16 +149,8 @@ export interface Questions {
   outliers(): readonly Outlier[];
   /**
    * The names without a record that await this trustee's value, in the order of their character codes.
-   * `total` counts all pages. `isComplete` is false while the node knows that it lacks some.
    */
-  pending(
-    after: QuestionName | null,
-    limit: number,
-  ): {
-    readonly questions: readonly PendingQuestion[];
-    readonly total: number;
-    readonly isComplete: boolean;
-  };
+  pending(after: QuestionName | null, limit: number): PendingQuestions;
   /** Whether `pending` lists the name. */
   isPending(name: QuestionName): boolean;
 }

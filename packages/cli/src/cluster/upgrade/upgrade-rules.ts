@@ -17,7 +17,7 @@ import {
   processTable,
   readProcesses,
   refuseUnknownNames,
-} from "./processes.ts";
+} from "../access/processes.ts";
 
 export interface UpgradeRequest {
   readonly dryRun: true | undefined;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { recordingTerminal } from "../testing/test-terminal.ts";
+import { recordingTerminal } from "../../testing/test-terminal.ts";
 import { largeJson } from "./large-json.ts";
 
 it("prints generators as arrays, at any depth and across pieces", async () => {

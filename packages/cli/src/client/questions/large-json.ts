@@ -1,4 +1,4 @@
-import { jsonDocument, type Terminal } from "./terminal.ts";
+import { jsonDocument, type Terminal } from "../../shell/terminal.ts";
 
 /** How much text is printed at once, in characters. */
 const PIECE_CHARS = 65_536;

@@ -13,7 +13,7 @@ import {
   processTable,
   readProcesses,
   refuseUnknownNames,
-} from "./processes.ts";
+} from "../access/processes.ts";
 import { type UpgradeRequest, upgradeRules } from "./upgrade-rules.ts";
 
 const PROGRESS_EVERY_IDS = 50_000;

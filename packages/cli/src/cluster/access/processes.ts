@@ -3,7 +3,7 @@ import { verifiedFormats } from "@quorate/engine";
 import { verifyEd25519 } from "@quorate/platform/crypto";
 import { usageError } from "../../shell/failure.ts";
 import { table } from "../../shell/table.ts";
-import type { ClusterAccess } from "../access/cluster-access.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
 
 // Determines which processes are ready for a new version of etcd's data, or of the rules.
 
