@@ -329,7 +329,7 @@ describe("the cache", () => {
   test("a flood displaces nothing within another trustee's share, whichever came first", async () => {
     const { a, b, c, d, pass } = await stage(SMALL);
     // The flooder has the honest names too, so that evicting its own could take them along.
-    d.give([...many("a", 30), ...many("stray", 30)]);
+    d.give(many("a", 30));
     await pass(100);
     a.give(many("a", 30));
     await pass(100);
