@@ -1,0 +1,39 @@
+import { hash } from "node:crypto";
+import { mkdtempDisposableSync, truncateSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
+import { LIST_LIMITS } from "@quorate/core";
+import { expect, test } from "vitest";
+import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { checkFileFlags, valueOfFile } from "./given-file.ts";
+
+test.each([
+  [{ list: "a", document: "b" }, "only one of --document and --list"],
+  [{ list: "a", number: "5" }, "only one of --list and a value"],
+  [{ document: "a", hash: "b" }, "only one of --document and --hash"],
+  [{ list: "a", file: "b" }, "only one of --list and --file"],
+  [{ document: "a", decimals: 0 }, "need --list"],
+  [{ list: "a", algorithm: "sha256" }, "leave out --algorithm"],
+  [{ document: "a", asWritten: true }, "--as-written needs"],
+])("%j is refused, and no flag is ignored", (given, message) => {
+  expect(() => checkFileFlags(given)).toThrow(message);
+});
+
+test("a dry run, an oversized file and an unreadable one send nothing", async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), "given-"));
+  const path = join(directory.path, "file");
+  const sent: string[] = [];
+  const fetch = async (url: string) => (sent.push(url), new Response());
+  const clients = [createNodeClient({ url: "http://127.0.0.1:1", token: undefined, fetch })];
+  const valueOf = (given: object) => valueOfFile("q", path, given, clients, recordingTerminal());
+  const refused = (why: string) => ({ exitCode: 2, message: expect.stringContaining(why) });
+
+  await expect(valueOf({ document: path })).rejects.toMatchObject(refused("no value was given"));
+  writeFileSync(path, "text\n");
+  expect(await valueOf({ document: path, dryRun: true })).toBe(`0x${hash("sha256", "text\n")}`);
+  await expect(valueOf({ list: path, dryRun: true })).rejects.toMatchObject({ exitCode: 2 });
+  truncateSync(path, LIST_LIMITS.bytesMax + 1);
+  await expect(valueOf({ document: path })).rejects.toMatchObject(refused("larger than 128 MiB"));
+  expect(sent).toEqual([]);
+});
