@@ -15,6 +15,7 @@ import {
   countDifferences,
   diffDocuments,
   differingRows,
+  type DocumentDiff,
   hashList,
   type ListOptions,
   saveList,
@@ -107,7 +108,10 @@ export const TASKS = {
     return { counts, ...(await differingRows(...both, page)) };
   },
 
-  diffDocuments: ({ here, there, after, limit }: Pair, progress: Progress) => {
+  diffDocuments: (
+    { here, there, after, limit }: Pair,
+    progress: Progress,
+  ): Promise<DocumentDiff> => {
     progress("comparing the documents");
     return diffDocuments(here.path, there.path, { offset: Number(after ?? 0), limit });
   },

@@ -5,4 +5,3 @@ export { hashList } from "./hash-list.ts";
 export { writePublishedList } from "./publish-list.ts";
 export { type ListOptions, readList } from "./read-list.ts";
 export { saveList } from "./save-list.ts";
-export type { Progress } from "./work.ts";
