@@ -71,8 +71,8 @@ export interface AssembledNode extends NodeParts {
  * starts nothing. It runs once, when the charters have loaded. `startNode` then opens the parts'
  * files, and runs their tasks.
  *
- *     pre-votes  backend → desk → book → preVoteHost ⇄ preVotes ⇄ the other nodes
- *                                            └─ their pre-votes → voter
+ *     pre-votes  backend → desk → book → sharing ⇄ preVotes ⇄ the other nodes
+ *                                           └─ their pre-votes → voter
  *
  *     votes                book → voter ─┐
  *                client ─────────────────┴→ intake → publisher ─┬→ gossip
@@ -248,7 +248,7 @@ export function assembleNode(
     bounds: boundsFor(deps.questions.openMax),
     link: deps.preVoteLink,
     set: () => config().set,
-    host: () => preVoteHost,
+    host: () => sharing,
   });
 
   // 4. Outcomes: signing them, and learning that they are final.
@@ -347,7 +347,7 @@ export function assembleNode(
     store: questionStore,
     onChanged: (changes) => {
       for (const change of changes) for (const part of [voter, records]) part.onChanged(change);
-      preVoteHost.onChanged(changes);
+      sharing.onChanged(changes);
     },
   });
 
@@ -485,7 +485,7 @@ export function assembleNode(
     settledMs: (name) => voter.settledMs(name),
   });
   /** Publishes this trustee's pre-votes, and passes on the others'. */
-  const preVoteHost: QuestionSharing = new QuestionSharing(nodeId, {
+  const sharing: QuestionSharing = new QuestionSharing(nodeId, {
     ...asking,
     onAgreed: (trustee) => absences.noteVote(trustee),
     onPreVote: (preVote) => voter.onPreVote(preVote),
@@ -510,7 +510,7 @@ export function assembleNode(
     lone,
     isBehind,
     requestCertificate,
-    onLoaded: (questions) => preVoteHost.onLoaded(questions),
+    onLoaded: (questions) => sharing.onLoaded(questions),
   });
   /** Notices expiries, bans and changes of release. */
   const upkeep = new QuestionUpkeep({ ...asking, facts, voter });
@@ -544,7 +544,7 @@ export function assembleNode(
     book,
     desk,
     voter,
-    questionTasks: [preVoteHost, voter, upkeep],
+    questionTasks: [sharing, voter, upkeep],
     earlier,
     lone,
     deadlines,

@@ -54,9 +54,11 @@ export function nextStep(question: Question, facts: QuestionFacts, settledMs: nu
   if (isMixed && isVoteDue && attempt.claim === null) return voting(value, review);
 
   const decided = decidedValue(attempt);
-  // A vote against t others can't stop a claimed result, and would get this trustee banned.
-  const isDone = decided !== value || !isVoteDue || !facts.canSign;
-  if (decided !== null) return isDone ? waiting(waitFor("chain")) : voting(value, review);
+  if (decided !== null) {
+    // A vote against t others can't stop a claimed result, and would get this trustee banned.
+    const joins = decided === value && isVoteDue && facts.canSign;
+    return joins ? voting(value, review) : waiting(waitFor("chain"));
+  }
 
   if (isVoteDue && value === question.value && isUnanimous(review)) return voting(value, review);
   // The others count a vote as readiness, but only if they can see it.
@@ -85,7 +87,7 @@ function towardsReadiness(review: Review): Step {
 
 function towardsVote(review: Review): Step {
   const { question, facts, standings } = review;
-  const { ownVote, endsAtMs, votes, charter } = facts.attempt;
+  const { ownVote, endsAtMs } = facts.attempt;
   const committed = standings.filter((one) => willVote(one, question));
   if (committed.length < facts.charter.threshold) return waiting(lackOfVoters(review, committed));
 
@@ -94,17 +96,20 @@ function towardsVote(review: Review): Step {
   const value = ownVote?.value ?? question.value;
   const isVoteDue = ownVote?.isInTally !== true;
   const early = earlyVoters(question, facts, standings);
-  if (isVoteDue && value === question.value) {
-    if (early.length === 0 || mayVoteBeside(question, facts, standings))
-      return voting(value, review);
-  } else if (isVoteDue && votes.size < votersForClock(charter)) {
-    // A lost vote for an earlier value is repeated only if the attempt could never end without it.
-    const isStuck = possibleVoters(question, facts, standings).length < charter.threshold;
-    if (isStuck) return settling(review) ?? voting(value, review);
-  }
+  const hasPlace = early.length === 0 || mayVoteBeside(question, facts, standings);
+  if (isVoteDue && value === question.value && hasPlace) return voting(value, review);
+  if (isVoteDue && value !== question.value && needsLostVote(review))
+    return settling(review) ?? voting(value, review);
   if (early.length > 0) return waiting(waitFor("timeout", early, endsAtMs));
   const due = committed.filter(({ vote }) => vote === null);
   return waiting(waitFor("votes", due, endsAtMs));
+}
+
+/** Whether the attempt could never end without this trustee's lost vote for an earlier value. */
+function needsLostVote({ question, facts, standings }: Review): boolean {
+  const { votes, charter } = facts.attempt;
+  const voters = possibleVoters(question, facts, standings);
+  return votes.size < votersForClock(charter) && voters.length < charter.threshold;
 }
 
 /** Waits for dissent and for votes that are on their way. Null once that window has passed. */

@@ -1,5 +1,5 @@
 import type { NodeId, QuestionName, Value } from "../ids.ts";
-import { LIMITS } from "../limits.ts";
+import { attemptIn } from "./ask.ts";
 import { holdersOf, isOpenQuestion, type Question } from "./question.ts";
 
 /**
@@ -28,14 +28,14 @@ export interface PreVote {
 }
 
 export function preVoteOf(question: Question): PreVote {
-  const { name, value, attempt, stopped, result, earlyVote, correctedOn, confirmed } = question;
+  const { name, value, stopped, result, earlyVote, correctedOn, confirmed } = question;
   const isWithdrawn = stopped === "withdrawn";
   const isOpen = isOpenQuestion(question);
   return {
     name,
     value: isWithdrawn ? null : value,
     hasGivenUp: !isOpen && !isWithdrawn && result === null,
-    attempt: Math.min(attempt, LIMITS.questionAttemptsMax),
+    attempt: attemptIn(question),
     isReady: isOpen && question.isReady,
     earlyVote,
     correctedOn,

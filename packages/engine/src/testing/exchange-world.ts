@@ -183,6 +183,10 @@ export class Seat implements PreVoteHost {
     for (const one of preVotes) this.heard.push({ nodeId, preVote: one });
   }
 
+  onLateValues(nodeId: NodeId, preVotes: readonly PreVote[]): void {
+    this.onPreVotes(nodeId, preVotes);
+  }
+
   onPresence(): void {
     this.presenceCalls++;
   }

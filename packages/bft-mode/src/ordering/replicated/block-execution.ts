@@ -417,7 +417,7 @@ export class BlockExecution {
     );
     if (hasSeen.length < attestationsNeeded(this.#tally.charter, signed.charter)) return;
     charters.push(...via, signed);
-    if (signed.charter.rules.version >= 3) this.#reviewLoneIds();
+    if (excludesFromLoneIds(signed.charter)) this.#reviewLoneIds();
     for (const [peerId, ban] of bans)
       if (hasEnded(ban, { set: this.#tally.charter })) bans.delete(peerId);
     for (const peerId of said.keys())

@@ -112,7 +112,7 @@ function renderFile({ url, nodeId, stopped, run }: NodeReport): string {
   const lines = [
     `${nodeId}: ${countsOf(run)}`,
     someFailures.toString(),
-    someFailures.toString().includes("--replace") ? MANY_CORRECTIONS : "",
+    run.hasOtherValues ? MANY_CORRECTIONS : "",
     standingVotes.toString(),
     ...waitLines(run, true),
     stopped === null ? "" : `${nodeId} stopped: ${stopped}`,

@@ -19,7 +19,7 @@ export interface RunOptions {
   readonly onProgress: () => void;
 }
 
-interface Failure {
+export interface Failure {
   readonly name: string;
   readonly line: number | undefined;
   readonly message: string;
@@ -46,6 +46,8 @@ const REFUSED_PAUSE_MS = 1_000;
 export class AskRun {
   readonly counts: Record<Stage, number>;
   readonly someFailures = new Remarks();
+  /** Whether the node has refused a row because it has another value for that question. */
+  hasOtherValues = false;
   /** The rows for which this trustee's vote for an earlier value stands. */
   readonly standingVotes = new Remarks();
   /** The waiting question that most needs attention, or else the last one reported. */
@@ -162,6 +164,7 @@ export class AskRun {
       const message = failureOf(answer, row.value);
       if (message !== null) failures.push({ name: row.txId, line: row.line, message });
       if (answer instanceof ApiError) {
+        this.hasOtherValues ||= answer.code === "ALREADY_VOTED";
         this.#move(at, "failed");
         continue;
       }

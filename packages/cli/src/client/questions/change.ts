@@ -6,6 +6,7 @@ import { formatValue } from "@quorate/core";
 import { nodeClientFrom } from "../../shell/clients.ts";
 import { command } from "../../shell/command.ts";
 import { describeError, exitCodeIf } from "../../shell/failure.ts";
+import type { Failure } from "./ask-run.ts";
 import { largeJson } from "./large-json.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { readPatiently } from "../voting/look-up.ts";
@@ -143,25 +144,26 @@ async function changeMany(
     `${counts.changed} ${done}, ${counts.unchanged > 0 ? `${counts.unchanged} not disputed, ` : ""}${counts.failed} failed`;
   const remarks = new Remarks();
   const standingVotes = new Remarks();
-  const failures = new PackedBatches<{ name: string; line: number | undefined; message: string }>();
+  const failures = new PackedBatches<Failure>();
   const progress = progressOf(out);
   let number = 0;
   for await (const batch of select(client, given, out)) {
     const outcomes = batch.length === 0 ? [] : await apply(client, batch);
-    const failed = outcomes.flatMap((outcome, at) => {
+    const failed: Failure[] = [];
+    for (const [at, outcome] of outcomes.entries()) {
       const { name = "", line } = batch[at] ?? {};
-      // A file may have questions that need no change, but a name was given on purpose.
-      const isFailure = outcome.kind === "failed" || given.names.length > 0;
-      if ("message" in outcome && isFailure) {
+      if (outcome.kind === "changed") {
+        counts.changed++;
+        const standing = describeStandingVote(outcome.question);
+        if (standing !== null) standingVotes.add({ line, message: `${name}: ${standing}` });
+      } else if (outcome.kind === "needless") {
+        counts.unchanged++;
+      } else if (outcome.kind === "failed" || given.names.length > 0) {
+        // A file may have questions that need no change, but a name was given on purpose.
         counts.failed++;
-        return { name, line, message: outcome.message };
-      }
-      counts[outcome.kind === "changed" ? "changed" : "unchanged"]++;
-      if (outcome.kind !== "changed") return [];
-      const standing = describeStandingVote(outcome.question);
-      if (standing !== null) standingVotes.add({ line, message: `${name}: ${standing}` });
-      return [];
-    });
+        failed.push({ name, line, message: outcome.message });
+      } else counts.unchanged++;
+    }
     for (const failure of failed) remarks.add(failure);
     if (out.json) failures.put(number++, failed);
     progress(summary());

@@ -1,4 +1,5 @@
 import type { NodeId, PreVote, QuestionName, Value } from "@quorate/core";
+import { FLAGS } from "./messages.ts";
 
 /** A pre-vote without its name, in half the memory. Authors with equal pre-votes share one. */
 export interface Body {
@@ -14,7 +15,9 @@ const NOBODY: readonly NodeId[] = [];
 export function bodyOf(preVote: PreVote): Body {
   const { value, earlyVote, heldBy, attempt, correctedOn } = preVote;
   const flags =
-    (preVote.hasGivenUp ? 1 : 0) | (preVote.isReady ? 2 : 0) | (preVote.isConfirmed ? 4 : 0);
+    (preVote.hasGivenUp ? FLAGS.hasGivenUp : 0) |
+    (preVote.isReady ? FLAGS.isReady : 0) |
+    (preVote.isConfirmed ? FLAGS.isConfirmed : 0);
   return {
     value,
     earlyVote,
@@ -23,17 +26,17 @@ export function bodyOf(preVote: PreVote): Body {
   };
 }
 
-export function named(name: QuestionName, { value, earlyVote, heldBy, bits }: Body): PreVote {
+export function toPreVote(name: QuestionName, { value, earlyVote, heldBy, bits }: Body): PreVote {
   return {
     name,
     value,
-    hasGivenUp: (bits & 1) !== 0,
+    hasGivenUp: (bits & FLAGS.hasGivenUp) !== 0,
     attempt: (bits >> 3) & 127,
-    isReady: (bits & 2) !== 0,
+    isReady: (bits & FLAGS.isReady) !== 0,
     earlyVote,
     correctedOn: bits >> 10,
     heldBy,
-    isConfirmed: (bits & 4) !== 0,
+    isConfirmed: (bits & FLAGS.isConfirmed) !== 0,
   };
 }
 
@@ -56,5 +59,5 @@ export function sharedWith(others: readonly (Body | undefined)[], body: Body): B
 
 /** Whether the author has a value and would still vote for it. */
 export function isWaiting({ value, bits }: Body): boolean {
-  return value !== null && (bits & 1) === 0;
+  return value !== null && (bits & FLAGS.hasGivenUp) === 0;
 }

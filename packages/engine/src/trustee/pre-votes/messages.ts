@@ -27,7 +27,7 @@ import {
 
 const VERSION = 1;
 const KINDS = { changes: 1, fetch: 2, lookUp: 3 } as const;
-const FLAGS = { hasGivenUp: 1, isReady: 2, isConfirmed: 4, all: 7 } as const;
+export const FLAGS = { hasGivenUp: 1, isReady: 2, isConfirmed: 4, all: 7 } as const;
 
 /** Maximum pre-votes or names in a message. Handling that many takes a few ms. */
 export const PAGE_MAX = 1_024;

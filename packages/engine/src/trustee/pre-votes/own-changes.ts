@@ -1,5 +1,5 @@
 import type { PreVote, QuestionName } from "@quorate/core";
-import { type Body, bodyOf, isSameBody, named } from "./body.ts";
+import { type Body, bodyOf, isSameBody, toPreVote } from "./body.ts";
 import { PAGE_BYTES, sizeOf } from "./messages.ts";
 
 /** How long a pre-vote is offered after its question has ended, in ms. */
@@ -57,7 +57,7 @@ export class OwnChanges {
 
   get(name: QuestionName): PreVote | null {
     const body = this.#byName.get(name)?.body ?? null;
-    return body === null ? null : named(name, body);
+    return body === null ? null : toPreVote(name, body);
   }
 
   /** A pre-vote that is offered already keeps its number. */
@@ -109,7 +109,7 @@ export class OwnChanges {
       if (change.body === null) continue;
       if (preVotes.length === countMax || bytes >= PAGE_BYTES)
         return { through: change.number - 1, preVotes };
-      const preVote = named(change.name, change.body);
+      const preVote = toPreVote(change.name, change.body);
       preVotes.push(preVote);
       bytes += sizeOf(preVote);
     }

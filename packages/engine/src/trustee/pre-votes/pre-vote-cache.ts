@@ -1,5 +1,5 @@
 import type { NodeId, PreVote, QuestionName, Value } from "@quorate/core";
-import { type Body, bodyOf, isWaiting, named, sharedWith } from "./body.ts";
+import { type Body, bodyOf, isWaiting, toPreVote, sharedWith } from "./body.ts";
 import { SortedNames } from "./sorted-names.ts";
 
 /** A name's question at this node: open, ended without a record, or never asked. */
@@ -94,7 +94,7 @@ export class PreVoteCache {
     for (const author of this.#authors) {
       const body = author && row[author.slot];
       if (author !== undefined && body !== undefined)
-        preVotes.set(author.nodeId, named(name, body));
+        preVotes.set(author.nodeId, toPreVote(name, body));
     }
     return preVotes;
   }
@@ -104,7 +104,7 @@ export class PreVoteCache {
     const row = this.#rows.get(name) ?? [];
     const isWaitingOn = ({ slot }: Author): boolean =>
       row[slot] !== undefined && isWaiting(row[slot]);
-    return this.#holdersOf(row)
+    return this.#authorsOf(row)
       .filter(isWaitingOn)
       .map(({ nodeId }) => nodeId)
       .toSorted();
@@ -152,11 +152,11 @@ export class PreVoteCache {
     const row = this.#rows.get(name);
     if (row === undefined) return;
     this.delete(name);
-    const payer = leastCharged(this.#holdersOf(row));
+    const payer = leastCharged(this.#authorsOf(row));
     if (payer !== undefined && this.#makeRoom(payer)) {
       this.#rows.set(name, row);
       this.#charge(name, row, payer, false);
-    } else for (const holder of this.#holdersOf(row)) holder.hasLost = true;
+    } else for (const holder of this.#authorsOf(row)) holder.hasLost = true;
   }
 
   delete(name: QuestionName): void {
@@ -224,7 +224,7 @@ export class PreVoteCache {
   /** Drops one pre-vote. The others on its name stay. */
   #remove(author: Author, name: QuestionName, row: Row): void {
     row[author.slot] = undefined;
-    const next = leastCharged(this.#holdersOf(row));
+    const next = leastCharged(this.#authorsOf(row));
     if (next === undefined) return this.delete(name);
     const charge = this.#charges.get(name);
     if (charge === undefined) return;
@@ -232,7 +232,7 @@ export class PreVoteCache {
     this.#notePending(name, row, charge);
   }
 
-  #holdersOf(row: Row): readonly Author[] {
+  #authorsOf(row: Row): readonly Author[] {
     return this.#authors.filter(
       (one): one is Author => one !== undefined && row[one.slot] !== undefined,
     );

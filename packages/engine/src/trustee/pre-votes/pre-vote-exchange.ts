@@ -265,6 +265,7 @@ export class PreVoteExchange implements PreVotes {
   #take({ author, conduct }: Peer, preVotes: readonly PreVote[], nowMs: number): void {
     const host = this.#deps.host();
     const taken: PreVote[] = [];
+    const late: PreVote[] = [];
     for (const preVote of preVotes) {
       const { name, value } = preVote;
       if (this.#cache.has(name)) {
@@ -276,12 +277,15 @@ export class PreVoteExchange implements PreVotes {
       } else if (host.hasRecord(name)) {
         // A late value is not kept, so each may be a change.
         conduct.onValueChanged(name, nowMs);
+        late.push(preVote);
+        continue;
       } else if (!this.#cache.add(author, preVote, host.own(name) === null ? "unasked" : "ended")) {
         continue;
       }
       taken.push(preVote);
     }
     if (taken.length > 0) host.onPreVotes(author.nodeId, taken);
+    if (late.length > 0) host.onLateValues(author.nodeId, late);
   }
 
   #sendRequest({ peerId, progress }: Peer): void {

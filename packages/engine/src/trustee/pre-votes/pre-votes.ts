@@ -55,11 +55,10 @@ export interface PreVoteHost {
    * the question's pre-vote is published.
    */
   isOpen(name: QuestionName): boolean;
-  /**
-   * Called with each batch of a trustee's pre-votes, once `on` shows them. That includes those on
-   * names with a record, which are passed on and not kept. If it throws, the batch comes again.
-   */
+  /** Called with each batch of pre-votes, once `on` shows them. */
   onPreVotes(nodeId: NodeId, preVotes: readonly PreVote[]): void;
+  /** Called with pre-votes on names with a record, which are not kept. If it throws, they come again. */
+  onLateValues(nodeId: NodeId, preVotes: readonly PreVote[]): void;
   /** Called when a trustee goes online or offline, connects or disconnects. */
   onPresence(): void;
 }

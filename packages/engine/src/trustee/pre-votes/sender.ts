@@ -4,8 +4,8 @@ import { encodeMessage, type Fetch, type LookUp, PAGE_BYTES, sizeOf } from "./me
 import type { OwnChanges, Page } from "./own-changes.ts";
 
 /**
- * A push takes `intervalMs` to pay off, or longer if it is large, and goes at once while at most
- * `burstMs` are unpaid. So an idle question never waits, and under load changes are batched. Pushes are
+ * Pushes are limited by a token bucket of `burstMs`. Each takes `intervalMs` from it, or more if it is
+ * large. So an idle question never waits, and under load changes are batched. Pushes are
  * not acknowledged, so their rate is below the 2.5 MB a second that a peer reads.
  */
 const PUSHES = { intervalMs: 25, bytesPerMs: 1_000, burstMs: 200 };

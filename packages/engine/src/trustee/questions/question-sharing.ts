@@ -122,14 +122,14 @@ export class QuestionSharing implements PreVoteHost, Running {
     return this.#deps.book.peek(name) !== undefined;
   }
 
-  onPreVotes(nodeId: NodeId, preVotes: readonly PreVote[]): void {
-    const { book, onPreVote } = this.#deps;
+  onPreVotes(_nodeId: NodeId, preVotes: readonly PreVote[]): void {
+    for (const preVote of preVotes) this.#deps.onPreVote(preVote);
+  }
+
+  onLateValues(nodeId: NodeId, preVotes: readonly PreVote[]): void {
+    const { book } = this.#deps;
     const changes = new Map<QuestionName, Question>();
-    for (const preVote of preVotes) {
-      const { name, value } = preVote;
-      onPreVote(preVote);
-      // The exchange keeps all pre-votes but the late ones.
-      if (this.isOpen(name) || this.#deps.preVotes.on(name).has(nodeId)) continue;
+    for (const { name, value } of preVotes) {
       const stored = changes.get(name) ?? book.find(name);
       const result = stored ? stored.result : book.store.recordsOf(name)[0];
       if (result?.value === value) this.#onAgreed(nodeId);

@@ -25,7 +25,7 @@ export class Roster {
   readonly #nodeId: NodeId;
   readonly #deps: RosterDependencies;
   #stored: TrusteeNotes | undefined;
-  /** Whether each record of presence announces pre-votes. Null if its signature is wrong. */
+  /** Saves verifying a record of presence for each review. */
   readonly #announced = new WeakMap<Presence, boolean | null>();
 
   constructor(nodeId: NodeId, dependencies: RosterDependencies) {
@@ -93,16 +93,24 @@ export class Roster {
 
   /** Only a cluster that has run 0.7.0 has older rules, so a trustee that was never seen runs that. */
   #runsOldRelease(trustee: Trustee): boolean {
-    const { config, view, verify } = this.#deps;
-    const { rules, clusterId } = config().set;
+    const { rules } = this.#deps.config().set;
     if (requiresPreVotes(rules) || trustee.nodeId === this.#nodeId) return false;
+    const announced = this.#announcesPreVotes(trustee);
+    if (announced !== null) return !announced;
+    return !this.#notes.upgraded.includes(trustee.nodeId);
+  }
+
+  /** Null if the trustee's node is not running, or its record of presence is forged. */
+  #announcesPreVotes(trustee: Trustee): boolean | null {
+    const { config, view, verify } = this.#deps;
     const presence = view.presence.get(trustee.peerId);
-    if (presence !== undefined && !this.#announced.has(presence)) {
-      const formats = verifiedFormats(clusterId, trustee, presence, verify);
-      this.#announced.set(presence, formats && requiresPreVotes({ version: formats.rules }));
-    }
-    const isUpgraded = presence && this.#announced.get(presence);
-    return !(isUpgraded ?? this.#notes.upgraded.includes(trustee.nodeId));
+    if (presence === undefined) return null;
+    const known = this.#announced.get(presence);
+    if (known !== undefined) return known;
+    const formats = verifiedFormats(config().set.clusterId, trustee, presence, verify);
+    const announced = formats === null ? null : requiresPreVotes({ version: formats.rules });
+    this.#announced.set(presence, announced);
+    return announced;
   }
 
   get #notes(): TrusteeNotes {
