@@ -10,6 +10,7 @@ import {
 import { Stage } from "../attack/stage.ts";
 import { PacedChain } from "../bridge/paced-chain.ts";
 import type { ScenarioContext } from "../scenario.ts";
+import type { SceneOptions } from "../scene.ts";
 
 export type Order = "etcd" | "trustees";
 export type OldCluster = Awaited<ReturnType<typeof startOldCluster>>;
@@ -25,8 +26,14 @@ const WAIT = { timeoutMs: 120_000, pollMs: 250 };
 /**
  * Starts a cluster of five trustees, with t = 3, that an old release has created: keys,
  * configurations, contract and stores. It has servers of its own, because a restore replaces them.
+ * @param overrides for a cluster of another size, or with other rules
  */
-export async function startOldCluster(context: ScenarioContext, order: Order, tag: Tag) {
+export async function startOldCluster(
+  context: ScenarioContext,
+  order: Order,
+  tag: Tag,
+  overrides: SceneOptions = {},
+) {
   const old = await buildRelease(tag, context.say);
   const { startCluster } = await old.load("dev/src/cluster/index.ts");
   const servers = await startLocalServers({
@@ -55,6 +62,7 @@ export async function startOldCluster(context: ScenarioContext, order: Order, ta
     submitterSettings: { retention: { intervalMs: 2_000 } },
     startCluster: (parameters) =>
       startCluster({ ...parameters, programOf: (app) => installed.programOf(app) }),
+    ...overrides,
   });
   const { cluster } = stage;
 
