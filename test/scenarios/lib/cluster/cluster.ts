@@ -118,11 +118,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     submitters: Math.max(1, submitters),
     withSubmitter: submitters > 0,
     ledger: ledger ? { anchorMs } : undefined,
-    // An older release knows only version 1.
-    rules: {
-      ...(ORDER === "trustees" && !request.startCluster && { version: 2 }),
-      ...request.protocol,
-    },
+    rules: { ...request.protocol },
     confirmations: request.confirmations,
     absent: request.absent === "all" ? trusteesUpTo(trustees) : (request.absent ?? []),
     programOf: (app) => {
