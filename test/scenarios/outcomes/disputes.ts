@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { copyFile, readFile, rename, writeFile } from "node:fs/promises";
+import { copyFile, glob, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
@@ -157,10 +157,8 @@ async function replaceKeys(
   const like = ["--like", join(former, "node.json"), "--rpc", places.rpcUrl];
   const { card, evmAddress } = await commandLine(CURRENT, directory).json(...create, ...like);
   await jsonRpc(places.rpcUrl, "anvil_setBalance", [evmAddress, "0x56bc75e2d63100000"]);
-  const settings = await readFile(join(former, "node.json"), "utf8");
-  await writeFile(node.configFile, settings);
-  for (const [, token] of settings.matchAll(/"([\w.]+\.token)"/g))
-    await copyFile(join(former, token), join(home, token));
+  for await (const file of glob(["node.json", "*.token"], { cwd: former }))
+    await copyFile(join(former, file), join(home, file));
 
   const proposed = await cliAt(proposer).run("trustee", "replace", node.name, card, "--yes");
   const [, hash] = /proposal\s+(0x\w{64})/.exec(proposed);
