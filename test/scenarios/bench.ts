@@ -14,6 +14,7 @@ import { manyQuestions } from "./lib/bench/many-questions.ts";
 import { newcomer } from "./lib/bench/newcomer.ts";
 import { order } from "./lib/bench/order.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
+import { questionDelay } from "./lib/bench/question-delay.ts";
 import { questions } from "./lib/bench/questions.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
@@ -22,6 +23,7 @@ import { committee } from "./lib/committee/committee.ts";
 import { DESIGN_LOADS } from "./lib/committee/loads.ts";
 import { idleBridge } from "./lib/cost/idle-bridge.ts";
 import { trickle } from "./lib/cost/trickle.ts";
+import { waitingQuestions } from "./lib/cost/waiting-questions.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
 import { payout } from "./lib/lists/payout.ts";
 import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
@@ -54,7 +56,9 @@ const PARTS: readonly Part[] = [
   age,
   feed,
   questions,
+  questionDelay,
   manyQuestions,
+  waitingQuestions,
   lists,
   payout,
   backlog,
@@ -89,7 +93,9 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     age: null,
     feed: null,
     questions: null,
+    questionDelay: null,
     manyQuestions: null,
+    waitingQuestions: null,
     lists: null,
     payout: null,
     backlog: null,
@@ -139,7 +145,7 @@ const program = new Command("bench")
   )
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge, questions: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4; one-node: 50)",
+    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge, questions, question-delay: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age, etcd-memory: 3; backlog: 3 with etcd, else 4; one-node: 50)",
     wholeNumberFrom(3),
   )
   .option(
@@ -154,7 +160,7 @@ const program = new Command("bench")
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4; one-node: 2)",
+    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4; waiting-questions: 20; one-node: 2)",
     wholeNumberFrom(0),
   )
   .option(
@@ -171,7 +177,7 @@ const program = new Command("bench")
   )
   .option(
     "--ids <n,n>",
-    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); lists: rows (default: 1000,100000,1000000); payout: rows (default: 1000,100000,1000000); backlog: undelivered results (default: 100000)",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000); feed: outcomes (default: 1000,1000000); many-questions: finished and waiting ones (default: 1000000,20000); waiting-questions: waiting ones (default: 100000); lists: rows (default: 1000,100000,1000000); payout: rows (default: 1000,100000,1000000); backlog: undelivered results (default: 100000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
@@ -179,12 +185,12 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--order <order>",
-      "whole, overload, trickle, idle-bridge, scaling, questions, backlog, one-node, committee: only this order",
+      "whole, overload, trickle, idle-bridge, scaling, questions, question-delay, waiting-questions, backlog, one-node, committee: only this order",
     ).choices(["etcd", "trustees"]),
   )
   .option(
     "--rounds <n>",
-    "whole: runs of each cluster; backlog: starts (default: 3); questions: pairs of loads (default: 2)",
+    "whole: runs of each cluster; backlog: starts (default: 3); questions: pairs of loads (default: 2); question-delay: questions (default: 15)",
     wholeNumberFrom(1),
   )
   .addOption(
@@ -206,7 +212,7 @@ const program = new Command("bench")
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
   .option(
     "--alone",
-    "whole, trickle, idle-bridge: only this checkout; whole also omits delay and bare sender",
+    "whole, trickle, idle-bridge, question-delay: only this checkout; whole also omits delay and bare sender",
   )
   .option(
     "--release <version>",
@@ -227,9 +233,9 @@ const program = new Command("bench")
     "after",
     `
 Parts:
-${PARTS.map(({ name, question }) => `  ${name.padEnd(16)}${question}`).join("\n")}
+${PARTS.map(({ name, question }) => `  ${name.padEnd(19)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, questions, many-questions, payout, backlog, one-node and committee run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age, feed, the four parts on questions, payout, backlog, one-node and committee run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

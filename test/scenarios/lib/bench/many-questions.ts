@@ -57,7 +57,7 @@ export const manyQuestions: Part = {
     const few = await prepare(FEW, "finished");
     const old = await prepare(finished, "finished");
     const open = await prepare(waiting, "waiting");
-    // The waiting questions come last, because their votes stay in the tally and slow any start.
+    // The waiting questions come last, because the peers keep their pre-votes.
     const turns = [
       ...Array.from({ length: STARTS }, () => [few, old]).flat(),
       ...Array.from({ length: STARTS }, () => open),
@@ -69,8 +69,7 @@ export const manyQuestions: Part = {
       if (turn === turns.lastIndexOf(trial)) {
         await settle(node, signal);
         await timeRequests(node, trial.count, trial.settled, `settled-${turn}`);
-        if (trial === open && !(await call(node, `transactions/${nameOf(0)}:1`)).ok)
-          throw new Error("the node has not voted on its first waiting question");
+        if (trial === open) await expectPending(cluster.nodes[1], waiting, signal);
       }
       await node.stop({ signal });
       move(path, trial.path);
@@ -161,6 +160,14 @@ async function start(node: LocalNode, signal: AbortSignal): Promise<void> {
   const answers = async (): Promise<boolean> => (await call(node, `questions/${nameOf(0)}`)).ok;
   if (!(await within(60_000, answers, { pollMs: PAUSE_MS, signal })))
     throw new Error("the node does not answer for its questions");
+}
+
+/** A peer must have heard of the waiting questions, or the node has not done the work of a start. */
+async function expectPending(peer: LocalNode, count: number, signal: AbortSignal): Promise<void> {
+  const hasAll = async (): Promise<boolean> =>
+    (await (await call(peer, "pending?limit=1")).json()).total >= count;
+  if (!(await within(SETTLE_MS, hasAll, { pollMs: 1_000, signal })))
+    throw new Error("the node has not shared its waiting questions");
 }
 
 /** Waits until the node has used under a tenth of a core for a second. */

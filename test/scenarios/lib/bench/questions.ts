@@ -7,7 +7,7 @@ import { within } from "../within.ts";
 import { type Part, rounded, table, thresholdOf } from "./part.ts";
 import { cpuMsOf, sum } from "./usage.ts";
 
-const GOAL = 0.85;
+const GOAL = 0.75;
 /** The clients wait while this many of their ids are not on the chain. */
 const BACKLOG_MAX = 4_000;
 const DRAIN_MS = 120_000;

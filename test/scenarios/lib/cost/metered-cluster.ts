@@ -49,11 +49,18 @@ export async function plansOf(
 
 export const nameOf = ({ order, release }: CostPlan): string => `${order}, ${release.version}`;
 
+interface MeteredOptions {
+  readonly nodes: number;
+  readonly valueBits: ValueBits;
+  /** Added to each process's NODE_OPTIONS. */
+  readonly nodeOptions?: string;
+}
+
 /** A cluster with the ledger and default poll settings, which reads its chain through the meter. */
 export async function startMeteredCluster(
   context: ScenarioContext,
   { order, release }: CostPlan,
-  { nodes, valueBits }: { readonly nodes: number; readonly valueBits: ValueBits },
+  { nodes, valueBits, nodeOptions = "" }: MeteredOptions,
 ): Promise<MeteredCluster> {
   const directory = join(context.directory, `${order}-${release.version}`);
   const servers = await startLocalServers({
@@ -77,9 +84,10 @@ export async function startMeteredCluster(
     stepsDirectory: null,
     placeOf: (name) => {
       const rpcUrls = rpc.endpoints(name, "destination", servers.anvil.rpcUrl);
+      const env = preloading(preload, { BENCH_COUNTS_FILE: countsFileOf(name) });
       return {
         settings: [{ chain: { ...DEFAULT_READING, rpcUrls } }],
-        env: preloading(preload, { BENCH_COUNTS_FILE: countsFileOf(name) }),
+        env: { ...env, NODE_OPTIONS: `${env.NODE_OPTIONS} ${nodeOptions}` },
       };
     },
     startCluster: (parameters) =>

@@ -64,7 +64,7 @@ async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptio
   const load = context.load(cluster, { rate });
   load.start();
   await sleep(warm * 1_000, null, { signal });
-  const trickle = await measure(metered, seconds, signal);
+  const trickle = await measureWork(metered, seconds, signal);
   load.endOffers();
   const records = new Records(cluster.places.rpcUrl, cluster.recorder.address);
   const hasAll = async () => (await records.refresh()) >= load.offered.length;
@@ -73,7 +73,7 @@ async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptio
 
   context.say(`${nameOf(plan)}: idle for ${SETTLE_MS / 1_000 + seconds} s`);
   await sleep(SETTLE_MS, null, { signal });
-  const idle = await measure(metered, seconds, signal);
+  const idle = await measureWork(metered, seconds, signal);
 
   const problems = await metered.stop();
   const missing = load.offered.length - records.count;
@@ -83,7 +83,7 @@ async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptio
 }
 
 /** The mean node's work in a second, and its memory at the end. */
-async function measure(metered: MeteredCluster, seconds: number, signal: AbortSignal) {
+export async function measureWork(metered: MeteredCluster, seconds: number, signal: AbortSignal) {
   const { nodes } = metered.cluster;
   const mark = () => Promise.all(nodes.map((node) => totalsOf(metered, node)));
   const submitterCalls = (): number =>
