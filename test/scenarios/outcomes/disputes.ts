@@ -157,7 +157,7 @@ async function replaceKeys(
   const like = ["--like", join(former, "node.json"), "--rpc", places.rpcUrl];
   const { card, evmAddress } = await commandLine(CURRENT, directory).json(...create, ...like);
   await jsonRpc(places.rpcUrl, "anvil_setBalance", [evmAddress, "0x56bc75e2d63100000"]);
-  for await (const file of glob(["node.json", "*.token"], { cwd: former }))
+  for await (const file of glob(["node.json", "tokens.json", "*.token"], { cwd: former }))
     await copyFile(join(former, file), join(home, file));
 
   const proposed = await cliAt(proposer).run("trustee", "replace", node.name, card, "--yes");
