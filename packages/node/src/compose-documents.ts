@@ -1,9 +1,9 @@
-import { attemptIds, type QuestionName, type Value, valueBitsOf } from "@quorate/core";
+import { attemptId, type QuestionName, type Value, valueBitsOf } from "@quorate/core";
 import type { QuestionStore } from "@quorate/core/ports";
 import type { TrusteeNode } from "@quorate/engine";
 import { DocumentStore, documentsPathOf } from "@quorate/platform/journals";
 import type { NodeSettings } from "@quorate/platform/settings";
-import type { QuestionFacts } from "./documents/question-facts.ts";
+import type { QuestionValues } from "./documents/cluster.ts";
 import { type DocumentPorts, wireDocuments } from "./documents/wire-documents.ts";
 
 interface Sources {
@@ -31,7 +31,7 @@ export function composeDocuments(
   });
 }
 
-function factsOf(name: QuestionName, self: string, sources: Sources): QuestionFacts {
+function factsOf(name: QuestionName, self: string, sources: Sources): QuestionValues {
   const question = sources.node.questions.get(name);
   if (question === null)
     return { ...unaskedResult(name, sources), own: null, changedAtMs: 0, values: new Map() };
@@ -53,8 +53,7 @@ function unaskedResult(
   { node, questionStore }: Sources,
 ): { readonly result: Value | null; readonly isOpen: boolean } {
   const [record] = questionStore.recordsOf(name);
-  const txId = record && attemptIds(name)[record.attempt - 1];
-  if (record === undefined || txId === undefined) return { result: null, isOpen: false };
-  const isLost = node.results.mayHaveLost(txId, record.value);
+  if (record === undefined) return { result: null, isOpen: false };
+  const isLost = node.results.mayHaveLost(attemptId(name, record.attempt), record.value);
   return { result: isLost ? null : record.value, isOpen: isLost };
 }

@@ -1,9 +1,17 @@
 import { hash, randomBytes, randomUUID } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { isRowOf, LIST_LIMITS, PAYOUT_TYPES } from "@quorate/core";
 import { expect, test } from "vitest";
-import { addressOf, documentsWorld, giveFile, rowsOf, type TestNode } from "./testing/world.ts";
+import {
+  addressOf,
+  answered,
+  documentsWorld,
+  giveFile,
+  rowsOf,
+  type TestNode,
+} from "./testing/world.ts";
 
 const refused = (code: string, message: string | RegExp = "") => ({
   code,
@@ -212,4 +220,32 @@ test("a result's document stays, an open question's too, and the others go after
   // A node that loses its file of questions still knows which documents are results.
   end("answered");
   expect(await keptOn(999)).toEqual(lasting);
+});
+
+test("a file that can't fit anyway displaces no other, and is not downloaded", async () => {
+  const [a, b, c] = (await documentsWorld({ bytesMax: 400_000 })).nodes;
+  await giveFile(a, "old", randomBytes(200_000));
+  await giveFile(a, "q", "mine\n");
+  await giveFile(b, "q", "theirs\n");
+  await giveFile(c, "q", randomBytes(300_000));
+  let requests = 0;
+  c.tamper((honest, { ask }) => ((requests += Number(ask === "chunk")), answered(honest)));
+  const noRoom = { failure: expect.stringContaining("no room") };
+  expect((await a.client.diff("q")).others).toMatchObject([{ failure: null }, noRoom]);
+  // The first chunk states the size.
+  expect(requests).toBe(1);
+  expect((await giveFile(a, "large", randomBytes(300_000))).missing).toContain("full");
+  expect((await a.client.documents()).documents.map(({ role }) => role)).toContain("compared");
+});
+
+test("with the most uploads open, a new one displaces the idle ones, and a next part none", async () => {
+  const { nodes, time } = await documentsWorld();
+  const [{ uploads }] = nodes;
+  const write = (id: number, offset: number) =>
+    uploads.write(`upload-${id}`, { offset }, Readable.from([Buffer.from("x")]));
+  for (let id = 0; id < 32; id++) await write(id, 0);
+  expect(await write(32, 0)).toMatchObject({ status: 503 });
+  time.aheadMs = 31_000;
+  expect([await write(0, 1), await write(1, 1), await write(32, 0)]).toEqual([2, 2, 1]);
+  expect([await write(0, 2), await write(2, 1)]).toMatchObject([3, { status: 409 }]);
 });

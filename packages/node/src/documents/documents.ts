@@ -30,7 +30,7 @@ import type {
 } from "@quorate/platform/journals";
 import { describeForm, typesOf } from "./form.ts";
 import type { Fetched, Fetcher } from "./peers/fetcher.ts";
-import { type Cluster, holdersOf, type QuestionFacts } from "./question-facts.ts";
+import { type Cluster, trusteesWith, type QuestionValues } from "./cluster.ts";
 import type { Shelf } from "./shelf.ts";
 import type { TaskThreads } from "./thread/task-threads.ts";
 import type { Hashed, Progress } from "./thread/tasks.ts";
@@ -136,7 +136,7 @@ export class Documents {
 
   /** A use's role now. The store learns of a result only at the next sweep or read. */
   roleOf({ name, value, role }: DocumentUse): DocumentUse["role"] {
-    return this.#deps.cluster.factsOf(name).result === value ? "result" : role;
+    return role === "given" && this.#deps.cluster.factsOf(name).result === value ? "result" : role;
   }
 
   /** Compares this trustee's document with that of each other value. */
@@ -162,7 +162,7 @@ export class Documents {
     for (const value of values.filter((one) => one !== own))
       others.push({
         ...valueJson(value),
-        trustees: holdersOf(facts, value),
+        trustees: trusteesWith(facts, value),
         isResult: value === result,
         ...(await this.#compare(name, facts, here.value, { ...page, value }, progress)),
       });
@@ -171,21 +171,27 @@ export class Documents {
 
   async #compare(
     name: QuestionName,
-    facts: QuestionFacts,
+    facts: QuestionValues,
     here: StoredDocument,
     { value, after, limit }: DiffPage & { readonly value: Value },
     progress: Progress,
   ): Promise<Pick<DocumentComparison, "document" | "difference" | "failure" | "next">> {
-    const { fetcher, shelf, store, threads } = this.#deps;
+    const { clock, fetcher, shelf, store, threads } = this.#deps;
     const failed = (failure: string) => ({ document: null, difference: null, failure, next: null });
     const otherForm = (form: DocumentForm): string =>
       `${describeForm(form)}, and this trustee's is ${describeForm(here.form)}`;
     const stored = store.useOf(name, value);
     if (stored !== null && stored.role !== "compared" && stored.form !== here.form)
       return failed(`its file is ${otherForm(stored.form)}`);
-    const use = this.#useOf(name, facts, value, here.form);
-    const holders = holdersOf(facts, value);
-    const obtained = await shelf.obtain(use, { verify: true, holders, progress });
+    const use: DocumentUse = {
+      name,
+      value,
+      form: here.form,
+      role: "compared",
+      atMs: clock.nowMs(),
+    };
+    const sources = trusteesWith(facts, value);
+    const obtained = await shelf.obtain(use, { verify: true, sources, progress });
     if (!obtained.ok) {
       const forms = await fetcher.askForms(name, value);
       const other = forms.find(({ form }) => form !== here.form);
@@ -216,7 +222,7 @@ export class Documents {
   /** Gets the document of this trustee's value, or of the result. */
   async #obtain(
     name: QuestionName,
-    facts: QuestionFacts,
+    facts: QuestionValues,
     value: Value,
     how: { readonly verify: boolean; readonly progress: Progress },
   ): Promise<Result<StoredDocument, string>> {
@@ -225,11 +231,10 @@ export class Documents {
       return err(
         `its backend gave no file, and fewer than ${this.#witnessesNeeded} trustees say which kind of file the value has`,
       );
-    const holders = holdersOf(facts, value);
-    return await this.#deps.shelf.obtain(this.#useOf(name, facts, value, form), {
-      ...how,
-      holders,
-    });
+    const { clock, shelf } = this.#deps;
+    const role = value === facts.result ? "result" : "given";
+    const use: DocumentUse = { name, value, form, role, atMs: clock.nowMs() };
+    return await shelf.obtain(use, { ...how, sources: trusteesWith(facts, value) });
   }
 
   /**
@@ -238,13 +243,14 @@ export class Documents {
    */
   async #formOf(
     name: QuestionName,
-    { own }: QuestionFacts,
+    { own }: QuestionValues,
     value: Value,
     progress: Progress,
   ): Promise<DocumentForm | null> {
     const { fetcher, store } = this.#deps;
     const known = store.useOf(name, value);
-    if (known !== null) return known.form;
+    // A comparison has only tried this trustee's form.
+    if (known !== null && known.role !== "compared") return known.form;
     progress("asking the other trustees for the file");
     const [named] = await fetcher.askForms(name, value);
     if (named !== undefined && named.trustees.length >= this.#witnessesNeeded) return named.form;
@@ -254,12 +260,6 @@ export class Documents {
   /** f + 1, where f is less than a third of the trustees. One trustee is never enough. */
   get #witnessesNeeded(): number {
     return Math.max(2, Math.floor(this.#deps.cluster.peers().length / 3) + 1);
-  }
-
-  #useOf(name: QuestionName, facts: QuestionFacts, value: Value, form: DocumentForm): DocumentUse {
-    const unlessResult = value === facts.own ? "given" : "compared";
-    const role = value === facts.result ? "result" : unlessResult;
-    return { name, value, form, role, atMs: this.#deps.clock.nowMs() };
   }
 
   /** @returns why the file is not kept, or null */

@@ -3,11 +3,11 @@ import { backoffMs } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/core/ports";
 import type { Options } from "@quorate/core/runtime";
 import type { DocumentStore, DocumentUse, ListedUse } from "@quorate/platform/journals";
-import { type Cluster, holdersOf, type QuestionFacts } from "./question-facts.ts";
+import { type Cluster, trusteesWith, type QuestionValues } from "./cluster.ts";
 import type { Shelf } from "./shelf.ts";
 
 const DAY_MS = 86_400_000;
-/** How long a document that is no result's stays, in ms. */
+/** How long a document that no result uses stays, in ms. */
 const KEPT_MS = { given: 30 * DAY_MS, compared: DAY_MS };
 /** The pause between two rounds of fetching missing files, in ms. It doubles while they fail. */
 const REFETCH_MS = { first: 10_000, most: 3_600_000 };
@@ -47,9 +47,9 @@ export class Keeper {
     for (const only of ["given", "compared"] as const)
       for await (const use of this.#uses(only, options)) {
         const facts = cluster.factsOf(use.name);
-        if (facts.result === use.value) store.putUse({ ...use, role: "result" });
-        else if (use.role === "compared" && facts.own === use.value)
-          store.putUse({ ...use, role: "given" });
+        // A compared document's form is unconfirmed, so only a read of the result can promote it.
+        if (use.role === "given" && facts.result === use.value)
+          store.putUse({ ...use, role: "result" });
         else if (clock.nowMs() >= expiryOf(use, facts)) {
           if (this.#expired.has(keyOf(use))) store.dropUse(use);
           else expired.add(keyOf(use));
@@ -74,7 +74,7 @@ export class Keeper {
     const { clock, cluster, logger, shelf, store } = this.#deps;
     const facts = cluster.factsOf(use.name);
     if (use.role === "result" || use.value === facts.own || use.value === facts.result) {
-      const how = { verify: false, holders: holdersOf(facts, use.value), progress: () => {} };
+      const how = { verify: false, sources: trusteesWith(facts, use.value), progress: () => {} };
       if ((await shelf.obtain(use, how)).ok)
         logger.info("a missing document was fetched from a peer", { question: use.name });
     } else if (use.role === "compared" || clock.nowMs() - use.atMs > GIVING_MS) store.dropUse(use);
@@ -98,8 +98,8 @@ export class Keeper {
   }
 }
 
-/** When a document that is no result's may go, in ms since the Unix epoch. */
-function expiryOf(use: DocumentUse, facts: QuestionFacts): number {
+/** When a document that no result uses may go, in ms since the Unix epoch. */
+function expiryOf(use: DocumentUse, facts: QuestionValues): number {
   if (use.role === "compared") return use.atMs + KEPT_MS.compared;
   if (facts.isOpen) return Number.POSITIVE_INFINITY;
   return Math.max(use.atMs, facts.changedAtMs) + KEPT_MS.given;

@@ -10,6 +10,8 @@ const OUTCOME_MS = 30_000;
 interface Work {
   outcome: Promise<unknown>;
   progress: string;
+  /** When its outcome is dropped, by the monotonic clock. Infinite while it runs. */
+  expiresAtMs: number;
 }
 
 /**
@@ -31,32 +33,38 @@ export class LongWork {
     waitMs: number,
     start: (progress: Progress) => Promise<T>,
   ): Promise<T | Refusal> {
+    this.dropExpired();
     if (!this.#works.has(key) && this.#running >= RUNNING_MAX) {
       const why = `the node is working on ${RUNNING_MAX} documents already: try again later`;
       return refuse("DOCUMENTS_UNAVAILABLE", { why });
     }
-    const work = this.#works.getOrInsertComputed(key, () => this.#start(key, start));
+    const work = this.#works.getOrInsertComputed(key, () => this.#start(start));
     const late = Promise.withResolvers<false>();
     const cancel = this.#clock.schedule(waitMs, () => late.resolve(false));
     const hasEnded = await Promise.race([Promise.allSettled([work.outcome]), late.promise]);
     cancel();
     if (!hasEnded) return refuse("DOCUMENT_PENDING", { why: work.progress });
-    this.#forget(key, work);
+    if (this.#works.get(key) === work) this.#works.delete(key);
     return (await work.outcome) as T;
   }
 
-  #start(key: string, start: (progress: Progress) => Promise<unknown>): Work {
-    const work: Work = { outcome: Promise.resolve(), progress: "checking the stored file" };
+  dropExpired(): void {
+    for (const [key, { expiresAtMs }] of this.#works)
+      if (this.#clock.monotonicMs() >= expiresAtMs) this.#works.delete(key);
+  }
+
+  #start(start: (progress: Progress) => Promise<unknown>): Work {
+    const work: Work = {
+      outcome: Promise.resolve(),
+      progress: "checking the stored file",
+      expiresAtMs: Number.POSITIVE_INFINITY,
+    };
     this.#running++;
     work.outcome = Promise.try(start, (text) => void (work.progress = text));
     void Promise.allSettled([work.outcome]).then(() => {
       this.#running--;
-      setTimeout(() => this.#forget(key, work), OUTCOME_MS).unref();
+      work.expiresAtMs = this.#clock.monotonicMs() + OUTCOME_MS;
     });
     return work;
-  }
-
-  #forget(key: string, work: Work): void {
-    if (this.#works.get(key) === work) this.#works.delete(key);
   }
 }

@@ -1,6 +1,11 @@
 import { err, type NodeId, ok, type Result } from "@quorate/core";
 import type { Logger } from "@quorate/core/ports";
-import type { DocumentStore, DocumentUse, StoredDocument } from "@quorate/platform/journals";
+import {
+  type DocumentStore,
+  type DocumentUse,
+  diskBytesOf,
+  type StoredDocument,
+} from "@quorate/platform/journals";
 import type { Fetched, Fetcher } from "./peers/fetcher.ts";
 import type { Progress } from "./thread/tasks.ts";
 
@@ -34,8 +39,11 @@ export class Shelf {
    */
   async keep(use: DocumentUse, fetched: Fetched): Promise<Result<StoredDocument, string>> {
     const { store } = this.#deps;
-    const fits = (): boolean => store.get(use) !== null || store.hasRoomFor(fetched.facts);
-    const compared = fits() ? [] : store.listUses({ only: "compared", limit: DISPLACED_MAX });
+    const bytes = diskBytesOf(fetched.facts);
+    const fits = (): boolean =>
+      store.get(use) !== null || store.usedBytes + bytes <= store.bytesMax;
+    const mustDisplace = !fits() && this.#couldFit(bytes);
+    const compared = mustDisplace ? store.listUses({ only: "compared", limit: DISPLACED_MAX }) : [];
     for (const other of compared.toSorted((a, b) => a.atMs - b.atMs))
       if (!fits()) store.dropUse(other);
     if (!fits())
@@ -61,7 +69,7 @@ export class Shelf {
     use: DocumentUse,
     how: {
       readonly verify: boolean;
-      readonly holders: readonly NodeId[];
+      readonly sources: readonly NodeId[];
       readonly progress: Progress;
     },
   ): Promise<Result<StoredDocument, string>> {
@@ -77,7 +85,7 @@ export class Shelf {
     const fetch = this.#fetches.getOrInsertComputed(id, () => {
       const listeners = new Set<Progress>();
       const progress = (text: string): void => listeners.forEach((listener) => listener(text));
-      const outcome = this.#fetch(use, how.holders, progress);
+      const outcome = this.#fetch(use, how.sources, progress);
       return { listeners, outcome: outcome.finally(() => this.#fetches.delete(id)) };
     });
     fetch.listeners.add(how.progress);
@@ -88,20 +96,24 @@ export class Shelf {
 
   async #fetch(
     use: DocumentUse,
-    holders: readonly NodeId[],
+    sources: readonly NodeId[],
     progress: Progress,
   ): Promise<Result<StoredDocument, string>> {
     const { store, fetcher } = this.#deps;
-    const mayKeep = (bytes: number): boolean =>
-      store.usedBytes + bytes <= store.bytesMax ||
-      store.listUses({ only: "compared", limit: 1 }).length > 0;
-    const fetched = await fetcher.fetch(use, { holders, mayKeep, progress });
+    const mayKeep = (bytes: number): boolean => this.#couldFit(bytes);
+    const fetched = await fetcher.fetch(use, { sources, mayKeep, progress });
     if (!fetched.ok) return fetched;
     try {
       return await this.keep(use, fetched.value);
     } finally {
       await store.discard(fetched.value.draft);
     }
+  }
+
+  /** Whether the quota has room for these bytes, if all compared documents give way. */
+  #couldFit(bytes: number): boolean {
+    const { usedBytes, comparedBytes, bytesMax } = this.#deps.store;
+    return usedBytes - comparedBytes + bytes <= bytesMax;
   }
 
   /** Most reads write nothing. */

@@ -47,9 +47,9 @@ export class Uploads {
         `the disk of ${this.#store.directory} is nearly full: free some space, or give the value without its file`,
       );
     if (!this.#uploads.has(id) && offset > 0) return incomplete(0, offset);
-    if (this.#uploads.size >= UPLOADS_MAX) await this.dropIdle(ABANDONED_MS);
-    if (!this.#uploads.has(id) && this.#uploads.size >= UPLOADS_MAX)
-      return unavailable(`${UPLOADS_MAX} uploads are unfinished: try again later`);
+    const lacksRoom = (): boolean => !this.#uploads.has(id) && this.#uploads.size >= UPLOADS_MAX;
+    if (lacksRoom()) await this.dropIdle(ABANDONED_MS);
+    if (lacksRoom()) return unavailable(`${UPLOADS_MAX} uploads are unfinished: try again later`);
     const upload = this.#uploads.getOrInsertComputed(id, () => ({
       draft: this.#store.newDraft(),
       bytes: 0,

@@ -1,7 +1,7 @@
 import type { DocumentView } from "@quorate/api";
 import { formatValueHex, type QuestionName, type Value } from "@quorate/core";
 import type { DocumentFacts, DocumentForm, DocumentKey } from "@quorate/platform/journals";
-import { typesOf } from "./form.ts";
+import { isHashForm, typesOf } from "./form.ts";
 
 export const valueJson = (value: Value): Pick<DocumentView, "value" | "valueHex"> => ({
   value: value.toString(),
@@ -9,7 +9,7 @@ export const valueJson = (value: Value): Pick<DocumentView, "value" | "valueHex"
 });
 
 export function formJson(form: DocumentForm): Pick<DocumentView, "kind" | "algorithm" | "types"> {
-  return form === "sha256" || form === "keccak256"
+  return isHashForm(form)
     ? { kind: "document", algorithm: form, types: null }
     : { kind: "list", algorithm: null, types: typesOf(form) };
 }

@@ -1,7 +1,7 @@
 import { type Problem, problemOf } from "@quorate/api";
 import { messageOf } from "@quorate/core";
 import type { Clock, Logger, MetricsFactory, PeerRequests } from "@quorate/core/ports";
-import { Job, type Options, type Problems, runTogether } from "@quorate/core/runtime";
+import { Job, type JobPlan, type Options, type Problems, runTogether } from "@quorate/core/runtime";
 import type { DocumentStore } from "@quorate/platform/journals";
 import { Documents } from "./documents.ts";
 import { Keeper } from "./keeper.ts";
@@ -9,7 +9,7 @@ import { LongWork } from "./long-work.ts";
 import { documentMetrics } from "./metrics.ts";
 import { Fetcher } from "./peers/fetcher.ts";
 import { answerPeer } from "./peers/protocol.ts";
-import type { Cluster } from "./question-facts.ts";
+import type { Cluster } from "./cluster.ts";
 import { Shelf } from "./shelf.ts";
 import { TaskThreads } from "./thread/task-threads.ts";
 import { Uploads } from "./uploads.ts";
@@ -45,6 +45,7 @@ export function wireDocuments(ports: DocumentPorts) {
   const shelf = new Shelf({ ...ports, fetcher });
   const uploads = new Uploads(store, clock);
   const documents = new Documents({ ...ports, shelf, fetcher, threads, uploads });
+  const work = new LongWork(clock);
   const keeper = new Keeper({ ...ports, shelf });
   requests.listen((_peer, request) => answerPeer(store, request));
 
@@ -61,14 +62,18 @@ export function wireDocuments(ports: DocumentPorts) {
     }
   };
   documentMetrics(ports.metrics, { store, problems });
-  const job = (name: string, everyMs: number, work: (options: Options) => Promise<void>): Job =>
-    new Job({ name, advisory: true, everyMs: () => everyMs, retryMs: () => everyMs, work }, ports);
+  const job = (name: string, everyMs: number, step: JobPlan["work"]): Job =>
+    new Job(
+      { name, advisory: true, everyMs: () => everyMs, retryMs: () => everyMs, work: step },
+      ports,
+    );
   const jobs = [
     job("deleting old documents", EVERY_MS.sweep, async (options) => {
       if (store.isOpen) await keeper.sweep(options);
     }),
     job("fetching missing documents", EVERY_MS.refetch, async (options) => {
       await open();
+      work.dropExpired();
       await uploads.dropIdle();
       if (store.isOpen) await keeper.refetch(options);
     }),
@@ -78,7 +83,7 @@ export function wireDocuments(ports: DocumentPorts) {
     store,
     uploads,
     keeper,
-    work: new LongWork(clock),
+    work,
     problem: (): string | null => failure,
     problems,
     open,

@@ -10,7 +10,12 @@ export {
   type DocumentUse,
   documentsPathOf,
 } from "./documents/document-format.ts";
-export { DocumentStore, type ListedUse, type StoredDocument } from "./documents/document-store.ts";
+export {
+  DocumentStore,
+  diskBytesOf,
+  type ListedUse,
+  type StoredDocument,
+} from "./documents/document-store.ts";
 export { verifyDocuments } from "./documents/verify-documents.ts";
 export { createFeedFile, FEED_FILE, feedPathOf } from "./feed-file.ts";
 export { createLostFile, LOST_FILE, lostPathOf } from "./lost-file.ts";

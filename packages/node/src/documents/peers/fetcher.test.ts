@@ -110,3 +110,18 @@ test("an overruled trustee takes the form from its own backend, so one peer's fi
   expect(await d.client.document("q")).toMatchObject({ rows: 3 });
   expect((await d.client.diff("q")).others).toMatchObject([{ isResult: true, failure: null }]);
 });
+
+test("a comparison does not fix the form of a result", async () => {
+  const { nodes, end } = await documentsWorld();
+  const [a, b, c, d] = nodes;
+  const narrow = { types: ["address", "uint128"] };
+  d.give("q", await d.client.storeList("q", rowsOf(4), narrow));
+  c.give("q", await c.client.storeList("q", rowsOf(3), narrow));
+  await giveFile(a, "q", rowsOf(3));
+  const agreed = await giveFile(b, "q", rowsOf(3));
+  expect((await d.client.diff("q")).others).toMatchObject([{ document: narrow }]);
+  end("q", agreed);
+  await d.client.diff("q");
+  await d.keeper.sweep({ signal: new AbortController().signal });
+  expect(await d.client.document("q")).toMatchObject({ types: ["address", "uint256"] });
+});

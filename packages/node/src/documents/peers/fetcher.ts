@@ -17,8 +17,8 @@ import {
   type DocumentStore,
 } from "@quorate/platform/journals";
 import { LRUCache } from "lru-cache";
-import { typesOf } from "../form.ts";
-import type { Cluster, Peer } from "../question-facts.ts";
+import { isHashForm, typesOf } from "../form.ts";
+import type { Cluster, Peer } from "../cluster.ts";
 import type { TaskThreads } from "../thread/task-threads.ts";
 import type { Hashed, Progress } from "../thread/tasks.ts";
 import { chunkIn, chunkRequest, formIn, formRequest } from "./protocol.ts";
@@ -61,7 +61,7 @@ export interface Fetched extends Hashed {
 
 export interface FetchPlan {
   /** The trustees that are known to have the value. They are asked first. */
-  readonly holders: readonly NodeId[];
+  readonly sources: readonly NodeId[];
   /** Whether the store could take a document of this size. */
   readonly mayKeep: (bytes: number) => boolean;
   readonly progress: Progress;
@@ -130,7 +130,7 @@ export class Fetcher {
   async fetch(key: DocumentKey, plan: FetchPlan): Promise<Result<Fetched, string>> {
     const faults = this.faults();
     const rank = ({ nodeId }: Peer): number =>
-      2 * Number(faults.has(nodeId)) + Number(!plan.holders.includes(nodeId));
+      2 * Number(faults.has(nodeId)) + Number(!plan.sources.includes(nodeId));
     const peers = this.#deps.cluster.peers().toSorted((a, b) => rank(a) - rank(b));
     const failed = new Map<Failure, NodeId[]>();
     for (const peer of peers) {
@@ -162,20 +162,27 @@ export class Fetcher {
     const id = `${peer.peerId} ${key.value} ${key.form}`;
     const part = this.#parts.get(id) ?? { draft: store.newDraft(), bytes: null, chunks: 0 };
     this.#parts.delete(id);
-    let isDraftUsed = false;
-    try {
-      const failure = await this.#download(peer, key, part, plan);
-      if (failure === null) {
-        const hashed = await this.#hash(key.form, part, plan.progress);
-        isDraftUsed = hashed.ok && hashed.value.value === key.value;
-        return hashed.ok && isDraftUsed ? { ...hashed.value, draft: part.draft } : "wrong";
-      }
-      isDraftUsed = part.chunks > 0 && (failure === "unreachable" || failure === "slow");
-      if (isDraftUsed) this.#parts.set(id, part);
-      return failure;
-    } finally {
-      if (!isDraftUsed) await store.discard(part.draft);
-    }
+    const outcome = await this.#complete(peer, key, part, plan).catch(async (error: unknown) => {
+      await store.discard(part.draft);
+      throw error;
+    });
+    const mayResume = part.chunks > 0 && (outcome === "unreachable" || outcome === "slow");
+    if (mayResume) this.#parts.set(id, part);
+    else if (typeof outcome === "string") await store.discard(part.draft);
+    return outcome;
+  }
+
+  async #complete(
+    peer: Peer,
+    key: DocumentKey,
+    part: Part,
+    plan: FetchPlan,
+  ): Promise<Fetched | Failure> {
+    const failure = await this.#download(peer, key, part, plan);
+    if (failure !== null) return failure;
+    const hashed = await this.#hash(key.form, part, plan.progress);
+    const hasValue = hashed.ok && hashed.value.value === key.value;
+    return hasValue ? { ...hashed.value, draft: part.draft } : "wrong";
   }
 
   /** @returns null once the part is complete */
@@ -214,8 +221,9 @@ export class Fetcher {
 
   #hash(form: DocumentForm, part: Part, progress: Progress): Promise<Result<Hashed, string>> {
     const { threads } = this.#deps;
-    const [{ draft }, work] = [part, { bytes: part.bytes ?? 0, progress }];
-    return form === "sha256" || form === "keccak256"
+    const { draft } = part;
+    const work = { bytes: part.bytes ?? 0, progress };
+    return isHashForm(form)
       ? threads.run("hashDocument", { draft, algorithm: form }, work)
       : threads.run("hashList", { draft, types: typesOf(form) ?? [] }, work);
   }

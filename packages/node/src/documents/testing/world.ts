@@ -11,7 +11,7 @@ import { createMetrics } from "@quorate/platform/telemetry";
 import { memoryLogger, realClock, testCluster } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
 import { addDocumentRoutes } from "../../http/documents/document-routes.ts";
-import type { QuestionFacts } from "../question-facts.ts";
+import type { QuestionValues } from "../cluster.ts";
 import { wireDocuments } from "../wire-documents.ts";
 
 /** Changes what a trustee answers. It gets the honest answer, and the request as JSON. */
@@ -56,7 +56,7 @@ export async function documentsWorld({ bytesMax = 2 ** 30, valueBits = 256 } = {
   const start = async ({ nodeId, peerId }: (typeof trustees)[number]) => {
     const directory = mkdtempSync(join(tmpdir(), "documents-"));
     const [logger, metrics] = [memoryLogger(), createMetrics()];
-    const factsOf = (name: string): QuestionFacts => {
+    const factsOf = (name: string): QuestionValues => {
       const { values, result, endedAtMs } = questionOf(name);
       const own = values.get(nodeId) ?? null;
       const others = new Map([...values].filter(([id]) => id !== nodeId));

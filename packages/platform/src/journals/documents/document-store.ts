@@ -138,8 +138,12 @@ export class DocumentStore {
     return this.#query<[number]>("SELECT disk_bytes FROM owner")[0]?.[0] ?? 0;
   }
 
-  hasRoomFor(facts: DocumentFacts): boolean {
-    return this.usedBytes + diskBytesOf(facts) <= this.bytesMax;
+  /** The part of `usedBytes` that only comparisons use. */
+  get comparedBytes(): number {
+    const sql = `SELECT total(disk_bytes) FROM document
+      WHERE id IN (SELECT id FROM use WHERE ${FILTERS.compared})
+      AND NOT EXISTS (SELECT 1 FROM use WHERE use.id = document.id AND role != 'compared')`;
+    return this.#query<[number]>(sql)[0]?.[0] ?? 0;
   }
 
   /**
@@ -237,7 +241,8 @@ export class DocumentStore {
 
   /** The files become a draft at once, because deleting a large one would block the event loop. */
   #remove(key: DocumentKey): void {
-    const [paths, draft] = [this.#pathsOf(key), this.newDraft()];
+    const paths = this.#pathsOf(key);
+    const draft = this.newDraft();
     for (const file of ["path", "indexPath"] as const)
       try {
         renameSync(paths[file], draft[file]);
@@ -287,7 +292,8 @@ export async function areIntact(paths: DocumentPaths, facts: DocumentFacts): Pro
   return facts.list === null || (await isIntact(paths.indexPath, facts.list.index));
 }
 
-function diskBytesOf({ content, list }: DocumentFacts): number {
+/** What a document counts against the quota. */
+export function diskBytesOf({ content, list }: DocumentFacts): number {
   const blocks = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES);
   return BLOCK_BYTES * (blocks(content.bytes) + blocks(list?.index.bytes ?? 0));
 }

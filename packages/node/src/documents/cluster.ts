@@ -1,7 +1,7 @@
 import type { NodeId, PeerId, QuestionName, Value } from "@quorate/core";
 
 /** All that the documents need to know of a question. */
-export interface QuestionFacts {
+export interface QuestionValues {
   /** This trustee's value. Null if its backend has not asked the question. */
   readonly own: Value | null;
   /** The final result, or null. */
@@ -22,13 +22,13 @@ export interface Peer {
 /** The rest of the node, as the documents see it. */
 export interface Cluster {
   /** @throws if the file of questions fails */
-  factsOf(name: QuestionName): QuestionFacts;
+  factsOf(name: QuestionName): QuestionValues;
   /** The other trustees of the current charter. */
   peers(): readonly Peer[];
   valueBits(): number;
 }
 
 /** The trustees that have this value. */
-export function holdersOf({ values }: QuestionFacts, value: Value): readonly NodeId[] {
+export function trusteesWith({ values }: QuestionValues, value: Value): readonly NodeId[] {
   return [...values].flatMap(([nodeId, theirs]) => (theirs === value ? nodeId : []));
 }
