@@ -52,7 +52,7 @@ async function run(create: typeof createQuestionFile, path: string, work) {
 /** Stores a question, lets 0.7.0 change it, and reads it again. */
 async function rolledBack(question: Question, change) {
   const path = scratchFile("questions");
-  const notes = { outliers: [], upgraded: ["bob"] };
+  const notes = { outliers: [], onOldRelease: ["bob"] };
   await run(createQuestionFile, path, (file) => file.write({ questions: [question], notes }));
   await run(old.createQuestionFile, path, (file) =>
     file.write({ questions: [change(file.get("job"))] }),

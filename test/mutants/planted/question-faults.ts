@@ -237,6 +237,14 @@ export const QUESTION_FAULTS: Omit<Fault, "part">[] = [
     test: [SIMULATOR, "a hold lasts until the dissenter"],
   },
   {
+    name: "hold-not-reviewed",
+    rule: "a node reviews its disputes when a trustee returns",
+    module: "engine/src/trustee/questions/question-voter.ts",
+    text: "if (dissent.length > 0) this.#disputed.add(name);",
+    instead: "",
+    test: [SIMULATOR, "a withdrawal that no node has heard"],
+  },
+  {
     name: "confirmation-ignored",
     rule: "t confirmations overrule a dissenter",
     module: "core/src/question/advance.ts",
@@ -312,8 +320,8 @@ export const QUESTION_FAULTS: Omit<Fault, "part">[] = [
     name: "dissent-lost-beside-old-release",
     rule: "beside 0.7.0, every node votes on attempt 1 at once",
     module: "core/src/question/next-step.ts",
-    text: "if (isMixed &&",
-    instead: "if (false &&",
+    text: "if (!isMixed ||",
+    instead: "if (true ||",
     test: [RULES, "every node votes on attempt 1 at once"],
   },
   {

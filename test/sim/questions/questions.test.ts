@@ -50,6 +50,7 @@ describe.each([
     ["a late vote leaves no attempt without an outcome", "late vote"],
     ["a question gets its result after two charters in a row", "two charters"],
     ["a hold lasts until the dissenter corrects or withdraws its value", "correction"],
+    ["a withdrawal that no node has heard still ends its hold", "unheard withdrawal"],
     ["t confirmations overrule a dissenter", "confirmations"],
     ["one trustee that is always wrong holds no later question", "outlier"],
     ["every node reports a late value that differs", "late dissent"],
@@ -71,6 +72,10 @@ test.for([
   ["a vote that was altered in etcd is not taken for dissent", "altered vote"],
 ])("%s", async ([, scene]) => {
   expect((await runScene(scene, { mode: "etcd", seed: 1 })).broken).toEqual([]);
+});
+
+test("under rules version 2, upgraded nodes compare their values too", async () => {
+  expect((await runScene("correction", { mode: "bft", seed: 1, version: 2 })).broken).toEqual([]);
 });
 
 test("the laws notice a double vote in an honest trustee's name", async () => {

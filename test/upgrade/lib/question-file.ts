@@ -52,7 +52,7 @@ export async function writeQuestionFile({ load }: Release, path: string): Promis
     ],
     records: [{ name: "unasked", ...OTHER }],
     progress: { position: 11, stamp: 12, hasUnnamed: true },
-    notes: { outliers: [outlier], upgraded: ["bob"] },
+    notes: { outliers: [outlier], onOldRelease: ["bob"] },
   });
   await file.sync();
   await file.close();

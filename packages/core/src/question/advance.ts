@@ -41,7 +41,7 @@ export function advanceQuestion(stored: Question, facts: QuestionFacts): Questio
 export function atTime(question: Question, nowMs: number): Question {
   const isOverdue = nowMs >= question.expiresAtMs;
   if (isOverdue && isOpenQuestion(question))
-    return changed(question, { stopped: "expired" }, nowMs);
+    return changed(question, { stopped: "expired", isReady: false }, nowMs);
   if (isOverdue || question.stopped !== "expired" || question.result !== null) return question;
   return changed(question, { stopped: null }, nowMs);
 }

@@ -39,11 +39,10 @@ export function askQuestion(
 ): Result<Question, AskRefusal> {
   if (stored === undefined) return askFirst(request, context);
   const { value, replaces } = request;
-  const { nowMs, expireAfterMs, voteOn } = context;
+  const { nowMs, expireAfterMs } = context;
   if (value !== stored.value && replaces !== stored.value)
     return err({ kind: "VALUE_GIVEN", value: stored.value });
-  const question =
-    value === stored.value ? stored : withValue(stored, value, voteOn(attemptIn(stored)), nowMs);
+  const question = value === stored.value ? stored : correct(stored, value, context);
 
   const state = stateOf(question);
   const isOverdue = isOpenQuestion(question) && nowMs >= question.expiresAtMs;
@@ -51,13 +50,25 @@ export function askQuestion(
   return ok(changed(question, { stopped: null, expiresAtMs: nowMs + expireAfterMs }, nowMs));
 }
 
+function correct(stored: Question, value: Value, context: AskContext): Question {
+  const question = withValue(stored, value, context.voteOn(attemptIn(stored)), context.nowMs);
+  // After the loss of its file, the question may not have reached the attempts that have its votes.
+  const votedOn = ownVotes(context).findLastIndex((voted) => voted !== null) + 1;
+  return { ...question, correctedOn: Math.max(question.correctedOn, stored.correctedOn, votedOn) };
+}
+
+/** This trustee's vote on each attempt, up to the first whose abort is not final. */
+function ownVotes({ isAbortFinal, voteOn }: AskContext): readonly (Value | null)[] {
+  let current = 1;
+  while (current < LIMITS.questionAttemptsMax && isAbortFinal(current)) current++;
+  return Array.from({ length: current }, (_, i) => voteOn(i + 1));
+}
+
 /** This trustee may have voted on the name already, with plain votes or before it lost its file. */
 function askFirst(request: QuestionRequest, context: AskContext): Result<Question, AskRefusal> {
   const { name, value, replaces } = request;
   const { nowMs, expireAfterMs, outliers } = context;
-  let current = 1;
-  while (current < LIMITS.questionAttemptsMax && context.isAbortFinal(current)) current++;
-  const votes = Array.from({ length: current }, (_, i) => context.voteOn(i + 1));
+  const votes = ownVotes(context);
   // After the loss of the file, a repeated first request must not undo a correction.
   const voted = votes.findLast((one) => one !== null) ?? value;
   if (voted !== value && voted !== replaces) return err({ kind: "VALUE_GIVEN", value: voted });

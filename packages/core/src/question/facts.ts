@@ -12,6 +12,8 @@ export interface TrusteeFacts {
    * old release announces none, and is online while it is connected.
    */
   readonly isOnline: boolean;
+  /** Whether it is connected and not online, as just after a start. */
+  readonly isCatchingUp: boolean;
   readonly isBanned: boolean;
   /** Whether its ban rests on a proof. */
   readonly isFaulty: boolean;

@@ -26,6 +26,8 @@ export type Step =
  * because the vote may be lost or invented.
  */
 const UNSEEN_VOTE_MS = 10_000;
+/** The same, while a connected trustee's pre-votes are still being fetched. It may never send them. */
+const CATCHING_UP_MS = 3_000;
 
 interface Review {
   readonly question: Question;
@@ -40,7 +42,7 @@ interface Review {
  * @param settledMs for how long its value has had the wait `settling` without a break
  */
 export function nextStep(question: Question, facts: QuestionFacts, settledMs: number): Step {
-  const { attempt, trustees } = facts;
+  const { attempt } = facts;
   const { ownVote } = attempt;
   const standings = standingsOf(question, facts);
   const review = { question, facts, standings, settledMs };
@@ -48,10 +50,8 @@ export function nextStep(question: Question, facts: QuestionFacts, settledMs: nu
 
   if (attempt.isAborted || attempt.isAbortFinal)
     return waiting(waitFor("abort", [], attempt.endsAtMs));
-  // Release 0.7.0 hears only votes, so it would not see this trustee's dissent otherwise.
-  const isMixed = question.attempt === 1 && trustees.some(({ runsOldRelease }) => runsOldRelease);
   const isVoteDue = ownVote?.isInTally !== true;
-  if (isMixed && isVoteDue && attempt.claim === null) return voting(value, review);
+  if (isVoteDue && votesAtOnce(review)) return voting(value, review);
 
   const decided = decidedValue(attempt);
   if (decided !== null) {
@@ -64,6 +64,17 @@ export function nextStep(question: Question, facts: QuestionFacts, settledMs: nu
   // The others count a vote as readiness, but only if they can see it.
   const isCommitted = question.isReady || (value === question.value && !isVoteDue);
   return isCommitted ? towardsVote(review) : towardsReadiness(review);
+}
+
+/**
+ * Release 0.7.0 hears only votes, so beside it a node votes on attempt 1 without comparing. A held
+ * question gets that vote only as dissent, when another value has votes.
+ */
+function votesAtOnce({ question, facts: { trustees, attempt } }: Review): boolean {
+  const isMixed = trustees.some(({ runsOldRelease }) => runsOldRelease);
+  if (!isMixed || question.attempt > 1 || attempt.claim !== null) return false;
+  const isContested = attempt.votes.values().some((voted) => voted !== question.value);
+  return isContested || holdersOf(question).length === 0;
 }
 
 function towardsReadiness(review: Review): Step {
@@ -115,7 +126,12 @@ function needsLostVote({ question, facts, standings }: Review): boolean {
 /** Waits for dissent and for votes that are on their way. Null once that window has passed. */
 function settling({ question, facts, standings, settledMs }: Review): Step | null {
   const isVoteUnseen = standings.some((one) => hasUnseenVote(question, facts, one));
-  const windowMs = Math.max(facts.charter.rules.settleMs, isVoteUnseen ? UNSEEN_VOTE_MS : 0);
+  const isCatchingUp = facts.trustees.some((trustee) => trustee.isCatchingUp);
+  const windowMs = Math.max(
+    facts.charter.rules.settleMs,
+    isVoteUnseen ? UNSEEN_VOTE_MS : 0,
+    isCatchingUp ? CATCHING_UP_MS : 0,
+  );
   const leftMs = windowMs - settledMs;
   return leftMs > 0 ? waiting(waitFor("settling", [], facts.nowMs + leftMs), leftMs) : null;
 }

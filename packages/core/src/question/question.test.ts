@@ -76,6 +76,7 @@ function factsOf(question: Question, scene: Scene): QuestionFacts {
     trustees: charter.trustees.map(({ nodeId }, i) => ({
       nodeId,
       isOnline: true,
+      isCatchingUp: false,
       isBanned: false,
       isFaulty: false,
       isOutlier: false,
@@ -131,6 +132,10 @@ describe("when a node votes", () => {
     ["ban t-3 t-4", { values: "7 7 7 7", trustees: { 3: BANNED, 4: BANNED } }],
     ["settling", { values: "7 7r 7r -", settledMs: 0 }],
     ["settling", { values: "7 7 7 7", settledMs: 0, trustees: { 4: OFFLINE } }],
+    [
+      "settling",
+      { values: "7 7r 7r -", settledMs: 1_000, trustees: { 4: { isCatchingUp: true } } },
+    ],
     ["readiness t-3", { values: "7 7r 7 -" }],
     ["readiness t-3", { values: "7 7r 7r -", preVotes: { 3: { attempt: 2 } } }],
     ["connection t-3", { values: "7 7r 7r -", trustees: { 3: OFFLINE } }],
@@ -359,6 +364,8 @@ describe("requests", () => {
     expect(ask(undefined, OURS, undefined, votes)).toMatchObject({ error: { value: OTHER } });
     expect(unwrap(ask(undefined, OTHER, undefined, votes)).correctedOn).toBe(1);
     expect(unwrap(ask(undefined, OURS, OTHER, votes)).correctedOn).toBe(2);
+    const askedAgain = unwrap(ask(undefined, OTHER, undefined, votes));
+    expect(unwrap(ask(askedAgain, valueOf(9), OTHER, votes)).correctedOn).toBe(2);
   });
 
   test("a vote that is newer than the stored value replaces it, but no older vote does", () => {
@@ -379,6 +386,7 @@ describe("requests", () => {
     expect([stateOf(expired), isAlarming(expired)]).toEqual(["expired", true]);
     expect(preVoteOf(expired)).toMatchObject({ value: OURS, hasGivenUp: true, isReady: false });
     expect(stateOf(atTime(expired, 1_000))).toBe("waiting");
+    expect(does(atTime(expired, 1_000), { values: "7 7r 7r 8" })).toBe("hold t-4");
   });
 });
 
@@ -416,6 +424,11 @@ describe("beside release 0.7.0", () => {
     expect(does(ASKED, { values: "7 - - -", trustees })).toBe("vote 7");
     expect(does(ASKED, { values: "7 - - -", votes: "-888", trustees })).toBe("vote 7");
     expect(does(ASKED, { values: "7 - - -", attempt: { claim: OTHER }, trustees })).toBe("chain");
+  });
+
+  test("a held question gets that vote only as dissent", () => {
+    expect(does(HELD, { values: "7 7 - -", votes: "--7-", trustees })).toBe("hold t-4");
+    expect(does(HELD, { values: "7 7 - -", votes: "---8", trustees })).toBe("vote 7");
   });
 
   test("after a timeout, its voter counts as ready while it is connected", () => {

@@ -218,7 +218,7 @@ export function createQuestionFile(path: string, { cluster }: JournalOwner): Que
     notes: () =>
       withFile(({ query }) => {
         const [row] = query<SealedRow>(NOTES);
-        return row === undefined ? { outliers: [], upgraded: [] } : notesOf(row);
+        return row === undefined ? { outliers: [], onOldRelease: [] } : notesOf(row);
       }),
   };
 }

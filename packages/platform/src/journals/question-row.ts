@@ -83,7 +83,7 @@ type NotesBody = readonly [
     sinceMs: number,
     hasAgreed: boolean,
   ])[],
-  upgraded: readonly string[],
+  onOldRelease: readonly string[],
 ];
 
 /**
@@ -135,15 +135,15 @@ export const recordRow = (name: string, record: AttemptRecord): SealedRow =>
 
 export const recordOf = (row: SealedRow): AttemptRecord => recordIn(unseal<RecordBody>(row));
 
-export function notesRow({ outliers, upgraded }: TrusteeNotes): SealedRow {
+export function notesRow({ outliers, onOldRelease }: TrusteeNotes): SealedRow {
   return seal("notes", [
     outliers.map(({ nodeId, name, sinceMs, hasAgreed }) => [nodeId, name, sinceMs, hasAgreed]),
-    upgraded,
+    onOldRelease,
   ]);
 }
 
 export function notesOf(row: SealedRow): TrusteeNotes {
-  const [outliers, upgraded] = unseal<NotesBody>(row);
+  const [outliers, onOldRelease] = unseal<NotesBody>(row);
   return {
     outliers: outliers.map(([nodeId, name, sinceMs, hasAgreed]) => ({
       nodeId: nodeIdIn(nodeId),
@@ -151,7 +151,7 @@ export function notesOf(row: SealedRow): TrusteeNotes {
       sinceMs,
       hasAgreed,
     })),
-    upgraded: upgraded.map(nodeIdIn),
+    onOldRelease: onOldRelease.map(nodeIdIn),
   };
 }
 

@@ -177,11 +177,11 @@ export function questionStoreContract(name: string, newDisk: () => () => Questio
 
   test(`${name}: a question store keeps its last notes over a restart`, async () => {
     const outlier = { nodeId: ONE, name: nameOf("job"), sinceMs: 5, hasAgreed: true };
-    const notes = { outliers: [outlier], upgraded: [TWO] };
+    const notes = { outliers: [outlier], onOldRelease: [TWO] };
     const disk = newDisk();
     const first = await opened(disk);
-    expect(first.notes()).toEqual({ outliers: [], upgraded: [] });
-    first.write({ notes: { outliers: [], upgraded: [ONE] } });
+    expect(first.notes()).toEqual({ outliers: [], onOldRelease: [] });
+    first.write({ notes: { outliers: [], onOldRelease: [ONE] } });
     first.write({ notes });
     first.write({ questions: [question("job")] });
     await first.sync();

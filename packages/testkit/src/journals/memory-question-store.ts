@@ -29,7 +29,7 @@ export function memoryQuestionStore(durable: readonly QuestionWrites[] = []): Me
   const questions = new Map<QuestionName, Question>();
   const records = new Map<QuestionName, readonly AttemptRecord[]>();
   let progress: FeedProgress | null = null;
-  let notes: TrusteeNotes = { outliers: [], upgraded: [] };
+  let notes: TrusteeNotes = { outliers: [], onOldRelease: [] };
   let synced = durable.length;
 
   function apply(writes: QuestionWrites): void {

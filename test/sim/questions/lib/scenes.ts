@@ -130,6 +130,21 @@ const COMMON_SCENES = {
     await untilQuiet(world, [a, b, c]);
   },
 
+  /** The dissenter withdraws while it is cut off, and restarts before any other node has heard that. */
+  async "unheard withdrawal"(world: World, [a, b, c, d]: Four) {
+    const names = await begin(world);
+    ask([d], names, WRONG);
+    ask([a, b, c], names, RIGHT);
+    await untilWait(world, [a, b, c], names, "hold");
+    await world.pass(DEADLINE_MS);
+    const heal = world.network.cut((one, other) => one === d && other !== d);
+    for (const name of names) d.backend.withdraw(name);
+    await world.pass(DEADLINE_MS);
+    d.crash();
+    heal();
+    await untilState(world, "result", [a, b, c], names, "answered");
+  },
+
   /** The wrong backend does nothing. Three confirmations overrule it, and two do not. */
   async confirmations(world: World, [a, b, c, d]: Four) {
     const names = await begin(world);
@@ -369,7 +384,7 @@ export const SCENES = { etcd: { ...COMMON_SCENES, ...ETCD_SCENES }, bft: COMMON_
 
 export function runScene(
   scene: string,
-  options: Pick<WorldOptions, "mode" | "seed" | "say">,
+  options: Pick<WorldOptions, "mode" | "seed" | "version" | "say">,
 ): Promise<Run> {
   const script = SCENES[options.mode][scene];
   return inWorld(options, async (world) => {

@@ -47,6 +47,7 @@ export interface WorldOptions {
   readonly seed: number;
   readonly trustees?: number;
   readonly threshold?: number;
+  readonly version?: Rules["version"];
   readonly policy?: Rules["policy"];
   readonly say?: ((line: string) => void) | undefined;
 }
@@ -101,9 +102,10 @@ export class World extends SimCluster<object, never> {
 
   constructor(options: WorldOptions) {
     const { seed, trustees = 4, threshold = 3, policy = "strict-abort" } = options;
+    const { version = RULES_VERSION } = options;
     const { mode, Servers } = MODES[options.mode];
     const founders = KEYS.nodes.slice(0, trustees).map(({ trustee }) => trustee);
-    const rules = { ...KEYS.set.rules, version: RULES_VERSION, deadlineMs: DEADLINE_MS, policy };
+    const rules = { ...KEYS.set.rules, version, deadlineMs: DEADLINE_MS, policy };
     const clock = new SimClock();
     const jitter = prng(~seed);
     const network = new SimNetwork<Seat>({

@@ -20,8 +20,8 @@ export interface FeedProgress extends FeedPlace {
 /** What a node remembers about the trustees, for all its questions. */
 export interface TrusteeNotes {
   readonly outliers: readonly Outlier[];
-  /** The trustees that were last seen with a release that sends pre-votes. */
-  readonly upgraded: readonly NodeId[];
+  /** The trustees that were last seen with release 0.7.0, which sends no pre-votes. */
+  readonly onOldRelease: readonly NodeId[];
 }
 
 export interface QuestionWrites {

@@ -82,6 +82,8 @@ export class QuestionVoter implements Running {
   readonly #waits = new Map<QuestionName, TimedWait>();
   /** The questions that have their t values, and may wait only for a node to be online or to sign. */
   readonly #active = new Set<QuestionName>();
+  /** The questions with a dissenter, which may have withdrawn its value and restarted meanwhile. */
+  readonly #disputed = new Set<QuestionName>();
   /** No reviewed question expires before this time, in ms since the Unix epoch. */
   #firstExpiryMs = Number.POSITIVE_INFINITY;
 
@@ -119,6 +121,7 @@ export class QuestionVoter implements Running {
     const isSame =
       value === before?.value && attempt === before.attempt && isReady === before.isReady;
     if (!isOpen || !isSame) this.#waits.delete(name);
+    if (!isOpen || question.dissent.length === 0) this.#disputed.delete(name);
     if (isOpen) return this.#reviewSoon(name);
     this.#casts.delete(name);
     this.#active.delete(name);
@@ -160,6 +163,7 @@ export class QuestionVoter implements Running {
   /** Call when a trustee has gone online or offline, or this node can sign again. */
   reviewActive(): void {
     for (const name of this.#active) this.#reviewSoon(name);
+    for (const name of this.#disputed) this.#queue.addToBacklog(name);
   }
 
   reviewExpired(): void {
@@ -314,6 +318,7 @@ export class QuestionVoter implements Running {
     const wasAbsent = facts.attempt.isAborted && facts.attempt.ownVote === null;
     if (wasAbsent || this.#haveOthersMovedOn(question))
       requestCertificate(attemptId(name, attempt));
+    if (dissent.length > 0) this.#disputed.add(name);
     // A dissenter that has withdrawn and then restarted no longer offers the name.
     for (const { nodeId } of dissent)
       if (!facts.preVotes.has(nodeId)) preVotes.request(nodeId, name);

@@ -19,7 +19,7 @@ export interface RosterDependencies
 
 /**
  * What the questions know about each trustee. It stores who is an outlier (`core/question/outliers.ts`)
- * and who has left release 0.7.0. Its methods throw if the store fails.
+ * and who was last seen with release 0.7.0. Its methods throw if the store fails.
  */
 export class Roster {
   readonly #nodeId: NodeId;
@@ -42,6 +42,7 @@ export class Roster {
       return {
         nodeId,
         isOnline: nodeId === this.#nodeId || isReached,
+        isCatchingUp: !isReached && preVotes.isConnected(nodeId),
         isBanned: view.bans.has(peerId),
         isFaulty: view.bans.get(peerId) === "PROOF",
         isOutlier: this.#find(nodeId) !== undefined,
@@ -84,20 +85,22 @@ export class Roster {
     const outliers = notes.outliers.filter(
       ({ nodeId, hasAgreed }) => set.byNodeId.has(nodeId) && (!hasAgreed || blocking?.has(nodeId)),
     );
-    const upgraded = requiresPreVotes(set.rules)
-      ? notes.upgraded
-      : set.trustees.filter((one) => !this.#runsOldRelease(one)).map(({ nodeId }) => nodeId);
-    if (outliers.length < notes.outliers.length || upgraded.join() !== notes.upgraded.join())
-      this.#write({ outliers, upgraded });
+    const old = set.trustees.filter((trustee) => this.#runsOldRelease(trustee));
+    const onOldRelease = old.map(({ nodeId }) => nodeId);
+    if (
+      outliers.length < notes.outliers.length ||
+      onOldRelease.join() !== notes.onOldRelease.join()
+    )
+      this.#write({ outliers, onOldRelease });
   }
 
-  /** Only a cluster that has run 0.7.0 has older rules, so a trustee that was never seen runs that. */
+  /** A trustee that was never seen casts no vote, so no dissent has to reach it yet. */
   #runsOldRelease(trustee: Trustee): boolean {
     const { rules } = this.#deps.config().set;
     if (requiresPreVotes(rules) || trustee.nodeId === this.#nodeId) return false;
     const announced = this.#announcesPreVotes(trustee);
     if (announced !== null) return !announced;
-    return !this.#notes.upgraded.includes(trustee.nodeId);
+    return this.#notes.onOldRelease.includes(trustee.nodeId);
   }
 
   /** Null if the trustee's node is not running, or its record of presence is forged. */
