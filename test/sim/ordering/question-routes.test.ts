@@ -170,7 +170,7 @@ test("disputed, overruled and overdue questions show in status, problems and met
   const { put, get, ask, reach, until, at, pass, gauges, time } = await begin();
   const alerts = async () =>
     problemsOfQuestions(await get("status")).map(
-      ({ alert, cause }) => `${alert} ${cause.split(": ")[1]}`,
+      ({ alert, cause, subject }) => `${alert} ${cause.split(": ")[1] ?? subject}`,
     );
   expect(await alerts()).toEqual([]);
   expect(await gauges()).toMatch(/^(questions\S* 0(, |$)){7}$/);
@@ -195,7 +195,8 @@ test("disputed, overruled and overdue questions show in status, problems and met
   await put("split", { value: "8", replaces: "7" });
   await at(1).withdraw(["split"]);
   await reach("split", "answered", [0, 2, 3]);
-  expect(await alerts()).toEqual([ended[0], overdue]);
+  // Before its withdrawal, the second trustee's value differed from three equal ones.
+  expect(await alerts()).toEqual([ended[0], overdue, expect.stringContaining("TrusteeDisagrees")]);
   time.aheadMs = 86_400_000;
   expect((await alerts()).join()).not.toContain("QuestionOverruled");
 });

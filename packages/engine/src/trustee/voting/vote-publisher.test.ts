@@ -86,6 +86,7 @@ async function desk({
   };
   const maySign = new MaySign(nodeId, {
     ...parts,
+    questions: { isRunning: true, has: (name) => name === "asked" },
     isJournalComplete: () => true,
     screen: async () => new Map(),
   });
@@ -433,4 +434,15 @@ test("a vote that is refused for its epoch is not signed again under the same ch
   pipeline.outcome = { kind: "WRONG_EPOCH" };
   for (const times of [1, 2])
     expect([await cast("a", 100), recorded.length]).toEqual([[pipeline.outcome], times]);
+});
+
+test("a question's vote is not cast again from the journal, since the values may have changed", async () => {
+  const { publisher, view, disk, tally, recorded } = await desk();
+  for (const id of ["asked:1", "other:1"]) {
+    await disk.append([vote(CLUSTER, 0, id, 7).vote]);
+    view.noteExisting(tx(id), "COLLECTING", recordOf(emptySnapshot(tx(id)), CLUSTER.set, null, 0));
+    publisher.onView([tx(id)]);
+  }
+  await tally.pass(10);
+  expect(recorded.map((one) => one.vote.txId)).toEqual(["other:1"]);
 });
