@@ -122,7 +122,7 @@ const trustee = z.object({
   upSince: time.nullable(),
   participation: z.object({
     votes: whole.describe(
-      "How many of the newest decided transactions in this node's view the trustee voted on.",
+      "How many of the newest decided transactions since this node's start the trustee voted on.",
     ),
     transactions: whole.describe("The number of those newest decided transactions, at most 100."),
   }),

@@ -119,7 +119,7 @@ export function withAwaited(
 
 /**
  * A page of the ids in the view, sorted by opening time. That time never changes, so paging neither
- * repeats nor skips an id.
+ * repeats nor skips an id. An old id that was only looked up is left out.
  */
 export function transactionPage(
   node: Pick<TrusteeNode, "view" | "results" | "config">,
@@ -130,6 +130,7 @@ export function transactionPage(
   // All cached ids are sorted, but snapshots are built only for this page.
   const older = view
     .recent()
+    .filter((txId) => !view.wasLookedUp(txId))
     .map((txId) => ({ txId, atMs: view.record(txId)?.openedAtMs ?? 0 }))
     .filter(({ txId, atMs }) => atMs < ms || (atMs === ms && txId < id))
     .sort((a, b) => b.atMs - a.atMs || (a.txId < b.txId ? 1 : -1));
@@ -162,10 +163,20 @@ export function knownIn(view: TallyView, txId: TxId): TxSnapshot | null {
 
 /**
  * For each trustee, how many of the newest decided ids it voted on, and when it last voted on any
- * id, open or decided.
+ * id, open or decided. Only ids that opened while this node ran count, because it has just a few of
+ * the earlier ones.
  */
 function participationOf(view: TallyView) {
-  const recent = view.recent(2 * PARTICIPATION_WINDOW).flatMap((txId) => knownIn(view, txId) ?? []);
+  const recent = view
+    .recent()
+    .values()
+    .filter((txId) => view.sawOpening(txId))
+    .take(2 * PARTICIPATION_WINDOW)
+    .map((txId) => knownIn(view, txId))
+    .filter((snapshot) => snapshot !== null)
+    .toArray()
+    // Reading an id from the store moves it to the front of the view.
+    .sort((a, b) => (b.record?.openedAtMs ?? 0) - (a.record?.openedAtMs ?? 0));
   const lastVotesMs = new Map<NodeId, number>();
   for (const { votes } of recent)
     for (const [nodeId, { vote }] of votes)

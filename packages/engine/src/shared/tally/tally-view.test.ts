@@ -3,6 +3,7 @@ import {
   decideClaim,
   decideConfirm,
   type EvidenceGrade,
+  emptySnapshot,
   isArchived,
   type PeerId,
   statusWrites,
@@ -346,4 +347,20 @@ test("a backlog stays in view while newer ids are confirmed", () => {
   for (const id of names(200)) put(id, "CONFIRMED");
   expect(view.withStatus("SUBMITTED")).toHaveLength(80);
   expect(view.withStatus("CONFIRMED")).toEqual(names(200).slice(-20));
+});
+
+test("reading an id does not make it one that the stream has shown from its opening", () => {
+  const view = new TallyView();
+  const read = (id: string, status: TxStatus, revision: bigint) =>
+    view.adopt({ snapshot: { ...emptySnapshot(tx(id)), status }, version: revision, revision });
+  read("old", "CONFIRMED", 1n);
+  read("open", "COLLECTING", 1n);
+  read("ahead", "SUBMITTED", 3n);
+  const changes = ["new", "ahead"].map(
+    (id) => ({ kind: "status", txId: tx(id), status: "COLLECTING", created: true }) as const,
+  );
+  view.apply({ revision: 2n, changes });
+  read("new", "CONFIRMED", 3n);
+  expect(view.recent().filter((txId) => view.sawOpening(txId))).toEqual(["new", "ahead"]);
+  expect(view.recent().filter((txId) => view.wasLookedUp(txId))).toEqual(["old"]);
 });

@@ -43,6 +43,11 @@ interface Entry {
   complete: boolean;
   /** False once the votes were dropped to save memory. The other fields remain right. */
   hasAllVotes: boolean;
+  /**
+   * How the id came here. `opening`: the stream has shown it from its start. `lookup`: it had ended
+   * before, and was only read from the store, as when a user asks for it.
+   */
+  origin: "opening" | "lookup" | "other";
   /** When `waitsMs` first saw the entry with this status. */
   since: { readonly status: TxStatus; readonly atMs: number } | undefined;
 }
@@ -120,6 +125,16 @@ export class TallyView {
   /** The ids that changed last, newest first. Default: all cached ids. */
   recent(limit = Infinity): TxId[] {
     return [...this.#entries.keys()].slice(-limit).reverse();
+  }
+
+  /** Whether the stream has shown the id from its first vote. Only those are a fair sample. */
+  sawOpening(txId: TxId): boolean {
+    return this.#get(txId)?.origin === "opening";
+  }
+
+  /** Whether the id is here only because it was read after its end. It may be of any age. */
+  wasLookedUp(txId: TxId): boolean {
+    return this.#get(txId)?.origin === "lookup";
   }
 
   /**
@@ -235,6 +250,8 @@ export class TallyView {
       asOf: fresh.revision,
       complete: true,
       hasAllVotes: true,
+      origin:
+        entry?.origin ?? (status === "SUBMITTED" || status === "CONFIRMED" ? "lookup" : "other"),
       since: undefined,
     });
     this.#limitVotes();
@@ -317,6 +334,8 @@ export class TallyView {
   /** @returns false when the entry already holds this revision. */
   #openOrAdvance(change: Extract<Change, { kind: "status" }>, revision: bigint): boolean {
     const entry = this.#get(change.txId);
+    // A read or this node's own commit may have brought the id before the stream did.
+    if (entry !== undefined && change.created) entry.origin = "opening";
     if (entry !== undefined && entry.complete && entry.asOf >= revision) return false;
     if (change.status === null) {
       // The id was purged. Keep an empty entry, so that a read in flight can't restore the old
@@ -329,6 +348,7 @@ export class TallyView {
     const isAccused = entry !== undefined && entry.status === null && entry.violations.size > 0;
     const next = (change.created && !isAccused) || entry === undefined ? newEntry() : entry;
     if (next !== entry) next.complete = change.created;
+    if (change.created) next.origin = "opening";
     next.status = change.status;
     next.version = next.asOf = revision;
     // Reinsert at the end, because eviction removes the entries that changed least recently.
@@ -430,6 +450,7 @@ function newEntry(): Entry {
     asOf: 0n,
     complete: true,
     hasAllVotes: true,
+    origin: "other",
     since: undefined,
   };
 }
