@@ -26,7 +26,8 @@ export const SEARCH_ROUTE = {
   method: "GET",
   access: "read",
   path: "/v1/search",
-  summary: "Find ids by an id, a key, a chain transaction's hash, or a part of an id",
+  summary:
+    "Find ids by an id, a question's name, a key, a chain transaction's hash, or a part of an id",
   description:
     "A part is found only among the ids in the node's memory. The others are found at any age. Do not pay from this answer: read the outcome feed.",
   costly: true,

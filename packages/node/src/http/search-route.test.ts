@@ -10,14 +10,14 @@ const cluster = kit.testCluster({ trustees: 3, threshold: 2 });
 const keyOf = (txId) => recordKeyOf(cluster.set.clusterId, txId);
 const HASH = `0x${"ab".repeat(32)}`;
 
-/** Its tally has the open ids `stored` and `Cached-N`, and its feed the results `old-N`. */
+/** Its tally has the open ids `stored…` and `Cached-N`, and its feed the results `old-N`. */
 async function startNode() {
   const { store, etcd, epochVersion } = await testTally(cluster.set);
   const view = new TallyView();
-  for (const txId of ["stored", "Cached-1", "Cached-10", "Cached-2"]) {
+  for (const txId of ["stored", "stored-q:1", "stored-q:2", "Cached-1", "Cached-10", "Cached-2"]) {
     const votes = [kit.vote(cluster, 0, txId, 1)];
     await kit.castVotes(store, cluster.set, epochVersion, { txId, votes, nowMs: 0 });
-    if (txId !== "stored") view.adopt(await store.read(txId));
+    if (!txId.startsWith("stored")) view.adopt(await store.read(txId));
   }
   const result = {
     kind: "result",
@@ -50,6 +50,11 @@ async function startNode() {
 test.each([
   ["an id that only the store has", "stored", ["id stored COLLECTING"]],
   ["an id that only the feed has", " old-1 ", ["id old-1 CONFIRMED"]],
+  [
+    "the attempts of a question",
+    "stored-q",
+    ["part stored-q:1 COLLECTING", "part stored-q:2 COLLECTING"],
+  ],
   ["a retired id", "retired", ["id retired CONFIRMED"]],
   [
     "an id, before those that contain it",

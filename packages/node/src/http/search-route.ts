@@ -1,6 +1,14 @@
 import { NODE_API } from "@quorate/api";
 import type { SearchMatch, SearchResult } from "@quorate/api/internal";
-import { isArchived, parseTxId, recordKeyOf, type TxId, type TxRecord } from "@quorate/core";
+import {
+  attemptIds,
+  isArchived,
+  parseQuestionName,
+  parseTxId,
+  recordKeyOf,
+  type TxId,
+  type TxRecord,
+} from "@quorate/core";
 import type { FeedEntry, Hex, TallyReader } from "@quorate/core/ports";
 import { errorOf } from "@quorate/core/runtime";
 import type { OutcomeFeed, Standing, TrusteeNode } from "@quorate/engine";
@@ -44,22 +52,33 @@ class Search {
 
   async run(text: string): Promise<SearchResult> {
     const txId = parseTxId(text);
-    if (txId.ok) await this.#findId(txId.value);
+    if (txId.ok) await this.#findId("id", txId.value);
     const digits = /^(?:0x)?([0-9a-f]{64})$/.exec(text.toLowerCase())?.[1];
     if (digits !== undefined) this.#findHash(`0x${digits}`);
+    if (this.#matches.size === 0) await this.#findAttempts(text);
     if (/^[\w.:-]+$/.test(text)) this.#findPart(text.toLowerCase());
     const matches = [...this.#matches.values()];
     const more = matches.length > this.#limit;
     return { matches: matches.slice(0, this.#limit), more, gaps: [...this.#gaps] };
   }
 
-  async #findId(txId: TxId): Promise<void> {
-    const { node, store, oldIds } = this.#context;
-    this.#addOutcomes("id", (feed) => feed.entriesOf(this.#keyOf(txId)));
-    if (this.#matches.size > 0) return;
-    if (node.view.status(txId) !== null) return this.#addCached("id", txId);
+  /** A question that this trustee has not asked is known only by its attempts. */
+  async #findAttempts(text: string): Promise<void> {
+    const name = parseQuestionName(text);
+    for (const txId of name.ok ? attemptIds(name.value) : []) {
+      await this.#findId("part", txId);
+      if (!this.#matches.has(this.#keyOf(txId))) return;
+    }
+  }
 
-    const archived = this.#matchOf("id", txId, node.results.verifyStatus(txId, null), null);
+  async #findId(matchedBy: MatchedBy, txId: TxId): Promise<void> {
+    const { node, store, oldIds } = this.#context;
+    const key = this.#keyOf(txId);
+    this.#addOutcomes(matchedBy, (feed) => feed.entriesOf(key));
+    if (this.#matches.has(key)) return;
+    if (node.view.status(txId) !== null) return this.#addCached(matchedBy, txId);
+
+    const archived = this.#matchOf(matchedBy, txId, node.results.verifyStatus(txId, null), null);
     // A rebuilt feed lacks a lost result, and the index of spent keys still has it.
     if (node.results.isLost(txId)) return this.#add(archived);
     const retired = await node.results.lookUpRetired(txId, inTime());
@@ -69,7 +88,7 @@ class Search {
     const snapshot = (await store.read(txId, inTime()).catch(nullWhenAway))?.snapshot;
     if (snapshot === undefined) this.#gaps.add("etcd does not answer");
     else if (snapshot.status !== null || isArchived(snapshot))
-      this.#add(this.#matchOf("id", txId, node.results.standingOf(snapshot), snapshot.record));
+      this.#add(this.#matchOf(matchedBy, txId, node.results.standingOf(snapshot), snapshot.record));
     else if (retired) this.#gaps.add("this node can't tell now whether the id was used long ago");
   }
 
