@@ -19,7 +19,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A transaction was aborted: {{ $labels.reason }}"
-          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. quorate status names them. See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name."
+          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. quorate status names them. See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name. The cluster needs no repair, and this warning ends without action."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
       - alert: TransactionTimedOut
         expr: sum by (quorate_cluster) (increase(transactions_aborted_byzantine_total{reason="SILENT_FAILURE"}[5m])) > 0
@@ -111,7 +111,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} is banned"
-          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban. Otherwise replace or remove the key."
+          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban (quorate ban lift NODE). Otherwise replace or remove the key."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeBanned"
       - alert: ClockSkew
         expr: max by (quorate_cluster, node) (abs(trustee_clock_offset_seconds)) > 2

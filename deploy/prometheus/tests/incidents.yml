@@ -125,7 +125,7 @@ tests:
           - exp_labels: { node: t1, severity: critical }
             exp_annotations:
               summary: t1 is banned
-              description: The trustee's votes no longer count. Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban. Otherwise replace or remove the key.
+              description: The trustee's votes no longer count. Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban (quorate ban lift NODE). Otherwise replace or remove the key.
               runbook_url: http://127.0.0.1:9090/runbooks#TrusteeBanned
     promql_expr_test:
       - { expr: *firing, eval_time: 2m15s, exp_samples: [] }

@@ -71,11 +71,11 @@ export const REMEDIES = {
   TokenFileUnusable:
     "Repair the file, or its mode. It is read again without a restart. To remove a token, use: quorate token revoke NAME",
   TransactionAborted:
-    "See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name.",
+    "See the votes: quorate tx ID. Retry a plain id under a new one only once the abort is final. Never ask a question again under another name. The cluster needs no repair, and this warning ends without action.",
   TransactionTimedOut: "See who has not voted: quorate tx ID",
   TrusteeAbsent: "Ask its operator to check its node, and the program that gives it values.",
   TrusteeBanned:
-    "Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban. Otherwise replace or remove the key.",
+    "Verify the evidence (quorate bans). After a minority vote, fix the program that voted, and only then lift the ban (quorate ban lift NODE). Otherwise replace or remove the key.",
   TrusteeDisagrees:
     "Compare the values: quorate status NAME. If a result is wrong, pause the consumers, and call the other trustees. Otherwise that trustee fixes its backend, and corrects its values: quorate ask NAME VALUE --replace",
   UnexplainedRecord:

@@ -7,6 +7,8 @@ import { printable, type RpcFailure } from "../rpc/json-rpc.ts";
 
 /** What each error means, by its signature. `$1` is its first argument. An amount ends in `units` or `wei`. */
 const MEANINGS: Readonly<Record<string, string>> = {
+  "CharterNotInForce(bytes32)":
+    "the contract has another charter. After a change of charter, this ends when the sender has adopted it",
   // Custom errors of the guard, the consumer kit and its examples.
   "NotRecorded(string)": "the recorder has no result of that id",
   "WrongValue(string,uint256,uint256)": "the recorded result is not the presented one",
