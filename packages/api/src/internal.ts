@@ -5,6 +5,7 @@ export {
   reasonInWords,
   type RecentAborts,
 } from "./aborts/abort-words.ts";
+export type { OpenProposal } from "./charter/proposals-route.ts";
 export { castBatch } from "./client/cast-batch.ts";
 export { ownRefusalIn } from "./client/own-refusal.ts";
 export { tokenRefusal } from "./client/plain-text.ts";

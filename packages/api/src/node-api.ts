@@ -24,6 +24,7 @@ import { problemList } from "./problems.ts";
 import { QUESTION_ROUTES } from "./questions/question-routes.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
+import { PROPOSALS_ROUTE } from "./charter/proposals-route.ts";
 import { SEARCH_ROUTE } from "./search/search-route.ts";
 import { certificate, submissionDetail } from "./submitter-answers.ts";
 import * as tracked from "./bridge/tracked-deposits.ts";
@@ -252,6 +253,7 @@ export const NODE_API = {
     ...DOCUMENT_ROUTES,
     recordKey: RECORD_KEY_ROUTE,
     search: SEARCH_ROUTE,
+    proposals: PROPOSALS_ROUTE,
     events: {
       ...READ,
       path: "/v1/events",

@@ -25,6 +25,7 @@ export {
   timedBlockOf,
 } from "./chain/chain-pace.ts";
 export {
+  checkFollows,
   anchorIdOf,
   type Batch,
   batchIdOf,
@@ -198,6 +199,7 @@ export {
   renewCharter,
   restartLog,
 } from "./governance/charter-change.ts";
+export { changesOf } from "./governance/describe-change.ts";
 export {
   checkProposal,
   progressOf,

@@ -82,6 +82,7 @@ import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { addOutcomeRoute } from "./http/outcome-route.ts";
 import { addProblemRoute, hearSubmitter, problemsOf, timeLag } from "./http/problems.ts";
+import { addProposalsRoute } from "./http/proposals-route.ts";
 import { recentEvents } from "./http/recent-events.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, submitterIds } from "./http/submitter-routes.ts";
@@ -308,6 +309,7 @@ export function composeNode(
     });
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
+    addProposalsRoute(app, { ...contract, node, clock, store: order.ports.store });
     addEventRoute(app, feed);
     addOutcomeRoute(app, {
       ...owner,

@@ -8,6 +8,7 @@ import { addCertificateRoute } from "./certificate-route.ts";
 import { addDocumentRoutes, type DocumentContext } from "./documents/document-routes.ts";
 import { addOutcomeRoute } from "./outcome-route.ts";
 import { addProblemRoute } from "./problems.ts";
+import { addProposalsRoute, type ProposalContext } from "./proposals-route.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
 
@@ -29,6 +30,7 @@ it("the node serves the routes of its contract and no others, and tells that con
     });
     addRoutes(app, {} as RouteContext);
     addDocumentRoutes(app, {} as DocumentContext);
+    addProposalsRoute(app, {} as ProposalContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
     new ObserverDesk({ notices: { listen: () => {} } }).addRoutes(app);
     addProblemRoute({ app, problems: () => [] }, async () => []);

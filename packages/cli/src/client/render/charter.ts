@@ -4,7 +4,6 @@ import {
   faultBounds,
   quorumOf,
   signaturesNeeded,
-  type Trustee,
   valueBitsOf,
 } from "@quorate/core";
 
@@ -25,32 +24,6 @@ export function charterSummary(charter: Charter): object {
     ...(charter.precharter && { precharter: charter.precharter }),
     trustees: trustees.map(({ nodeId, peerId, evmAddress }) => ({ nodeId, peerId, evmAddress })),
   };
-}
-
-/**
- * The changes between two charters, one a line. New keys under an existing name are listed
- * explicitly, because they may belong to another party.
- */
-export function changesOf(before: Charter, after: Charter): readonly string[] {
-  const isRekeyed = (now: Trustee): boolean => {
-    const old = before.byNodeId.get(now.nodeId) ?? now;
-    return old.peerId !== now.peerId || old.evmAddress !== now.evmAddress;
-  };
-  const names = ({ byNodeId }: Charter, other: Charter) =>
-    [...byNodeId.keys()].filter((id) => !other.byNodeId.has(id));
-  const sizes = [sizeOf(before), sizeOf(after)];
-  const rules = Object.entries(after.rules).flatMap(([name, value]) => {
-    const was: unknown = Reflect.get(before.rules, name);
-    return was === value ? [] : [`${name} ${String(was)} → ${value}`];
-  });
-  return [
-    ...names(after, before).map((id) => `+${id}`),
-    ...names(before, after).map((id) => `-${id}`),
-    ...after.trustees.filter(isRekeyed).map(({ nodeId }) => `${nodeId} gets new keys`),
-    ...(sizes[0] === sizes[1] ? [] : [`threshold ${sizes.join(" → ")}`]),
-    ...rules,
-    ...(after.restart ? [`restart the log after block ${after.restart.height}`] : []),
-  ];
 }
 
 interface Warning {

@@ -1,4 +1,5 @@
 import {
+  changesOf,
   type ChangeTerms,
   type Charter,
   type CharterChange,
@@ -13,7 +14,7 @@ import {
 import { drainTrustee, isIndexFilled } from "@quorate/engine";
 import { recoverSigner } from "@quorate/evm";
 import { systemClock } from "@quorate/platform/telemetry";
-import { boundsText, changesOf, charterSummary, sizeOf } from "../../client/render/charter.ts";
+import { boundsText, charterSummary, sizeOf } from "../../client/render/charter.ts";
 import { paintTrustee } from "../../client/render/status.ts";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, usageError } from "../../shell/failure.ts";

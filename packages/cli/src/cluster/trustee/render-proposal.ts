@@ -1,6 +1,12 @@
-import { type Charter, isoTime, type ProposalProgress, type Trustee } from "@quorate/core";
+import {
+  type Charter,
+  changesOf,
+  isoTime,
+  type ProposalProgress,
+  type Trustee,
+} from "@quorate/core";
 import type { ClusterAccess } from "../access/cluster-access.ts";
-import { boundsText, changesOf } from "../../client/render/charter.ts";
+import { boundsText } from "../../client/render/charter.ts";
 import { fields } from "../../shell/table.ts";
 
 type Row = readonly [string, string | null];
