@@ -50,11 +50,12 @@ function View({ state, address }: { state: State; address: Address }) {
   return views[address.view];
 }
 
-function OpenDetail({ detail: { kind, name }, state }: { detail: Detail; state: State }) {
+function OpenDetail({ detail, state }: { detail: Detail; state: State }) {
+  const { kind, name } = detail;
   const rows = bridgeRowsOf(state.status);
   const details = {
     id: <IdDetail txId={name} state={state} />,
-    question: <QuestionDetail name={name} />,
+    question: <QuestionDetail detail={detail} />,
     evidence: <EvidenceDetail id={name} />,
     bridge: <BridgeDetail id={name} rows={rows} nowMs={state.nowMs} />,
     deposit: <DepositDetail depositKey={name} rows={rows} state={state} />,

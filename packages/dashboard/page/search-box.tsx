@@ -15,6 +15,9 @@ export function SearchBox({ address, hint, onEnter }: { address: Address; hint: 
   /** The text that this field has last put into the address. */
   const sent = useRef(searched);
   const timer = useRef(0);
+  /** The view in which the search began, and to which its end returns. */
+  const origin = useRef<Address>({ view: "overview" });
+  if (address.view !== "search") origin.current = { ...address, detail: undefined };
   // Back, or a link, changes the text. The field's own search must not undo later keystrokes.
   useEffect(() => {
     if (searched !== sent.current) setText(searched);
@@ -27,7 +30,7 @@ export function SearchBox({ address, hint, onEnter }: { address: Address; hint: 
     const wanted = withoutTokens(typed.replaceAll(/\p{C}/gu, "")).trim();
     if (wanted === sent.current) return;
     sent.current = wanted;
-    const hash = hashOf(wanted === "" ? { view: "overview" } : { view: "search", text: wanted });
+    const hash = hashOf(wanted === "" ? origin.current : { view: "search", text: wanted });
     // One search is one step of the browser's history, however many keys it takes.
     if (location.hash.startsWith("#search")) location.replace(hash);
     else location.assign(hash);

@@ -7,10 +7,11 @@ import { ApiError, pathWith, read, segmentOf } from "./shared/api.ts";
 import { Abbreviated } from "./shared/copyable.tsx";
 import { IdLink } from "./shared/id-link.tsx";
 import { Failure, Progress } from "./shared/lists.tsx";
-import type { Guard } from "./shared/meaning.ts";
-import { Badge, Outcome, Section, ShortValue, Table } from "./shared/parts.tsx";
+import { type Guards, guardsOf } from "./shared/meaning.ts";
+import { Badge, Outcome, Section, Table } from "./shared/parts.tsx";
 import type { State } from "./shared/state.ts";
 import { usePolled } from "./shared/use-polled.ts";
+import { ShortValue } from "./shared/values.tsx";
 
 /** The node's maximum number of matches, which the address's `only=all` asks for. */
 const MATCHES_MAX = 1_000;
@@ -34,7 +35,7 @@ export function Search({ state, address }: { state: State; address: Address }) {
     <>
       {tracksDeposits(state) && <Deposits rows={bridgeRowsOf(state.status)} nowMs={state.nowMs} address={{ ...address, only: undefined }} />}
       {QUESTION_NAME.test(text) && <FoundQuestions text={text} />}
-      <FoundIds text={text} showsAll={address.only === "all"} guards={state.status.guards} />
+      <FoundIds text={text} showsAll={address.only === "all"} guards={guardsOf(state.status)} />
     </>
   );
 }
@@ -82,7 +83,7 @@ function FoundQuestions({ text }: { text: string }) {
   );
 }
 
-function FoundIds({ text, showsAll, guards }: { text: string; showsAll: boolean; guards: readonly Guard[] }) {
+function FoundIds({ text, showsAll, guards }: { text: string; showsAll: boolean; guards: Guards }) {
   const polled = usePolled<SearchResult>(pathWith("/v1/search", { text, limit: showsAll ? MATCHES_MAX : undefined }));
   const { matches = [], more = false, gaps = [] } = polled.answer ?? {};
   return (
@@ -105,7 +106,7 @@ function FoundIds({ text, showsAll, guards }: { text: string; showsAll: boolean;
       />
       <p class="note">
         {more && <>These are the first {matches.length} matches. {!showsAll && <><a href={linkTo({ only: "all" })}>Show more</a>. </>}</>}
-        A whole id is found at any age, and a finished one also by its key or chain transaction. Other searches cover the ids in this node's memory.
+        A whole id or question is found at any age, and a finished id also by its key or chain transaction. Other searches cover the ids in this node's memory.
       </p>
     </Section>
   );

@@ -160,6 +160,11 @@ export async function playBridge({
   await rowOf(held).getByText("Paused").waitFor();
   await bridge("euros").getByText("4 of 4").waitFor();
   await inspectState("paused", ALL_VIEWS);
+  await rowOf(held).getByRole("link").click();
+  await dialog.locator("[aria-current=step]").getByText("its delay starts again").waitFor();
+  assert.equal(await dialog.locator(".steps > .done").count(), 2, "the hold is not done");
+  await inspect("held-in-pause");
+  await closeDialog();
   await dollars.send(guardCalls.rearm(dollars.guardians[2].address));
   await dollars.send(guardCalls.resume());
 

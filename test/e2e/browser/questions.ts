@@ -33,7 +33,7 @@ export async function playQuestions(
   say("a dispute shows the values, and what this trustee can do");
   for (const [at, node] of others.entries()) await call(node, "", { value: at === 0 ? "6" : "5" });
   await dialog.getByText(`quorate ask ${NAME} VALUE --replace`).waitFor();
-  await dialog.getByText("Value of trustee-2").waitFor();
+  await dialog.locator("[data-stance=differs] [data-holder=trustee-2]").waitFor();
   await page.locator("#verdict h2").getByText("A question is disputed").waitFor();
   await inspect("5-dispute");
 

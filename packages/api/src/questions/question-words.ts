@@ -93,17 +93,28 @@ export interface NextStep {
   readonly command: string | null;
 }
 
-/** The one command that this trustee needs. @param program how the reader starts the command line */
-export function nextStepOf(question: QuestionView, program = "quorate"): NextStep {
+/**
+ * The one command that this trustee needs.
+ * @param program how the reader starts the command line
+ * @param input the words that give a value, such as `--list FILE`
+ * @param showsDiff the reader already sees how the files differ
+ */
+export function nextStepOf(
+  question: QuestionView,
+  program = "quorate",
+  { input = "VALUE", showsDiff = false } = {},
+): NextStep {
   const { name, state, value, lost, waitsFor } = question;
   const step = (advice: string, words: string): NextStep => ({
     advice,
     command: `${program} ${words}`,
   });
-  const compare = `For a document or a list, "${program} diff ${name}" shows what differs.`;
+  const compare = showsDiff
+    ? ""
+    : ` For a document or a list, "${program} diff ${name}" shows what differs.`;
   const correct = step(
-    `Check this trustee's value, and do not just copy another. ${compare} If it is wrong, give the right one`,
-    `ask ${name} VALUE --replace`,
+    `Check this trustee's value, and do not just copy another.${compare} If it is wrong, give the right one`,
+    `ask ${name} ${input} --replace`,
   );
   if (lost === "missing") return step("An operator must act. See", "status");
   if (lost !== undefined) return none();
@@ -118,7 +129,7 @@ export function nextStepOf(question: QuestionView, program = "quorate"): NextSte
     case "hold":
       if (!hasMostSupport(question)) return correct;
       return step(
-        `A correction by ${names} ends this without a command here. ${compare} If this trustee's value is right, and none comes, overrule the dissent`,
+        `A correction by ${names} ends this without a command here.${compare} If this trustee's value is right, and none comes, overrule the dissent`,
         `questions confirm ${name}`,
       );
     case "agreement":

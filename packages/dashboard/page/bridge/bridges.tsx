@@ -5,13 +5,7 @@ import { Dialog } from "../shared/dialog.tsx";
 import { Badge, Facts, Section, Table } from "../shared/parts.tsx";
 import type { State } from "../shared/state.ts";
 import { GuardDetail } from "./guards.tsx";
-import { standingOf } from "./stages.ts";
-
-/**
- * A bridge row's id. The consumer's address is only the fallback, because one consumer may have
- * several routes, one for each event.
- */
-const idOfRow = ({ tracked, consumer }: BridgeRow): string => tracked?.id ?? consumer;
+import { idOfRow, standingOf } from "./stages.ts";
 
 export function Bridges({ rows, state }: { rows: readonly BridgeRow[]; state: State }) {
   const { problems, nowMs } = state;

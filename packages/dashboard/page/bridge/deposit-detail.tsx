@@ -11,7 +11,7 @@ import { Badge, Facts, Icon } from "../shared/parts.tsx";
 import type { State } from "../shared/state.ts";
 import { usePolled } from "../shared/use-polled.ts";
 import { rowOfDeposit } from "./deposits.tsx";
-import { missingFor, stageOf } from "./stages.ts";
+import { isHeldInPause, missingFor, stageOf } from "./stages.ts";
 
 /** The dialog of the deposit with this key. */
 export function DepositDetail({ depositKey, rows, state }: { depositKey: string; rows: readonly BridgeRow[]; state: State }) {
@@ -34,7 +34,7 @@ function Steps({ deposit, row, state }: { deposit: TrackedDeposit; row: BridgeRo
   const { label, tone, meaning } = stageOf(deposit, row);
   const { stage, to } = deposit;
   const voters = (tx?.votes ?? []).map(({ nodeId }) => nodeId);
-  const isHeld = stage === "held" || stage === "unapproved";
+  const isHeld = stage === "held" || stage === "unapproved" || isHeldInPause(deposit);
   const isLastStep = stage !== "voting" && !isHeld;
   const stateOf = (isCurrent: boolean, isDone: boolean): StepState => (isCurrent ? tone : isDone ? "done" : "later");
   return (
@@ -103,6 +103,7 @@ function Hold({ deposit, row, meaning }: { deposit: TrackedDeposit; row: BridgeR
   return (
     <>
       <p>{meaning} {stage === "held" && `That ends at ${clockTime(heldUntil)}.`}</p>
+      {isHeldInPause(deposit) && <p>This deposit is still held, and its delay starts again when the bridge is resumed.</p>}
       {approvals !== null && (
         <p>
           It has {approvals.given} approvals, and needs {approvals.required}. {missing !== "" && <b>Missing: {missing}</b>}

@@ -58,7 +58,10 @@ function DepositTable(props: { deposits: readonly TrackedDeposit[]; rows: readon
           return <><Badge tone={tone}>{label}</Badge>{note && <small>{note}</small>}</>;
         },
         Recipient: ({ to }) => (to === null ? "–" : <Abbreviated text={to} />),
-        Bridge: (deposit) => rowOfDeposit(rows, deposit)?.name ?? "–",
+        Bridge: (deposit) => {
+          const row = rowOfDeposit(rows, deposit);
+          return row && row.name === row.consumer ? <Abbreviated text={row.name} /> : (row?.name ?? "–");
+        },
         "Source transaction": ({ transactionHash }) => <Abbreviated text={transactionHash} />,
         Age: ({ seenAt }) => <time dateTime={seenAt} title={clockTime(seenAt)}>{ageInWords(nowMs - Date.parse(seenAt))}</time>,
       }}

@@ -48,7 +48,7 @@ const STAGES: Readonly<Record<string, Stage>> = {
   paused: {
     label: "Paused",
     tone: "bad",
-    meaning: "The bridge is paused. It can be paid after the owner resumes the bridge.",
+    meaning: "The bridge is paused. It pays nothing until its owner resumes it.",
   },
   reverts: {
     label: "Payment reverts",
@@ -88,15 +88,26 @@ export function missingFor({ approvals }: TrackedDeposit, row: BridgeRow | undef
   return approvals.missing.map((address) => guardianName(address, row?.guard));
 }
 
+/** A pause releases no hold, although the deposit's stage is then the pause. */
+export const isHeldInPause = ({ stage, heldAt }: TrackedDeposit): boolean =>
+  stage === "paused" && heldAt !== null;
+
 export function stageOf(deposit: TrackedDeposit, row: BridgeRow | undefined): Stage {
   const stage = STAGES[deposit.stage] ?? { label: deposit.stage, tone: "quiet", meaning: "" };
   const missing = missingFor(deposit, row).join(", ");
   const isWaitingForApproval = deposit.stage === "held" || deposit.stage === "unapproved";
   if (isWaitingForApproval && missing !== "")
     return { ...stage, tone: "warn", note: `needs approval from ${missing}` };
+  if (isHeldInPause(deposit)) return { ...stage, note: "still held" };
   if (deposit.stage === "held") return { ...stage, note: `until ${clockTime(deposit.heldUntil)}` };
   return deposit.stage === "payable" && row?.tracked?.isLate ? { ...stage, tone: "warn" } : stage;
 }
+
+/**
+ * A bridge row's id. The consumer's address is only the fallback, because one consumer may have
+ * several routes, one for each event.
+ */
+export const idOfRow = ({ tracked, consumer }: BridgeRow): string => tracked?.id ?? consumer;
 
 /** A bridge's status label, chosen by its most severe known condition. */
 export function standingOf(row: BridgeRow, problems: readonly Problem[]): Standing {

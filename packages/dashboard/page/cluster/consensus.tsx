@@ -5,6 +5,7 @@ import { usePolled } from "../shared/use-polled.ts";
 import { Bans, useBans } from "./bans.tsx";
 import { Cluster } from "./cluster.tsx";
 import { Plots } from "./plots.tsx";
+import { Proposals } from "./proposals.tsx";
 import { Submitter } from "./submitter.tsx";
 import { Tiles } from "./tiles.tsx";
 import { Trustees } from "./trustees.tsx";
@@ -21,6 +22,7 @@ export function Consensus({ state }: { state: State }) {
       <Plots status={status} transactions={transactions} submissions={submitter?.submissions ?? []} />
       <Trustees state={state} />
       <Bans polled={bans} state={state} />
+      <Proposals nodeId={status.nodeId} />
       <Routes status={status} />
       <div class="columns">
         <Cluster status={status} />

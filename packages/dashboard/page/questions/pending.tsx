@@ -2,7 +2,7 @@ import type { NodeStatus, PendingEntry, PendingPage } from "@quorate/api";
 import { type Address, hashOf } from "../shared/address.ts";
 import { pathWith } from "../shared/api.ts";
 import { clockTime, someNames } from "../shared/format.ts";
-import { IdLink } from "../shared/id-link.tsx";
+import { IdLink, QuestionLink } from "../shared/id-link.tsx";
 import { Pages, Progress } from "../shared/lists.tsx";
 import { Badge, Section, Status, Table } from "../shared/parts.tsx";
 import { usePolled } from "../shared/use-polled.ts";
@@ -45,7 +45,7 @@ function PendingTable({ rows, status }: { rows: readonly PendingEntry[]; status:
       empty="No id awaits this trustee's vote."
       attributesOf={({ txId }) => ({ key: txId, "data-pending": txId })}
       columns={{
-        Id: ({ txId, question, openedAt }) => (openedAt === null && question !== null ? question : <IdLink txId={txId} />),
+        Id: ({ txId, question, openedAt }) => (openedAt === null && question !== null ? <QuestionLink name={question} /> : <IdLink txId={txId} />),
         Status: (entry) =>
           entry.status === "ABORTED_BYZANTINE" ? <><Badge tone="warn">timed out</Badge> <small>ask {entry.question}</small></> : <Status code={entry.status} />,
         "Has a value": ({ voters }) => someNames(voters),

@@ -11,10 +11,15 @@ export type View = (typeof VIEWS)[number];
 const LIST_PARAMETERS = ["text", "only", "after"] as const;
 /** The dialogs that can be open over a view. Each is a parameter that names the thing shown. */
 const DETAILS = ["id", "question", "evidence", "bridge", "deposit", "help"] as const;
+/** The parameters of a question's dialog: the value to compare with, a page's cursor, and a row's key. */
+const DETAIL_PARAMETERS = ["against", "from", "row"] as const;
 
 export interface Detail {
   readonly kind: (typeof DETAILS)[number];
   readonly name: string;
+  readonly against?: string | undefined;
+  readonly from?: string | undefined;
+  readonly row?: string | undefined;
 }
 
 export interface Address {
@@ -36,7 +41,13 @@ export function addressOf(hash: string): Address {
     text: get("text"),
     only: get("only"),
     after: get("after"),
-    detail: kind && { kind, name: get(kind) ?? "" },
+    detail: kind && {
+      kind,
+      name: get(kind) ?? "",
+      against: get("against"),
+      from: get("from"),
+      row: get("row"),
+    },
   };
 }
 
@@ -44,6 +55,8 @@ export function hashOf(address: Address): string {
   const parameters = new URLSearchParams();
   for (const key of LIST_PARAMETERS) if (address[key]) parameters.set(key, address[key]);
   if (address.detail) parameters.set(address.detail.kind, address.detail.name);
+  for (const key of DETAIL_PARAMETERS)
+    if (address.detail?.[key]) parameters.set(key, address.detail[key]);
   const query = withoutTokens(parameters.toString()).replaceAll("%3A", ":");
   return `#${address.view}${query === "" ? "" : "?"}${query}`;
 }
@@ -55,6 +68,21 @@ export const linkTo = (changes: Partial<Address>): string =>
 /** The link that opens a dialog over the present view. */
 export const linkToDetail = (kind: Detail["kind"], name: string): string =>
   linkTo({ detail: { kind, name } });
+
+/**
+ * Closes the dialog, and leaves no step behind on which Back would open it again. So it returns to
+ * the step from which the dialog was opened, unless a link from elsewhere has opened it.
+ */
+export function closeDetail(): void {
+  const view = linkTo({ detail: undefined });
+  const opener = navigation
+    .entries()
+    .slice(0, navigation.currentEntry?.index)
+    .map(({ key, url }) => ({ key, address: url === null ? null : addressOf(new URL(url).hash) }))
+    .findLast(({ address }) => address?.detail === undefined);
+  if (opener?.address && hashOf(opener.address) === view) navigation.traverseTo(opener.key);
+  else location.replace(view);
+}
 
 export function useAddress(): Address {
   const [hash, setHash] = useState(location.hash);

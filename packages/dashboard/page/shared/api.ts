@@ -34,16 +34,31 @@ const TIMEOUT_MS = 10_000;
 const urlOf = (path: string): string => new URL(`.${path}`, location.href).href;
 
 /** Fetches JSON from the API. Never rejects: a failure is returned as an `ApiError`. */
-export async function read<T>(path: string): Promise<T | ApiError> {
+export const read = <T>(path: string): Promise<T | ApiError> =>
+  request(path, (response) => response.json() as Promise<T>, AbortSignal.timeout(TIMEOUT_MS));
+
+/** Fetches a file, for as long as that takes. Whatever its content, a browser only saves this type. */
+export const readFile = (path: string): Promise<Blob | ApiError> =>
+  request(
+    path,
+    async (response) => new Blob([await response.blob()], { type: "application/octet-stream" }),
+    null,
+  );
+
+async function request<T>(
+  path: string,
+  bodyOf: (response: Response) => Promise<T>,
+  signal: AbortSignal | null,
+): Promise<T | ApiError> {
   const own = token.get();
   try {
     const response = await fetch(urlOf(path), {
       headers: own === null ? {} : { authorization: `Bearer ${own}` },
-      signal: AbortSignal.timeout(TIMEOUT_MS),
+      signal,
       cache: "no-store",
     });
+    if (response.ok) return await bodyOf(response);
     const body: unknown = await response.json();
-    if (response.ok) return body as T;
     const { error } = (body ?? {}) as {
       error?: { code?: string; message?: string; diagnosis?: string };
     };

@@ -1,6 +1,6 @@
 /** The `quorate` commands that take a subcommand. */
 const GROUPS =
-  "ban|bridge|cluster|dev|evidence|guard|log|records|submissions|submitter|token|trustee";
+  "ban|bridge|cluster|dev|documents|evidence|guard|log|questions|records|submissions|submitter|token|trustee";
 /**
  * Matches a command's argument: a placeholder in capitals, a JSON file name or a hexadecimal value.
  */

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { linkTo } from "./address.ts";
+import { closeDetail } from "./address.ts";
 
 /**
  * Shows the detail that the address names. It is a native modal dialog, so the browser traps the
@@ -14,18 +14,17 @@ export function Dialog({ title, children }: { title: string; children: Component
     // Removing an open dialog would drop the focus.
     return () => dialog?.close();
   }, []);
-  const leave = (): void => location.assign(linkTo({ detail: undefined }));
   return (
     <dialog
       ref={element}
-      onClose={() => element.current?.isConnected && leave()}
-      onClick={(event) => event.target === element.current && leave()}
+      onClose={() => element.current?.isConnected && closeDetail()}
+      onClick={(event) => event.target === element.current && closeDetail()}
       aria-labelledby="dialog-title"
     >
       <div class="dialog">
         <header>
           <h2 id="dialog-title">{title}</h2>
-          <button type="button" onClick={leave} aria-label="Close">✕</button>
+          <button type="button" onClick={closeDetail} aria-label="Close">✕</button>
         </header>
         {children}
       </div>

@@ -1,5 +1,13 @@
 import { expect, it } from "vitest";
-import { balanceInWords, checkInWords, outcomeOf, violationsOf, votesInWords } from "./meaning.ts";
+import {
+  balanceInWords,
+  checkInWords,
+  findingInWords,
+  leadingValueOf,
+  outcomeOf,
+  violationsOf,
+  votesInWords,
+} from "./meaning.ts";
 
 it("tells a late vote from a missing one", () => {
   const violations = ["a", "b", "c"].map(
@@ -28,8 +36,9 @@ it("calls a deposit's record neither confirmed nor good, and says who refutes it
     { nodeId: "b", report: { refuted: { first: [{ logHash }] } } },
     { report: null },
   ];
-  expect(outcomeOf({ ...record, txId: "tx-1" })).toMatchObject({ label: "confirmed" });
-  expect(outcomeOf(record)).toMatchObject({ label: "recorded", tone: "busy" });
+  expect(outcomeOf({ ...record, txId: "tx-1" }, [])).toMatchObject({ label: "confirmed" });
+  expect(outcomeOf(record, null), "without a bridge").toMatchObject({ label: "confirmed" });
+  expect(outcomeOf(record, [])).toMatchObject({ label: "recorded", tone: "busy" });
   const displaced = outcomeOf({ ...record, value: `${2n ** 200n}` }, [{ watches }] as never);
   expect(displaced.label).toBe("recorded");
   expect(outcomeOf(record, [{ watches }] as never)).toEqual({
@@ -45,6 +54,21 @@ it("shows a split vote as split", () => {
     return votesInWords({ txId: "t", status: "COLLECTING", votes }, 5);
   });
   expect(shown).toEqual(["3/5", "split 3:2", "split 4 ways"]);
+});
+
+it("knows the leading value of an id without a result", () => {
+  const leading = ["8777", "7788", ""].map((values) => {
+    const votes = values.split("").map((value) => ({ nodeId: "", value, issuedAt: "" }));
+    return leadingValueOf({ txId: "t", status: "COLLECTING", votes });
+  });
+  expect(leading).toEqual(["7", null, null]);
+});
+
+it("shows a finding's hashes as hashes, and leaves its id alone", () => {
+  const hash = `0x${"ab".repeat(32)}`;
+  const said = (value: string) =>
+    `a signed two votes for ${BigInt(hash)} in epoch 1: ${value} and 2.`;
+  expect(findingInWords(said(`${BigInt(hash)}`))).toBe(said(hash));
 });
 
 it("does not round a small balance to zero", () => {

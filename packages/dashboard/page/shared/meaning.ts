@@ -11,6 +11,11 @@ interface Outcome {
 }
 
 export type Guard = NonNullable<NodeStatus["guards"]>[number];
+/** The guards of the cluster's bridges. Null if it has no bridge, so that no id is a deposit's. */
+export type Guards = readonly Guard[] | null;
+
+export const guardsOf = ({ guards, routes, bridges }: NodeStatus): Guards =>
+  guards.length + routes.length + bridges.length === 0 ? null : guards;
 
 /**
  * Matches a deposit's transaction id: the source log's 32-byte key, a colon, and the number of the
@@ -43,7 +48,7 @@ function outcomeOfDeposit(logHash: string, guards: readonly Guard[]): Outcome {
   if (paid !== undefined) return { label: "paid", tone: "quiet", reason: paid.amount.text };
   const held = funds.flatMap(({ holds }) => holds.first).find((one) => one.logHash === logHash);
   if (held !== undefined) return { label: "held", tone: "warn", reason: held.amount.text };
-  return { label: "recorded", tone: "busy", reason: "recorded, which does not mean paid" };
+  return { label: "recorded", tone: "busy", reason: "but not known to be paid" };
 }
 
 /**
@@ -52,11 +57,11 @@ function outcomeOfDeposit(logHash: string, guards: readonly Guard[]): Outcome {
  */
 export function outcomeOf(
   { txId, status, reason, value, lost }: TransactionUpdate,
-  guards: readonly Guard[] = [],
+  guards: Guards = null,
 ): Outcome {
   // Look the deposit up by its log hash, because a forged log may have been paid under the same
   // key.
-  if (DEPOSIT_ID.test(txId) && status === "CONFIRMED")
+  if (guards !== null && DEPOSIT_ID.test(txId) && status === "CONFIRMED")
     return outcomeOfDeposit(valueInFull(value ?? ""), guards);
   if (status === "SUBMITTED" && lost !== undefined)
     return {
@@ -94,6 +99,21 @@ export function violationsOf({
   }
   return [...phrases.values()];
 }
+
+/** An id's result, or else the value with the most votes. Null if no value leads. */
+export function leadingValueOf({ value, votes = [] }: TransactionUpdate): string | null {
+  const [first, second] = [...Map.groupBy(votes, (vote) => vote.value).values()].toSorted(
+    (a, b) => b.length - a.length,
+  );
+  return value ?? (first?.length === second?.length ? null : (first?.[0]?.value ?? null));
+}
+
+/**
+ * Shows the hashes in an evidence's finding as hashes. The sentence itself is part of the evidence
+ * file's format, and has every value in decimal.
+ */
+export const findingInWords = (finding: string): string =>
+  finding.replaceAll(/(?<=voted |: | and )\d+(?=[ .]|$)/g, valueInFull);
 
 /** Counts a transaction's votes, as in "4/5". Votes for different values are shown as "split 3:2". */
 export function votesInWords({ votes }: TransactionUpdate, totalNodes: number): string {

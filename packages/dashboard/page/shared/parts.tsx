@@ -1,10 +1,8 @@
 import type { Check, TransactionUpdate } from "@quorate/api";
-import { valueInFull } from "@quorate/api/internal";
 import type { ComponentChildren, JSX, TargetedMouseEvent } from "preact";
 import { splitAtCode } from "./code-spans.ts";
-import { Abbreviated } from "./copyable.tsx";
 import { type Tone, toneOf, words } from "./format.ts";
-import { checkInWords, type Guard, outcomeOf } from "./meaning.ts";
+import { checkInWords, type Guards, outcomeOf } from "./meaning.ts";
 
 export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return <span class={`badge ${tone}`}>{children}</span>;
@@ -36,18 +34,9 @@ export const Prose = ({ text }: { text: string }) => (
   <>{splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
 );
 
-export function Outcome({ tx, guards }: { tx: TransactionUpdate; guards: readonly Guard[] }) {
+export function Outcome({ tx, guards }: { tx: TransactionUpdate; guards: Guards }) {
   const { tone, label } = outcomeOf(tx, guards);
   return <Badge tone={tone}>{label}</Badge>;
-}
-
-/**
- * Shows a value in a table cell. Up to 25 digits fit, which is a million ether in wei. Longer
- * values are abbreviated.
- */
-export function ShortValue({ value }: { value: string }) {
-  const text = valueInFull(value);
-  return text.length <= 25 ? <span>{text}</span> : <Abbreviated text={text} ends={8} />;
 }
 
 export function Tile(props: { label: string; value: ComponentChildren; note?: string; tone?: Tone }) {

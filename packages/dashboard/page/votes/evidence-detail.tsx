@@ -5,6 +5,7 @@ import { Dialog } from "../shared/dialog.tsx";
 import { clockTime, words } from "../shared/format.ts";
 import { IdLink } from "../shared/id-link.tsx";
 import { Progress } from "../shared/lists.tsx";
+import { findingInWords } from "../shared/meaning.ts";
 import { Facts } from "../shared/parts.tsx";
 import { usePolled } from "../shared/use-polled.ts";
 
@@ -18,7 +19,7 @@ export function EvidenceDetail({ id }: { id: string }) {
       {answer !== null && (
         <>
           {typeof answer.finding === "string" ? (
-            <p class="finding">{answer.finding}</p>
+            <p class="finding">{findingInWords(answer.finding)}</p>
           ) : (
             <p class="bad">It proves nothing: {answer.problem ?? "it can't be verified"}</p>
           )}

@@ -7,7 +7,7 @@ import { Dialog } from "../shared/dialog.tsx";
 import { clockTime, words } from "../shared/format.ts";
 import { QuestionLink } from "../shared/id-link.tsx";
 import { Failure, Progress } from "../shared/lists.tsx";
-import { outcomeOf } from "../shared/meaning.ts";
+import { guardsOf, outcomeOf } from "../shared/meaning.ts";
 import { Badge, type Fact, Facts, Outcome } from "../shared/parts.tsx";
 import type { State } from "../shared/state.ts";
 import { usePolled } from "../shared/use-polled.ts";
@@ -61,7 +61,8 @@ function UnknownId({ txId, failure }: { txId: string; failure: ApiError }) {
   );
 }
 
-function factsOfTally(tx: TransactionView, { status: { guards } }: State): Fact[] {
+function factsOfTally(tx: TransactionView, { status }: State): Fact[] {
+  const guards = guardsOf(status);
   const { reason } = outcomeOf(tx, guards);
   const isLone = tx.status === "COLLECTING" && tx.deadlineAt === null;
   return [
@@ -76,7 +77,7 @@ function factsOfTally(tx: TransactionView, { status: { guards } }: State): Fact[
 
 function factsOfArchive(txId: string, { status, value, reason }: SearchMatch, state: State): Fact[] {
   if (status === null) return [];
-  const outcome = <Outcome tx={{ txId, status, value, reason }} guards={state.status.guards} />;
+  const outcome = <Outcome tx={{ txId, status, value, reason }} guards={guardsOf(state.status)} />;
   return [
     ["Status", <>{outcome} {reason && reasonInWords(reason)}</>],
     ["Value", value === null ? "–" : <Copyable text={valueInFull(value)} />],

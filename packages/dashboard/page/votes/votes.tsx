@@ -4,9 +4,10 @@ import { pathWith } from "../shared/api.ts";
 import { clockTime, someNames } from "../shared/format.ts";
 import { IdLink } from "../shared/id-link.tsx";
 import { Filters, Pages, Progress } from "../shared/lists.tsx";
-import { outcomeOf, violationsOf, votesInWords } from "../shared/meaning.ts";
-import { Outcome, Section, ShortValue, Table } from "../shared/parts.tsx";
+import { guardsOf, outcomeOf, violationsOf, votesInWords } from "../shared/meaning.ts";
+import { Outcome, Section, Table } from "../shared/parts.tsx";
 import { usePolled } from "../shared/use-polled.ts";
+import { ShortValue } from "../shared/values.tsx";
 
 interface Page {
   readonly transactions: readonly TransactionView[];
@@ -49,7 +50,8 @@ export function NewestVotes({ status }: { status: NodeStatus }) {
 }
 
 function VoteTable({ rows, status, empty }: { rows: readonly TransactionView[]; status: NodeStatus; empty: string }) {
-  const { guards, totalNodes } = status;
+  const { totalNodes } = status;
+  const guards = guardsOf(status);
   return (
     <Table
       kind="feed"
