@@ -87,7 +87,8 @@ export async function inBrowser(play: (harness: Harness) => Promise<void>): Prom
   const directory = await mkdtemp(join(tmpdir(), "quorate-browser-"));
   const undo = [() => rm(directory, { recursive: true, force: true }), () => browser.close()];
   const reader = { colorScheme: "light", locale: "en-GB", timezoneId: "Asia/Tokyo" } as const;
-  const page = await browser.newPage({ viewport: DESKTOP, ...reader });
+  // The proxy's certificate is from the test's own authority.
+  const page = await browser.newPage({ viewport: DESKTOP, ignoreHTTPSErrors: true, ...reader });
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   // The page must not depend on WebSockets, which many proxies block.
   await page.addInitScript("delete window.WebSocket");
