@@ -120,8 +120,9 @@ export class Documents {
     if (types === null) return refuse("NOT_A_LIST", { name });
     const find = ({ path: listPath, indexPath }: StoredDocument) =>
       findRow({ listPath, indexPath }, { root: formatValueHex(list.value), types, key });
-    let found = await find(list);
-    if (!found.ok && found.error.kind === "damaged") {
+    // Damage can also look like a newer format. If the file is intact, the second try says so.
+    let found = await find(list).catch(() => null);
+    if (found === null || (!found.ok && found.error.kind === "damaged")) {
       const repaired = await repair();
       if (repaired instanceof Refusal) return repaired;
       found = await find(repaired);
@@ -226,10 +227,10 @@ export class Documents {
     value: Value,
     how: { readonly verify: boolean; readonly progress: Progress },
   ): Promise<Result<StoredDocument, string>> {
-    const form = await this.#formOf(name, facts, value, how.progress);
+    const form = await this.#formOf(name, value, how.progress);
     if (form === null)
       return err(
-        `its backend gave no file, and fewer than ${this.#witnessesNeeded} trustees say which kind of file the value has`,
+        `its backend gave no such file, and fewer than ${this.#witnessesNeeded} trustees say which kind of file the value has`,
       );
     const { clock, shelf } = this.#deps;
     const role = value === facts.result ? "result" : "given";
@@ -239,11 +240,11 @@ export class Documents {
 
   /**
    * A value does not bind its form: a root's two children would pass as a document, and its rows as
-   * those of other types. So the form comes from this node's backend, or from f + 1 trustees.
+   * those of other types. So the form comes from this node's backend, if it has given that very value,
+   * or else from f + 1 trustees.
    */
   async #formOf(
     name: QuestionName,
-    { own }: QuestionValues,
     value: Value,
     progress: Progress,
   ): Promise<DocumentForm | null> {
@@ -253,8 +254,9 @@ export class Documents {
     if (known !== null && known.role !== "compared") return known.form;
     progress("asking the other trustees for the file");
     const [named] = await fetcher.askForms(name, value);
-    if (named !== undefined && named.trustees.length >= this.#witnessesNeeded) return named.form;
-    return (own === null ? null : store.useOf(name, own))?.form ?? null;
+    return named !== undefined && named.trustees.length >= this.#witnessesNeeded
+      ? named.form
+      : null;
   }
 
   /** f + 1, where f is less than a third of the trustees. One trustee is never enough. */

@@ -55,9 +55,12 @@ export class Shelf {
     return ok(kept);
   }
 
-  /** Notes that a question needs a document, whether or not the store has it. */
+  /** Notes that a question needs a document. It never costs a given file, or a result's. */
   note(use: DocumentUse): void {
-    this.#deps.store.putUse(this.#merged(use));
+    const { store } = this.#deps;
+    const before = store.useOf(use.name, use.value);
+    const hasFile = before !== null && before.role !== "compared" && !before.isMissing;
+    if (!hasFile || store.get(use) !== null) store.putUse(this.#merged(use));
   }
 
   /**
@@ -90,7 +93,8 @@ export class Shelf {
     });
     fetch.listeners.add(how.progress);
     const outcome = await fetch.outcome;
-    if (outcome.ok) this.#noteIfNew(use);
+    // A result that is noted without its file is reported, and fetched again later.
+    if (outcome.ok || use.role === "result") this.#noteIfNew(use);
     return outcome;
   }
 

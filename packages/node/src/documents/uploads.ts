@@ -12,6 +12,9 @@ const IDLE_MS = 600_000;
 /** When the list is full, an upload that has been idle for this long gives way, in ms. */
 const ABANDONED_MS = 30_000;
 
+/** The free disk space is checked again after this many bytes, because others use it up too. */
+const DISK_CHECK_BYTES = 2 ** 20;
+
 interface Upload {
   readonly draft: DocumentPaths;
   bytes: number;
@@ -42,10 +45,8 @@ export class Uploads {
     part: AsyncIterable<Uint8Array>,
   ): Promise<number | Refusal> {
     if (offset + length > LIST_LIMITS.bytesMax) return await this.#refuseAsTooLarge(id);
-    if (!(await this.#store.hasDiskSpace(length)))
-      return unavailable(
-        `the disk of ${this.#store.directory} is nearly full: free some space, or give the value without its file`,
-      );
+    await this.#store.openDrafts();
+    if (!(await this.#store.hasDiskSpace(length))) return await this.#refuseForDisk(id);
     if (!this.#uploads.has(id) && offset > 0) return incomplete(0, offset);
     const lacksRoom = (): boolean => !this.#uploads.has(id) && this.#uploads.size >= UPLOADS_MAX;
     if (lacksRoom()) await this.dropIdle(ABANDONED_MS);
@@ -92,6 +93,9 @@ export class Uploads {
     for await (const chunk of part) {
       if (upload.bytes + chunk.length > LIST_LIMITS.bytesMax)
         return await this.#refuseAsTooLarge(id);
+      const isCheckDue = (upload.bytes % DISK_CHECK_BYTES) + chunk.length >= DISK_CHECK_BYTES;
+      if (isCheckDue && !(await this.#store.hasDiskSpace(chunk.length)))
+        return await this.#refuseForDisk(id);
       await file.appendFile(chunk);
       upload.bytes += chunk.length;
     }
@@ -101,6 +105,13 @@ export class Uploads {
   async #refuseAsTooLarge(id: string): Promise<Refusal> {
     await this.#drop(id);
     return refuse("DOCUMENT_TOO_LARGE", { bytes: LIST_LIMITS.bytesMax });
+  }
+
+  async #refuseForDisk(id: string): Promise<Refusal> {
+    await this.#drop(id);
+    return unavailable(
+      `the disk of ${this.#store.directory} is nearly full: free some space, or give the value without its file`,
+    );
   }
 
   async #drop(id: string): Promise<void> {

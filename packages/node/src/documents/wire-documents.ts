@@ -49,14 +49,11 @@ export function wireDocuments(ports: DocumentPorts) {
   const keeper = new Keeper({ ...ports, shelf });
   requests.listen((_peer, request) => answerPeer(store, request));
 
-  let failure: string | null = null;
-  /** Never rejects: a node votes without its documents. */
-  const open = async (): Promise<void> => {
-    failure = await store.open().then(() => null, messageOf);
-  };
+  /** Never rejects: a node votes without its documents, and `store.failure` has the cause. */
+  const open = (): Promise<void> => store.open().catch(() => {});
   const problems = (): Problem[] => {
     try {
-      return [...problemsOfStore(store, failure), ...problemsOfPeers(fetcher)];
+      return [...problemsOfStore(store, store.failure), ...problemsOfPeers(fetcher)];
     } catch (error) {
       return problemsOfStore(store, messageOf(error));
     }
@@ -75,7 +72,9 @@ export function wireDocuments(ports: DocumentPorts) {
       await open();
       work.dropExpired();
       await uploads.dropIdle();
-      if (store.isOpen) await keeper.refetch(options);
+      if (!store.isOpen) return;
+      await store.hasDiskSpace(0);
+      await keeper.refetch(options);
     }),
   ];
   return {
@@ -84,7 +83,6 @@ export function wireDocuments(ports: DocumentPorts) {
     uploads,
     keeper,
     work,
-    problem: (): string | null => failure,
     problems,
     open,
     run: (options: Options): Promise<void> => runTogether(jobs, options),
@@ -101,6 +99,8 @@ function problemsOfStore(store: DocumentStore, failure: string | null): Problem[
     { ...problemOf("warning", "DocumentsUnavailable", cause), key },
   ];
   if (failure !== null) return problem("store", failure);
+  if (store.isDiskLow)
+    return problem("disk", `the disk of ${store.directory} is nearly full, so it takes no file`);
   if (!store.isOpen || store.missing === 0) return [];
   const names = store.listUses({ only: "missing", limit: NAMED_MAX }).map(({ name }) => name);
   const more = store.missing > names.length ? ` and ${store.missing - names.length} more` : "";

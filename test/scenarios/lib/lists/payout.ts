@@ -36,7 +36,7 @@ export const payout: Part = {
   measure: async (context, { ids: sizes = [1_000, 100_000, 1_000_000] }) => {
     const size = { trustees: 4, threshold: 3, valueBits: 256 } as const;
     const cluster = await context.cluster({ ...size, stepsDirectory: null });
-    const { rpcUrl, accounts } = context.servers.anvil;
+    const { rpcUrl, accounts } = (await context.servers()).anvil;
     const contract = await deployListPayout({
       owner: { rpcUrl, ...accounts[OWNER] },
       guardian: accounts[OWNER].address,

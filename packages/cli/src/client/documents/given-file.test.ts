@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { mkdtempDisposableSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createNodeClient } from "@quorate/api";
+import { createNodeClient, refuse } from "@quorate/api";
 import { LIST_LIMITS } from "@quorate/core";
 import { expect, test } from "vitest";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
@@ -36,4 +36,18 @@ test("a dry run, an oversized file and an unreadable one send nothing", async ()
   truncateSync(path, LIST_LIMITS.bytesMax + 1);
   await expect(valueOf({ document: path })).rejects.toMatchObject(refused("larger than 128 MiB"));
   expect(sent).toEqual([]);
+});
+
+test("if the node's store takes no file, the command computes the value itself, and warns", async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), "given-"));
+  const path = join(directory.path, "file");
+  writeFileSync(path, "text\n");
+  const { status, body } = refuse("DOCUMENTS_UNAVAILABLE", { why: "the disk is nearly full" });
+  const fetch = async () => Response.json(body, { status, headers: { "quorate-answer": "1" } });
+  const client = createNodeClient({ url: "http://127.0.0.1:1", token: undefined, fetch });
+  const clients = [{ ...client, status: async () => ({ nodeId: "ada" }) }];
+  const out = recordingTerminal();
+  const value = await valueOfFile("q", path, { document: path }, clients, out);
+  expect(value).toBe(`0x${hash("sha256", "text\n")}`);
+  expect(out.stderr()).toContain("warning: a node lacks the file: the disk is nearly full");
 });

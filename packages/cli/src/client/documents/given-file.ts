@@ -89,15 +89,17 @@ export async function valueOfFile(
 ): Promise<string> {
   const source = nameOfInput(path);
   try {
-    if (given.dryRun) return await computeHere(path, given, out);
+    if (given.dryRun) return await computeHere(bounded(path), path, given, out);
     const file = await openFile(path);
     const outcomes = await Promise.allSettled(
       clients.map((client) => storeAt(client, name, file, { ...given, path }, out)),
     );
     const [stored] = outcomes.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
     const failures = outcomes.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
-    if (stored === undefined) throw failures[0];
+    if (stored === undefined && !failures.some(isStoreFailure)) throw failures[0];
     for (const failure of failures) out.warn(`a node lacks the file: ${messageOf(failure)}`);
+    // No vote waits for a file.
+    if (stored === undefined) return await computeHere(file.stream(), path, given, out);
     out.note(`${source} is ${describeDocument(stored)}. Its value is ${stored.valueHex}`);
     return stored.valueHex;
   } catch (error) {
@@ -105,6 +107,12 @@ export async function valueOfFile(
     throw isRefused || error instanceof InputError ? badFile(source, error.message) : error;
   }
 }
+
+/** A busy store soon has room. After this many retries, the value is given without its file. */
+const STORE_RETRIES_MAX = 2;
+
+const isStoreFailure = (error: unknown): boolean =>
+  error instanceof ApiError && error.code === "DOCUMENTS_UNAVAILABLE";
 
 function badFile(source: string, problems: string): CliError {
   return usageError([`no value was given from ${source}:`, ...problems.split("\n")].join("\n  "));
@@ -120,9 +128,13 @@ async function storeAt(
   // A mistyped URL should fail at once. After this answer, the node may restart.
   const { nodeId } = (await firstAnswering([client])).status;
   const progress = progressOf(out);
+  let refusals = 0;
   const options = {
     onProgress: (text: string) => progress(`${nodeId}: ${text}`),
-    onRetry: ({ message }: ApiError) => progress(`${nodeId}: retrying: ${message}`),
+    onRetry: (error: ApiError) => {
+      if (isStoreFailure(error) && ++refusals > STORE_RETRIES_MAX) throw error;
+      progress(`${nodeId}: retrying: ${error.message}`);
+    },
   };
   const reading = { types, columns, decimals, asWritten, isPipe: isPipe(path) };
   const stored = await (list === undefined
@@ -158,12 +170,17 @@ const tooLarge = (): InputError =>
     `it is larger than ${LIST_LIMITS.bytesMax / 2 ** 20} MiB: split it, or give only its hash with --hash`,
   );
 
-async function computeHere(path: string, given: GivenFile, out: Output): Promise<string> {
+async function computeHere(
+  bytes: AsyncIterable<Uint8Array>,
+  path: string,
+  given: GivenFile,
+  out: Output,
+): Promise<string> {
   const { algorithm = "sha256", types = PAYOUT_TYPES, columns, decimals, asWritten } = given;
-  if (given.list === undefined) return await hashFile(bounded(path), algorithm);
+  if (given.list === undefined) return await hashFile(bytes, algorithm);
   const work = listProgress(out);
   const reading = { types, columns, decimals, asWritten, isPipe: isPipe(path) };
-  const read = await readList(bounded(path), { ...reading, ...work });
+  const read = await readList(bytes, { ...reading, ...work });
   if (!read.ok) throw new InputError(read.error.join("\n"));
   using list = read.value;
   const hashed = await hashList(list.chunks(), { types, ...work });

@@ -102,13 +102,26 @@ test("one trustee can't choose a result's form, although its bytes have the valu
   expect(await d.client.document("q")).toMatchObject({ types: ["address", "uint256"] });
 });
 
-test("an overruled trustee takes the form from its own backend, so one peer's file is enough", async () => {
+test("the form of this trustee's own value is never taken for the result's, and is not vouched for", async () => {
   const { nodes, end } = await documentsWorld();
-  const [a, , , d] = nodes;
+  const [a, b, c, d] = nodes;
   end("q", await giveFile(a, "q", rowsOf(3)));
-  await giveFile(d, "q", rowsOf(4));
-  expect(await d.client.document("q")).toMatchObject({ rows: 3 });
-  expect((await d.client.diff("q")).others).toMatchObject([{ isResult: true, failure: null }]);
+  for (const node of [b, d]) {
+    await giveFile(node, "q", rowsOf(4));
+    expect((await node.client.diff("q")).others).toMatchObject([{ isResult: true, failure: null }]);
+  }
+  for (const node of [c, d])
+    await expect(node.client.document("q")).rejects.toThrow("fewer than 2");
+});
+
+test("of seven trustees, three must name a form", async () => {
+  const { nodes, end } = await documentsWorld({ size: 7 });
+  const [a, b, c, d] = nodes;
+  await giveFile(a, "q", "text");
+  end("q", await giveFile(b, "q", "text"));
+  await expect(d.client.document("q")).rejects.toThrow("fewer than 3");
+  await giveFile(c, "q", "text");
+  expect(await d.client.document("q")).toMatchObject({ bytes: 4 });
 });
 
 test("a comparison does not fix the form of a result", async () => {

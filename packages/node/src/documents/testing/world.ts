@@ -31,11 +31,11 @@ export const answered = (data: Uint8Array, tookMs = 1): PeerAnswer => ({
 });
 
 /**
- * Four nodes' documents, each with its real store, threads, HTTP server and client, until the test
+ * Several nodes' documents, each with its real store, threads, HTTP server and client, until the test
  * ends. The test plays the questions and the network.
  */
-export async function documentsWorld({ bytesMax = 2 ** 30, valueBits = 256 } = {}) {
-  const { trustees } = testCluster({ trustees: 4, threshold: 3 }).set;
+export async function documentsWorld({ bytesMax = 2 ** 30, valueBits = 256, size = 4 } = {}) {
+  const { trustees } = testCluster({ trustees: size, threshold: size - 1 }).set;
   const time = { aheadMs: 0 };
   const clock: Clock = {
     ...realClock,
@@ -119,7 +119,7 @@ export async function documentsWorld({ bytesMax = 2 ** 30, valueBits = 256 } = {
   };
 
   const [a, b, c, d] = await Promise.all(trustees.map(start));
-  if (!(a && b && c && d)) throw new Error("the cluster has four trustees");
+  if (!(a && b && c && d)) throw new Error("the cluster has at least four trustees");
   return {
     nodes: [a, b, c, d] as const,
     time,

@@ -26,8 +26,6 @@ export interface DocumentContext {
   readonly store: DocumentStore;
   readonly uploads: Uploads;
   readonly work: LongWork;
-  /** Why the store is not open, or null. */
-  readonly problem: () => string | null;
 }
 
 interface ResultRequest {
@@ -42,13 +40,8 @@ const nameOf = (params: { readonly name: string }): QuestionName =>
 /** Adds the routes for uploads, documents, rows and differences. */
 export function addDocumentRoutes(app: OpsServer["app"], context: DocumentContext): void {
   const { documents, store, uploads, work } = context;
-  const add = <R extends Route>(route: R, handle: Handler<R>, scope = app): void => {
-    const whenOpen: Handler<R> = (...request) => {
-      const why = context.problem();
-      return why === null ? handle(...request) : refuse("DOCUMENTS_UNAVAILABLE", { why });
-    };
-    serve(scope, route, whenOpen, unavailable);
-  };
+  const add = <R extends Route>(route: R, handle: Handler<R>, scope = app): void =>
+    serve(scope, route, handle, unavailable);
   const result = (request: ResultRequest, verify: boolean) => {
     const name = nameOf(request.params);
     return work.join(`result ${name} ${verify}`, request.query.waitMs, (progress) =>
@@ -66,7 +59,7 @@ export function addDocumentRoutes(app: OpsServer["app"], context: DocumentContex
       const bytes = await uploads.write(params.upload, { ...query, length }, body);
       if (!(bytes instanceof Refusal)) return { bytes };
       // Node would have to read the rest of the body to keep the connection.
-      if (bytes.status === 413) reply.header("connection", "close");
+      if (bytes.status !== 409) reply.header("connection", "close");
       return bytes;
     };
     add(routes.upload, upload, scope);

@@ -60,7 +60,8 @@ const FILTERS = {
   missing: "is_missing = 1",
 } as const;
 
-type UseRow = [string, string, DocumentForm, DocumentRole, number, number, number];
+export const SELECT_USES = "SELECT name, value, form, role, at_ms, crc, is_missing FROM use";
+export type UseRow = [string, string, DocumentForm, DocumentRole, number, number, number];
 
 /**
  * A node's documents: a folder with one file for each, and a catalog that says which questions use
@@ -72,6 +73,9 @@ export class DocumentStore {
   readonly bytesMax: number;
   readonly #cluster: string;
   #open: { database: DatabaseSync; query: ArrayQuery; log: FileHandle } | null = null;
+  #emptying: Promise<void> | undefined;
+  #failure: Error | null = null;
+  #isDiskLow = false;
 
   constructor(directory: string, { cluster, bytesMax }: JournalOwner & { bytesMax: number }) {
     this.directory = directory;
@@ -83,22 +87,38 @@ export class DocumentStore {
     return this.#open !== null;
   }
 
-  /** Creates the store if there is none, and deletes the drafts of an earlier run. Idempotent. */
+  /** The catalog's last failure. Damage stays listed, and any other until a write succeeds. */
+  get failure(): string | null {
+    return this.#failure?.message ?? null;
+  }
+
+  /** Whether the last check found less free disk space than the journals need. */
+  get isDiskLow(): boolean {
+    return this.#isDiskLow;
+  }
+
+  /** Deletes the drafts of an earlier run. Drafts need no catalog. Idempotent. */
+  async openDrafts(): Promise<void> {
+    this.#emptying ??= rm(this.#drafts, { recursive: true, force: true }).catch(() => {});
+    await this.#emptying;
+    makeDirectory(this.#drafts, 0o700);
+  }
+
+  /** Creates the store if there is none. Idempotent. */
   async open(): Promise<void> {
     if (this.#open !== null) return;
     const path = catalogPathOf(this.directory);
     let database: DatabaseSync | undefined;
     try {
-      makeDirectory(this.directory, 0o700);
+      await this.openDrafts();
       ensureFile(path);
       database = openSqlite(path, DOCUMENT_CATALOG, "owner");
       const query = arrayQueryOf(database);
       query("INSERT OR IGNORE INTO owner VALUES (1, ?, 0)", this.#cluster);
       if (query("SELECT 1 FROM owner WHERE cluster = ?", this.#cluster).length === 0)
         throw new Error("the file belongs to another cluster");
-      await rm(this.#drafts, { recursive: true, force: true });
-      makeDirectory(this.#drafts, 0o700);
       this.#open = { database, query, log: await open(`${path}-wal`, "r") };
+      this.#failure = null;
     } catch (cause) {
       database?.close();
       throw this.#named(cause);
@@ -129,8 +149,14 @@ export class DocumentStore {
 
   /** Whether the disk can take this many more bytes of drafts. */
   async hasDiskSpace(bytes: number): Promise<boolean> {
+    const freeBytes = await this.freeBytes();
+    this.#isDiskLow = freeBytes < RESERVE_BYTES;
+    return freeBytes >= RESERVE_BYTES + bytes;
+  }
+
+  async freeBytes(): Promise<number> {
     const { bavail, bsize } = await statfs(this.directory);
-    return bavail * bsize >= RESERVE_BYTES + bytes;
+    return bavail * bsize;
   }
 
   /** The bytes that count against the quota. */
@@ -196,6 +222,7 @@ export class DocumentStore {
     const sql = `REPLACE INTO use VALUES (?, ?, ?, ?, ?, ?, ?,
       NOT EXISTS (SELECT 1 FROM document WHERE id = ?))`;
     this.#query(sql, ...fields, checksumOf(fields), id, id);
+    if (!this.#isDamaged) this.#failure = null;
     if (before !== null) this.#removeIfUnused(before);
   }
 
@@ -224,6 +251,10 @@ export class DocumentStore {
   /** The number of uses whose file is absent. */
   get missing(): number {
     return this.#query<[number]>(`SELECT count(*) FROM use WHERE ${FILTERS.missing}`)[0]?.[0] ?? 0;
+  }
+
+  get #isDamaged(): boolean {
+    return this.#failure instanceof SqliteFileError && this.#failure.code === "damaged";
   }
 
   get #drafts(): string {
@@ -255,14 +286,14 @@ export class DocumentStore {
   }
 
   #uses(condition: string, ...values: SQLInputValue[]): ListedUse[] {
-    const sql = `SELECT name, value, form, role, at_ms, crc, is_missing FROM use WHERE ${condition}`;
+    const sql = `${SELECT_USES} WHERE ${condition}`;
     const rows = this.#query<UseRow>(sql, ...values);
     return this.#naming(() => rows.map(useOf));
   }
 
   #query<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
     const opened = this.#open;
-    if (opened === null) throw new Error("the store of documents is not open");
+    if (opened === null) throw this.#failure ?? new Error("the store of documents is not open");
     return this.#naming(() => opened.query<Row>(sql, ...values));
   }
 
@@ -281,8 +312,11 @@ export class DocumentStore {
   }
 
   #named(cause: unknown): Error {
-    if (cause instanceof SqliteFileError || cause instanceof NewerFormatError) return cause;
-    return new SqliteFileError(catalogPathOf(this.directory), DOCUMENT_CATALOG, cause);
+    const isNamed = cause instanceof SqliteFileError || cause instanceof NewerFormatError;
+    const path = catalogPathOf(this.directory);
+    const error = isNamed ? cause : new SqliteFileError(path, DOCUMENT_CATALOG, cause);
+    if (!this.#isDamaged) this.#failure = error;
+    return error;
   }
 }
 
@@ -298,7 +332,7 @@ export function diskBytesOf({ content, list }: DocumentFacts): number {
   return BLOCK_BYTES * (blocks(content.bytes) + blocks(list?.index.bytes ?? 0));
 }
 
-function useOf([name, value, form, role, atMs, crc, isMissing]: UseRow): ListedUse {
+export function useOf([name, value, form, role, atMs, crc, isMissing]: UseRow): ListedUse {
   if (checksumOf([name, value, form, role, atMs]) !== crc)
     throw corruption("a question's row is damaged");
   return {

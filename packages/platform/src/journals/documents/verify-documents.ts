@@ -4,7 +4,7 @@ import { SqliteFileError } from "../../sqlite/file-error.ts";
 import { openSqlite, verifySqlite } from "../../sqlite/open-sqlite.ts";
 import { arrayQueryOf, hasTable } from "../array-query.ts";
 import { catalogPathOf, DOCUMENT_CATALOG, factsOf, pathsAt } from "./document-format.ts";
-import { areIntact } from "./document-store.ts";
+import { areIntact, SELECT_USES, type UseRow, useOf } from "./document-store.ts";
 
 export interface DocumentsReport {
   readonly documents: number;
@@ -28,6 +28,9 @@ export async function verifyDocuments(directory: string): Promise<DocumentsRepor
     const query = arrayQueryOf(database);
     const names = (condition: string, ...values: string[]): string[] =>
       query<[string]>(`SELECT name FROM use WHERE ${condition}`, ...values).flat();
+    const uses = database.prepare(SELECT_USES);
+    uses.setReturnArrays(true);
+    for (const row of uses.iterate() as Iterable<unknown> as Iterable<UseRow>) useOf(row);
     const lacking = names("is_missing = 1");
     let [documents, usedBytes, after] = [0, 0, ""];
     for (;;) {
