@@ -110,7 +110,7 @@ test("newer rules are named as such, though they have unknown keys", async () =>
   const text = readFileSync(at("c/charter.json"), "utf8");
   writeFileSync(at("rules.json"), text.replace(/"version": \d+/, '"version": 7, "more": 1'));
   await expect(readCharterFile(at("rules.json"))).rejects.toThrow(
-    /rules\.json.*"rules".* 7, .* 2\b/,
+    /rules\.json.*"rules".* 7, .* 3\b/,
   );
 });
 

@@ -77,8 +77,9 @@ export async function openQuestionWorld({
     pass,
     until,
     /** @returns the first trustee's answers */
-    ask: async (asked: string | string[], value: number, by = ALL, attempt?: number) => {
-      const requests = [asked].flat().map((name) => ({ name, value: valueOf(value), attempt }));
+    ask: async (asked: string | string[], value: number, by = ALL, replaced?: number) => {
+      const replaces = replaced === undefined ? undefined : valueOf(replaced);
+      const requests = [asked].flat().map((name) => ({ name, value: valueOf(value), replaces }));
       return (await Promise.all(by.map((index) => at(index).ask(requests))))[0];
     },
     reach: (name: string, state: string, among = ALL) =>

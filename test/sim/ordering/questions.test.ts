@@ -9,13 +9,14 @@ import { CLUSTER, RULES } from "./world.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `q-${i}`);
 
-test("a late backend's value leads to the result on the second attempt, through restarts", async () => {
+test("a late backend's value leads to the result on the first attempt, through restarts", async () => {
   const { ask, at, pass, reach, restart, hasVoted } = await openQuestionWorld();
   await ask("report", 7, [0, 1]);
   await pass(5 * RULES.deadlineMs);
-  expect(at(0).get("report")).toMatchObject({ state: "waiting", attempt: 2 });
-  expect(at(0).get("report").awaited).toEqual(CLUSTER.nodes.slice(2).map(({ nodeId }) => nodeId));
-  expect(hasVoted(0, "report:2")).toBe(false);
+  expect(at(0).get("report")).toMatchObject({ state: "waiting", attempt: 1 });
+  const trustees = CLUSTER.nodes.slice(2).map(({ nodeId }) => nodeId);
+  expect(at(0).get("report").wait).toMatchObject({ kind: "values", trustees });
+  expect(hasVoted(0, "report:1")).toBe(false);
   for (const index of ALL) await restart(index);
   await ask("report", 7, [2]);
   await reach("report", "answered", [0, 1, 2]);
@@ -23,49 +24,54 @@ test("a late backend's value leads to the result on the second attempt, through 
 
   expect([at(3).get("report"), at(3).hasRecord("report")]).toEqual([null, true]);
   const [{ question }] = await ask("report", 8, [3]);
-  expect(question).toMatchObject({ state: "overruled", result: { attempt: 2, value: 7n } });
+  expect(question).toMatchObject({ state: "overruled", result: { attempt: 1, value: 7n } });
   expect(at(3).alarmsSince(0, 9)).toMatchObject([{ name: "report" }]);
 });
 
-test("a split is disputed until the backends name the next attempt", async () => {
+test("a split gets no vote until the backends have corrected it", async () => {
   const { ask, at, pass, reach, hasVoted } = await openQuestionWorld();
   await Promise.all([ask("split", 7, [0, 1]), ask("split", 8, [2, 3])]);
   await reach("split", "disputed");
   await ask("split", 7, [0, 1]);
+  await at(0).confirm(["split"]);
   await pass(2 * RULES.deadlineMs);
-  expect(at(0).get("split")).toMatchObject({ attempt: 1, nextAttempt: 2, dispute: "dissent" });
-  expect(ALL.some((index) => hasVoted(index, "split:2"))).toBe(false);
-  await ask("split", 7, [2, 3], 2);
-  await pass(1_000);
-  await ask("split", 7, [0], 2);
+  expect(at(0).get("split")).toMatchObject({ attempt: 1, wait: { kind: "agreement" } });
+  expect(ALL.some((index) => hasVoted(index, "split:1"))).toBe(false);
+  await ask("split", 7, [2, 3], 8);
   await reach("split", "answered");
 });
 
-test.each(["lost", "older"])("a file that is %s undoes no correction", async (kind) => {
-  const { ask, at, pass, until, reach, disks, stop, start, seats } = await openQuestionWorld();
-  await Promise.all([ask("job", 8, [0, 1]), ask("job", 7, [2, 3])]);
-  await reach("job", "disputed");
-  const backup = kind === "lost" ? memoryQuestionStore() : disks[0].questions.restarted();
-  await ask("job", 7, [0, 1], 2);
-  await until("attempt 2 times out", () => [2, 3].every((i) => at(i).get("job").nextAttempt === 3));
-  await stop(0);
-  disks[0].questions = backup;
-  await start(0);
-  // The backend repeats its first request.
-  await ask("job", 8, [0]);
-  await ask("job", 7, [2, 3], 3);
-  await pass(5_000);
-  expect(disks[0].journal.get(txIdOf("job:3"))?.value).not.toBe(8n);
-  expect(seats[1].node.view.bans.size).toBe(0);
-  await ask("job", 7, [0]);
-  await reach("job", "answered");
-});
+test.each(["lost", "older"])(
+  "a file that is %s undoes no correction that has a vote",
+  async (kind) => {
+    const { ask, at, pass, until, reach, disks, stop, start, seats, hasVoted, chain } =
+      await openQuestionWorld();
+    await ask("job", 8, [0]);
+    const backup = kind === "lost" ? memoryQuestionStore() : disks[0].questions.restarted();
+    // The result stays off the chain until the node has its file back.
+    const send = vi.spyOn(chain, "send").mockRejectedValue(new Error("the pool is full"));
+    await ask("job", 7, [0], 8);
+    await ask("job", 7, [1, 2]);
+    await until("it has voted", () => hasVoted(0, "job:1"));
+    await stop(0);
+    disks[0].questions = backup;
+    await start(0);
+    await pass(1_000);
+    // The backend repeats its first request.
+    expect(await ask("job", 8, [0])).toEqual([{ kind: "VALUE_GIVEN", value: 7n }]);
+    expect(at(0).hasRecord("job")).toBe(false);
+    send.mockRestore();
+    await ask("job", 7, [0]);
+    await reach("job", "answered", [0, 1, 2]);
+    expect(seats[1].node.view.bans.size).toBe(0);
+  },
+);
 
 test("a result that the feed would list without its id answers its question", async () => {
   const { ask, at, reach, chain, seats } = await openQuestionWorld();
   await Promise.all([ask(["open", "stopped"], 7, [0, 1]), ask(["open", "stopped"], 8, [2, 3])]);
   for (const name of ["open", "stopped"]) await reach(name, "disputed");
-  await at(0).withdraw("stopped");
+  await at(0).withdraw(["stopped"]);
   // No tally and no ledger knows these ids.
   for (const id of ["open:2", "stopped:64"]) chain.plant(txIdOf(id), valueOf(7));
   for (const name of ["open", "stopped"]) await reach(name, "answered", [0, 1]);
@@ -90,7 +96,7 @@ test("a tally that can't be read for one question delays no other's timer", asyn
 test("plain votes on a question's attempts are refused, and earlier ones are adopted", async () => {
   const { ask, cast, reach } = await openQuestionWorld();
   await cast("job:1", 7, [0]);
-  expect(await ask("job", 8, [0])).toEqual([{ kind: "ALREADY_VOTED", value: 7n, attempt: 1 }]);
+  expect(await ask("job", 8, [0])).toEqual([{ kind: "VALUE_GIVEN", value: 7n }]);
   await ask("job", 7, [0, 1]);
   for (const id of ["job:1", "job:64"]) expect(await cast(id, 7, [0])).toEqual(["ID_OF_QUESTION"]);
   for (const id of ["job:65", "deposit:1"]) expect(await cast(id, 7, [0])).toEqual(["RECORDED"]);
@@ -133,28 +139,29 @@ test("a second record raises an alarm, and changes no result", async () => {
   );
 });
 
-test("waiting questions leave half of the quota to plain votes, and join what others open", async () => {
-  const { ask, cast, pass, reach, hasVoted, restart } = await openQuestionWorld({ openMax: 2_000 });
-  const asked = names(LIMITS.authorLoneTransactionsMax / 2 + 20);
+test("stray questions open no id, and delay neither a plain vote nor a shared question", async () => {
+  const { ask, cast, pass, reach, hasVoted, restart } = await openQuestionWorld({ openMax: 3_000 });
+  const asked = names(LIMITS.authorLoneTransactionsMax + 20);
   expect((await ask(asked, 7, [0])).at(-1).kind).toBe("ASKED");
-  await pass(3_000);
   await restart(0);
   await pass(3_000);
-  const unvoted = asked.filter((name) => !hasVoted(0, `${name}:1`));
-  expect(unvoted).toEqual(asked.slice(-20));
+  expect(asked.filter((name) => hasVoted(0, `${name}:1`))).toEqual([]);
   expect(await cast("plain", 7, [0])).toEqual(["RECORDED"]);
   await ask(asked.at(-1), 7, [1, 2]);
   await reach(asked.at(-1), "answered", [0, 1, 2]);
 });
 
-test("a vote that the tally has removed is cast again", async () => {
+test("a vote that the tally has removed is cast again once t trustees are ready", async () => {
   const { loneTransactionMs } = LIMITS;
   Object.assign(LIMITS, { loneTransactionMs: 3_000 });
   onTestFinished(() => void Object.assign(LIMITS, { loneTransactionMs }));
-  const { ask, until, seats } = await openQuestionWorld();
+  const { ask, cast, pass, reach, seats } = await openQuestionWorld();
+  await cast("job:1", 7, [0]);
   await ask("job", 7, [0]);
-  const votes = () => seats[1].changes.filter(({ kind }) => kind === "vote");
-  await until("it is recorded a second time", () => votes().length === 2);
+  await pass(10_000);
+  expect(seats[1].node.view.status("job:1")).toBeNull();
+  await ask("job", 7, [1, 2]);
+  await reach("job", "answered", [0, 1, 2]);
 });
 
 test("a banned trustee keeps its questions, signs no vote, and learns the results", async () => {
@@ -171,17 +178,19 @@ test("a withdrawn or expired question gets no further vote, but its result, and 
   const { ask, at, pass, reach, hasVoted } = await openQuestionWorld({ expireAfterMs: 40_000 });
   await ask(["withdrawn", "expired"], 7, [0, 1]);
   await pass(1_000);
-  expect(await at(0).withdraw("withdrawn")).toMatchObject({ state: "withdrawn" });
-  expect(await at(0).withdraw("unknown")).toBeNull();
+  expect(await at(0).withdraw(["withdrawn", "unknown"])).toMatchObject([
+    { state: "withdrawn" },
+    null,
+  ]);
   await pass(2 * RULES.deadlineMs);
   await ask("withdrawn", 7, [2, 3]);
   await reach("withdrawn", "answered");
-  expect(hasVoted(0, "withdrawn:2")).toBe(false);
+  expect(hasVoted(0, "withdrawn:1")).toBe(false);
 
   await reach("expired", "expired", [0, 1]);
   await ask("expired", 7, [2]);
   await pass(2_000);
-  expect(hasVoted(0, "expired:2")).toBe(false);
+  expect(hasVoted(0, "expired:1")).toBe(false);
   await ask("expired", 7, [0, 1]);
   await reach("expired", "answered", [0, 1, 2]);
 });
@@ -190,7 +199,7 @@ test("a full store and a full disk refuse a question, and nothing is signed", as
   const { ask, at, pass, hasVoted, disks } = await openQuestionWorld({ openMax: 2 });
   const kinds = async (asked: string[]) => (await ask(asked, 7, [0])).map(({ kind }) => kind);
   expect(await kinds(["a", "a", "b", "c"])).toEqual(["ASKED", "ASKED", "ASKED", "QUESTIONS_FULL"]);
-  await at(0).withdraw("a");
+  await at(0).withdraw(["a"]);
   disks[0].questions.isFull = true;
   await expect(kinds(["c"])).rejects.toThrow("the disk is full");
   await pass(1_000);

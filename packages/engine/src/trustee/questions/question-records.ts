@@ -49,8 +49,8 @@ export class QuestionRecords implements Running {
   #place: "end" | "behind" | "closed" = "closed";
   /** Whether the feed has caught up with the chain since the node started. */
   #hasCaughtUp = false;
-  /** See `FeedProgress.hasUnnamed`. */
-  #hasUnnamed = false;
+  /** The last answer of `update`. */
+  #hasAll = false;
   /** The new questions whose result the feed may lack. They might never vote, and so never look. */
   readonly #unchecked = new Set<QuestionName>();
   readonly #checks: Job;
@@ -75,8 +75,8 @@ export class QuestionRecords implements Running {
 
   onChanged({ question, before }: QuestionChange): void {
     if (question.result !== null) this.#unchecked.delete(question.name);
-    if (question.result !== null || before !== undefined) return;
-    if (!this.#deps.feed.lacksOlderResults && !this.#hasUnnamed) return;
+    const hasAll = this.#hasAll && !this.#deps.feed.lacksOlderResults;
+    if (question.result !== null || before !== undefined || hasAll) return;
     this.#unchecked.add(question.name);
     this.#checks.wake();
   }
@@ -96,6 +96,11 @@ export class QuestionRecords implements Running {
    * @returns whether the store now has every record. If not, `findInContract` must decide
    */
   update(): boolean {
+    this.#hasAll = this.#readPage();
+    return this.#hasAll;
+  }
+
+  #readPage(): boolean {
     const { feed, store } = this.#deps;
     let progress = store.progress();
     let page = feed.read(progress, PAGE);
@@ -113,7 +118,6 @@ export class QuestionRecords implements Running {
     const { position, stamp } = page.next;
     if (page.entries.length > 0) this.#apply(results, { position, stamp, hasUnnamed });
     this.#place = page.entries.length < PAGE ? "end" : "behind";
-    this.#hasUnnamed = hasUnnamed;
     this.#hasCaughtUp ||= feed.hasNewestResults;
     return this.#place === "end" && this.#hasCaughtUp && !hasUnnamed && !feed.lacksOlderResults;
   }
@@ -139,9 +143,14 @@ export class QuestionRecords implements Running {
   async #checkSome(options: Options): Promise<void> {
     if (this.#unchecked.size === 0) return;
     if (this.update()) return this.#unchecked.clear();
+    // A feed that is only long is read sooner than the contract.
+    if (this.#place === "behind") return;
     const names = [...this.#unchecked.values().take(LOOKUPS_MAX)];
-    await this.findInContract(names, options);
-    for (const name of names) this.#unchecked.delete(name);
+    const recorded = await this.findInContract(names, options);
+    // A record that is not confirmed yet needs another call, after the other names.
+    for (const name of names)
+      if (this.#unchecked.delete(name) && recorded.has(name)) this.#unchecked.add(name);
+    if (recorded.size > 0) await this.#deps.clock.sleep(PAUSE_MS.closed, options);
   }
 
   #apply(
