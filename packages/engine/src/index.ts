@@ -84,7 +84,6 @@ export type { Standing } from "./trustee/outcomes/known-results.ts";
 export type { FinalEvents } from "./trustee/outcomes/final-events.ts";
 export type {
   Asked,
-  Confirmed,
   NameUse,
   Questions,
   QuestionView,

@@ -25,7 +25,7 @@ import { decodeMessage, encodeMessage, type Message } from "../trustee/pre-votes
 import { PreVoteExchange } from "../trustee/pre-votes/pre-vote-exchange.ts";
 import type { PreVoteHost } from "../trustee/pre-votes/pre-votes.ts";
 
-export const nameOf = (text: string): QuestionName => unwrap(parseQuestionName(text));
+const nameOf = (text: string): QuestionName => unwrap(parseQuestionName(text));
 
 /** @param value null for a withdrawal */
 export function preVote(name: string, value: number | null, more: Partial<PreVote> = {}): PreVote {

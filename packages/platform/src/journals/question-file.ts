@@ -36,7 +36,7 @@ const REPLACE =
 
 export const questionsPathOf = (journalFile: string): string => `${journalFile}.questions`;
 
-export const QUESTION_FILE: SqliteFormat = {
+const QUESTION_FILE: SqliteFormat = {
   name: "the file of questions",
   migrations: [
     // `state` and `alarm_at_ms` follow from `body`, and exist for their indexes. Triggers keep the

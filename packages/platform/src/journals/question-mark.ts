@@ -11,7 +11,7 @@ import { FORMATS, NewerFormatError } from "@quorate/core";
 import { replaceFile } from "../files/replace-file.ts";
 import { corruption } from "../sqlite/file-error.ts";
 
-export const markPathOf = (questionsPath: string): string => `${questionsPath}.synced`;
+const markPathOf = (questionsPath: string): string => `${questionsPath}.synced`;
 
 const LINE = /^quorate-questions-synced\/(\d+) (\d{16}\n$)?/;
 

@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { text } from "node:stream/consumers";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
-import { createNodeClient } from "../node-client.ts";
+import { createNodeClient, QuestionError } from "../../index.ts";
 
 const WAITING = {
   state: "waiting",
@@ -111,7 +111,7 @@ test.each([true, false])(
     const ask = (name) =>
       client.ask(name, "42", { signal: stop.signal }).then(
         ({ state }) => state,
-        ({ code }) => code,
+        (error) => error instanceof QuestionError && error.code,
       );
     const oldest = client.ask("z", "42", { signal: stop.signal });
     const asked = Promise.all([...Object.keys(ends), ...names].map(ask));
