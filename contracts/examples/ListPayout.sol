@@ -46,6 +46,9 @@ contract ListPayout is ReentrancyGuard {
         bool isCancelled;
     }
 
+    /// @dev A question's name has at most 125 characters, and `nameOf` puts 50 before the period.
+    uint256 private constant PERIODS = 1e75;
+
     address public immutable recorder;
     /// @notice The token that is paid, or the zero address for ether.
     IERC20 public immutable token;
@@ -89,6 +92,9 @@ contract ListPayout is ReentrancyGuard {
 
     /// @notice Only this account, the owner or the guardian, may make the call.
     error OnlyFor(address account);
+
+    /// @notice The period's name would be too long for a question. Choose a period below 10^75.
+    error PeriodTooLarge(uint256 period);
 
     /// @notice The period has no budget yet. The owner must fund it first.
     error NotFunded(uint256 period);
@@ -158,6 +164,7 @@ contract ListPayout is ReentrancyGuard {
 
     /// @notice Gives a period its budget, once. Send the amount as ether, or approve it in the token first.
     function fund(uint256 period, uint256 amount) external payable only(owner) nonReentrant {
+        if (period >= PERIODS) revert PeriodTooLarge(period);
         _expect(period, Stage.Unfunded, Stage.Unfunded);
         budgetOf[period].expiresAt = _now() + lifetimeSeconds;
         _collect(period, amount);

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { StandardMerkleTree } from "@openzeppelin/merkle-tree";
+import { parseQuestionName } from "@quorate/core";
 import {
   concat,
   decodeErrorResult,
@@ -213,6 +214,15 @@ describe("against forgeries", () => {
     expect(await anyone.read("rootOf", 1)).toBe(honest.root);
     expect(await anyone.refusal("claim", 1, ...forged.claims[0])).toBe("NotInList");
     await anyone.write("claim", 1, ...honest.claims[0]);
+  });
+
+  test("a period is funded only if its name can be asked", async () => {
+    const { payout } = await payoutOf();
+    const last = 10n ** 75n - 1n;
+    const isAskable = async (period) => parseQuestionName(await payout.read("nameOf", period)).ok;
+    expect([await isAskable(last), await isAskable(last + 1n)]).toEqual([true, false]);
+    expect(await payout.paying(1n).refusal("fund", last, 1n)).toBeNull();
+    expect(await payout.paying(1n).refusal("fund", last + 1n, 1n)).toBe("PeriodTooLarge");
   });
 
   test("an answer pays only its own contract and period", async () => {
