@@ -254,6 +254,7 @@ export {
 } from "./list/published-list.ts";
 export {
   isProof,
+  parseRoot,
   isRowOf,
   type ListSummary,
   leafOfRow,

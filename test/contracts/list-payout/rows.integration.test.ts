@@ -141,6 +141,23 @@ describe("fetchRow", () => {
     }
   });
 
+  test("with the pinned root, a second record of the name hinders no claim", async () => {
+    const { name, rows, folder } = await agreedList(3);
+    const { root } = StandardMerkleTree.of(rows, PAYOUT);
+    const forged = keccak256("0x01");
+    await record(name, forged, 2);
+    const wanted = { url: (await hostOf(folder)).url, key: rows[0][0] };
+    const fetchWith = (options) => fetchRow(cluster, name, wanted, "latest", options);
+    await expect(fetchWith({})).rejects.toThrow("attempts 1, 2");
+    const found = await fetchWith({ root });
+    expect(found.row).toEqual(rows[0].map(String));
+    await verifyRow(cluster, name, found, "latest", { root });
+    await expect(fetchWith({ root: forged })).rejects.toMatchObject({ code: "WRONG_FILES" });
+    await expect(fetchWith({ root: toHex(0, { size: 32 }) })).rejects.toThrow("pinned no list");
+    for (const wrong of ["", null, "0x12"])
+      await expect(fetchWith({ root: wrong })).rejects.toThrow(TypeError);
+  });
+
   test("trusts the chain, and not the host", async () => {
     const [list, other] = [await agreedList(3), await agreedList(3)];
     const fetchFrom = async (key, ...host: Parameters<typeof hostOf>) =>

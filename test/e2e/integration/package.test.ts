@@ -184,7 +184,7 @@ test("quorate/consumer has types that need no other package", SLOW, async () => 
 
 test.for([
   ["bridge/tutorial.md", 9],
-  ["build/pay-a-list.md", 3],
+  ["build/pay-a-list.md", 4],
 ] as const)("the commands of %s print what it shows", SLOW, async ([page, shown]) => {
   const { installation, script, outputs } = readTutorial(page);
   expect(installation).toContain("npm install git+file://");

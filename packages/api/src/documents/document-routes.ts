@@ -39,7 +39,12 @@ const documentRequest = z.discriminatedUnion(
       kind: z.literal("list"),
       types: words.optional().describe("Static Solidity types. By default, address and uint256."),
       columns: words.optional().describe("The columns to take, by their names in the header."),
-      decimals: whole.optional().describe("Converts amounts such as 1.5 to base units, exactly."),
+      decimals: z
+        .union([whole, z.array(whole).max(100)], "must be a whole number, or a list of them")
+        .optional()
+        .describe(
+          "Converts amounts such as 1.5 to base units, exactly. One number for each column of integers after the key.",
+        ),
       asWritten: flag.optional().describe("As the command line's `--as-written`."),
       isPipe: flag.optional().describe("Refuses a last line without its end, as cut off."),
     }),

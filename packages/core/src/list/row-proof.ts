@@ -2,7 +2,7 @@
 
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
-import { assertNever } from "../result.ts";
+import { assertNever, err, ok, type Result } from "../result.ts";
 import { type Keccak, type ListRow, parseListRow } from "./cells.ts";
 import { type ListType, shapeOf } from "./list-types.ts";
 
@@ -95,4 +95,13 @@ export function isRowOf(
   const row = parseListRow(types, proven.row, keccak);
   if (!row.ok || !isProof(proven.proof)) return false;
   return rootOfRow(types, row.value, proven.proof, keccak) === root.toLowerCase();
+}
+
+/** Reads a root that a contract has pinned. */
+export function parseRoot(input: unknown): Result<`0x${string}`, string> {
+  if (typeof input !== "string" || !/^0x[\da-f]{64}$/i.test(input))
+    return err("a root must be 0x and 64 hexadecimal digits");
+  if (BigInt(input) === 0n)
+    return err("the root is zero, so the contract has pinned no list yet: open its period first");
+  return ok(`0x${input.slice(2).toLowerCase()}` as const);
 }

@@ -8,6 +8,7 @@ import {
   parseCell,
   parseListRow,
   parseListTypes,
+  parseRoot,
   type Result,
 } from "@quorate/core";
 import type { Block, Cluster } from "./cluster.ts";
@@ -30,6 +31,12 @@ export interface RowOptions {
    * never take them from the row's sender.
    */
   readonly types?: readonly string[] | undefined;
+  /**
+   * The root that the paying contract has pinned, from its `rootOf`. It replaces the question's
+   * result, so no chain is read, and a later record of the name can't hinder a claim. Never take it
+   * from the list's host or the row's sender.
+   */
+  readonly root?: string | undefined;
 }
 
 /**
@@ -59,7 +66,7 @@ export async function verifyRow(
   if (!isProof(proof))
     throw new TypeError("proof must be an array of hashes, each 0x and 64 digits");
   const cells = argumentOf("row", parseListRow(types, row));
-  const root = formatValueHex(await recordedValueOf(cluster, name, block));
+  const root = await rootOf(cluster, name, block, options);
   if (!isRowOf(root, types, { row: cells, proof }))
     throw new VerificationError(
       "NOT_IN_LIST",
@@ -94,13 +101,23 @@ export async function fetchRow(
   const types = typesOf(options);
   const key = argumentOf("key", parseCell(types[0] ?? "address", wanted.key));
   const host = openListHost(wanted.url);
-  const root = formatValueHex(await recordedValueOf(cluster, name, block));
+  const root = await rootOf(cluster, name, block, options);
   const found = await findPublishedRow(host.load, { root, types, key });
   if (found.ok) return found.value;
   throw new VerificationError(
     "WRONG_FILES",
     `${host.label} does not serve the list of ${name}: ${found.error}`,
   );
+}
+
+async function rootOf(
+  cluster: Cluster,
+  name: string,
+  block: Block,
+  { root }: RowOptions,
+): Promise<string> {
+  if (root !== undefined) return argumentOf("root", parseRoot(root));
+  return formatValueHex(await recordedValueOf(cluster, name, block));
 }
 
 function typesOf({ types = PAYOUT_TYPES }: RowOptions): readonly ListType[] {

@@ -31,8 +31,11 @@ export interface ListOptions extends ProgressOptions {
   readonly types?: readonly string[] | undefined;
   /** The columns to take, by their names in the file's header. */
   readonly columns?: readonly string[] | undefined;
-  /** Converts amounts such as 1.5 to base units. One that would be rounded is refused. */
-  readonly decimals?: number | undefined;
+  /**
+   * Converts amounts such as 1.5 to base units. One that would be rounded is refused. If several
+   * columns after the key hold integers, give a number for each.
+   */
+  readonly decimals?: number | readonly number[] | undefined;
   /** As the command line's `--as-written`. */
   readonly asWritten?: boolean | undefined;
   /** Refuses a last line without its end, because the program that wrote it may have died. */
@@ -201,7 +204,16 @@ function blobOf(content: FileContent): Blob {
 const isRows = (content: ListContent): content is Exclude<ListContent, FileContent> =>
   Array.isArray(content);
 
+/** @throws TypeError for a number that floating point may have rounded already */
 function jsonLinesOf(rows: Exclude<ListContent, FileContent>): string {
-  const exact = (_key: string, cell: unknown) => (typeof cell === "bigint" ? String(cell) : cell);
-  return rows.map((row) => `${JSON.stringify(row, exact)}\n`).join("");
+  const lines = rows.map((row, at) =>
+    JSON.stringify(row, (_key, cell: unknown) => {
+      if (typeof cell === "number" && !Number.isSafeInteger(cell))
+        throw new TypeError(
+          `row ${at + 1}: the number ${cell} is not a safe integer, so it may be rounded, and nothing was sent. Give a bigint or a string`,
+        );
+      return typeof cell === "bigint" ? String(cell) : cell;
+    }),
+  );
+  return lines.map((line) => `${line}\n`).join("");
 }

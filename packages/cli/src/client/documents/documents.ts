@@ -14,6 +14,7 @@ import { fields, table } from "../../shell/table.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { listProgress, NAME, withProgress } from "./calls.ts";
 import { describeDocument } from "./render.ts";
+import { root } from "./root.ts";
 import { row } from "./row.ts";
 
 const FETCHES = "If the node lacks the file, or finds it damaged, it first fetches it from a peer.";
@@ -121,7 +122,9 @@ const remove = command({
   },
 });
 
-export const COMMANDS = { documents: group({ list, show, save, row, publish, delete: remove }) };
+export const COMMANDS = {
+  documents: group({ list, show, save, row, root, publish, delete: remove }),
+};
 
 /** Writes the file only once all of it has arrived. */
 async function download(

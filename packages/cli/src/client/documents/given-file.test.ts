@@ -13,7 +13,7 @@ test.each([
   [{ list: "a", number: "5" }, "only one of --list and a value"],
   [{ document: "a", hash: "b" }, "only one of --document and --hash"],
   [{ list: "a", file: "b" }, "only one of --list and --file"],
-  [{ document: "a", decimals: 0 }, "need --list"],
+  [{ document: "a", decimals: [0] }, "need --list"],
   [{ list: "a", algorithm: "sha256" }, "leave out --algorithm"],
   [{ document: "a", asWritten: true }, "--as-written needs"],
 ])("%j is refused, and no flag is ignored", (given, message) => {
@@ -35,6 +35,8 @@ test("a dry run, an oversized file and an unreadable one send nothing", async ()
   await expect(valueOf({ list: path, dryRun: true })).rejects.toMatchObject({ exitCode: 2 });
   truncateSync(path, LIST_LIMITS.bytesMax + 1);
   await expect(valueOf({ document: path })).rejects.toMatchObject(refused("larger than 128 MiB"));
+  for (const dryRun of [true, undefined])
+    await expect(valueOf({ list: path, dryRun })).rejects.toThrow(/128 MiB: remove [^-]*$/);
   expect(sent).toEqual([]);
 });
 
@@ -50,4 +52,15 @@ test("if the node's store takes no file, the command computes the value itself, 
   const value = await valueOfFile("q", path, { document: path }, clients, out);
   expect(value).toBe(`0x${hash("sha256", "text\n")}`);
   expect(out.stderr()).toContain("warning: a node lacks the file: the disk is nearly full");
+});
+
+test("a million payouts fit in a file, with the amounts that the manual states", () => {
+  const address = `0x${"a".repeat(40)}`;
+  const amount = String(2n ** 256n - 1n);
+  for (const line of [
+    `"${address}","${amount}"`,
+    `["${address}", "${amount}"]`,
+    `{"address": "${address}", "amount": "${"9".repeat(60)}"}`,
+  ])
+    expect(`${line}\r\n`.length * (LIST_LIMITS.rowsMax + 1)).toBeLessThan(LIST_LIMITS.bytesMax);
 });

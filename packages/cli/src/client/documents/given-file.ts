@@ -1,9 +1,9 @@
 // The part of `ask` that takes its value from --document or --list.
 
 import { openAsBlob } from "node:fs";
-import { ApiError, type NodeClient, type StoredDocument } from "@quorate/api";
+import { ApiError, type DocumentView, type NodeClient, type StoredDocument } from "@quorate/api";
 import { LIST_LIMITS, messageOf, PAYOUT_TYPES } from "@quorate/core";
-import { hashList, readList } from "@quorate/platform/files/lists";
+import { hashList, readList, whyTooManyRows } from "@quorate/platform/files/lists";
 import {
   type HashAlgorithm,
   hashFile,
@@ -33,13 +33,13 @@ export const FILE_INPUTS = {
   types: TYPES,
   columns: flag(
     "--columns <names>",
-    "with --list: the columns to take, by their names in the header and separated by commas",
+    "the columns of a list to take, by their names in the header and separated by commas",
     (text) => text.split(","),
   ),
   decimals: flag(
-    "--decimals <number>",
-    "with --list: convert amounts such as 1.5 to base units; one that would be rounded is refused",
-    wholeNumber(0, 77),
+    "--decimals <numbers>",
+    "convert a list's amounts such as 1.5 to base units, exactly; one number for each column of amounts, such as 18,6",
+    (text) => text.split(",").map(wholeNumber(0, 77)),
   ),
 };
 
@@ -89,8 +89,8 @@ export async function valueOfFile(
 ): Promise<string> {
   const source = nameOfInput(path);
   try {
-    if (given.dryRun) return await computeHere(bounded(path), path, given, out);
-    const file = await openFile(path);
+    if (given.dryRun) return await computeHere(bounded(path, given), path, given, out);
+    const file = await openFile(path, given);
     const outcomes = await Promise.allSettled(
       clients.map((client) => storeAt(client, name, file, { ...given, path }, out)),
     );
@@ -146,29 +146,33 @@ async function storeAt(
 }
 
 /** A file on a disk is read as it is sent. A pipe is read first, because it may be sent again. */
-async function openFile(path: string): Promise<Blob> {
+async function openFile(path: string, given: Pick<GivenFile, "list">): Promise<Blob> {
   if (path === "-" || isPipe(path))
-    return new Blob((await Array.fromAsync(bounded(path))) as Uint8Array<ArrayBuffer>[]);
+    return new Blob((await Array.fromAsync(bounded(path, given))) as Uint8Array<ArrayBuffer>[]);
   // This names the cause if the file is unreadable, which `openAsBlob` does not.
   for await (const _first of streamInput(path)) break;
   const file = await openAsBlob(path);
-  if (file.size > LIST_LIMITS.bytesMax) throw tooLarge();
+  if (file.size > LIST_LIMITS.bytesMax) throw tooLarge(given);
   return file;
 }
 
-async function* bounded(path: string): AsyncGenerator<Uint8Array> {
+async function* bounded(path: string, given: Pick<GivenFile, "list">): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   for await (const chunk of streamInput(path)) {
     bytes += chunk.length;
-    if (bytes > LIST_LIMITS.bytesMax) throw tooLarge();
+    if (bytes > LIST_LIMITS.bytesMax) throw tooLarge(given);
     yield chunk;
   }
 }
 
-const tooLarge = (): InputError =>
-  new InputError(
-    `it is larger than ${LIST_LIMITS.bytesMax / 2 ** 20} MiB: split it, or give only its hash with --hash`,
-  );
+function tooLarge({ list }: Pick<GivenFile, "list">): InputError {
+  // A list's hash is not its root, so giving that would cause a dispute.
+  const advice =
+    list === undefined
+      ? "split it, or give only its hash with --hash"
+      : "remove its other columns, or split it among several names";
+  return new InputError(`it is larger than ${LIST_LIMITS.bytesMax / 2 ** 20} MiB: ${advice}`);
+}
 
 async function computeHere(
   bytes: AsyncIterable<Uint8Array>,
@@ -176,10 +180,33 @@ async function computeHere(
   given: GivenFile,
   out: Output,
 ): Promise<string> {
-  const { algorithm = "sha256", types = PAYOUT_TYPES, columns, decimals, asWritten } = given;
+  const { algorithm = "sha256" } = given;
   if (given.list === undefined) return await hashFile(bytes, algorithm);
+  const list = await describeList(path, given, out, bytes);
+  out.note(`${nameOfInput(path)} is ${describeDocument(list)}. Its value is ${list.valueHex}`);
+  return list.valueHex;
+}
+
+/**
+ * Computes in this process what a node would say of a list's file.
+ * @param bytes the content, if the path has been opened already
+ * @throws InputError
+ */
+export async function describeList(
+  path: string,
+  given: Pick<GivenFile, "types" | "columns" | "decimals" | "asWritten">,
+  out: Output,
+  bytes: AsyncIterable<Uint8Array> = bounded(path, { list: path }),
+): Promise<Omit<DocumentView, "name">> {
+  const { types = PAYOUT_TYPES, columns, decimals, asWritten } = given;
   const work = listProgress(out);
   const reading = { types, columns, decimals, asWritten, isPipe: isPipe(path) };
+  if (!reading.isPipe && path !== "-") {
+    // A file on a disk can be held against the limits before any cell is checked.
+    await openFile(path, { list: path });
+    const excess = await whyTooManyRows(path, reading);
+    if (excess !== null) throw new InputError(excess);
+  }
   const read = await readList(bytes, { ...reading, ...work });
   if (!read.ok) throw new InputError(read.error.join("\n"));
   using list = read.value;
@@ -187,6 +214,5 @@ async function computeHere(
   if (!hashed.ok) throw new InputError(hashed.error);
   const { root, count: rows, totals } = hashed.value;
   const form = { kind: "list", algorithm: null, types, bytes: list.sizeBytes } as const;
-  out.note(`${nameOfInput(path)} is ${describeDocument({ ...form, rows, totals })}`);
-  return root;
+  return { value: BigInt(root).toString(), valueHex: root, ...form, rows, totals };
 }

@@ -7,6 +7,7 @@ import {
   type ListType,
   PAYOUT_TYPES,
   parseCell,
+  parseRoot,
   type QuestionName,
   whyUnreadable,
 } from "@quorate/core";
@@ -29,6 +30,15 @@ export const row = command({
       "--from <url>",
       "read the files of `documents publish` at this URL or directory, and the root from the chain",
     ),
+    root: flag(
+      "--root <root>",
+      "with --from: verify against this root, such as a payout's rootOf, and read no chain",
+      (text) => {
+        const root = parseRoot(text);
+        if (root.ok) return root.value;
+        throw usageError(root.error);
+      },
+    ),
     types: TYPES,
     args: toggle(
       "--args",
@@ -39,20 +49,24 @@ export const row = command({
   examples: [
     "quorate documents row payout-7 0x70997970c51812dc3a010c7d01b50e0d17dc79c8",
     "quorate documents row payout-7 0x7099… --from https://example.org/payout-7 --rpc https://a.example,https://b.example --contract 0x… --cluster-id my-cluster",
+    "quorate documents row payout-7 0x7099… --from https://example.org/payout-7 --root 0x5d1c…",
   ],
   notes: `With --from it needs no node and no token, and finds the chain as \`quorate result\` does.
 Exit code 0: the row is proven. 1: there is no final result, or no such row, or it can't be verified.`,
-  run: async ({ name, key, node, from, types, args, ...place }, out, context) => {
+  run: async ({ name, key, node, from, root, types, args, ...place }, out, context) => {
     const { config: _config, ...chain } = place;
-    if (from === undefined && [types, ...Object.values(chain)].some((one) => one !== undefined))
-      throw usageError("--types and the flags that name a chain need --from");
+    const namesChain = Object.values(chain).some((one) => one !== undefined);
+    if (from === undefined && (namesChain || (types ?? root) !== undefined))
+      throw usageError("--root, --types and the flags that name a chain need --from");
+    if (root !== undefined && namesChain)
+      throw usageError("with --root no chain is read: leave out the flags that name one");
     if (from !== undefined && node !== undefined)
       throw usageError("give --from or --node, not both");
     const found =
       from === undefined
         ? await nodeClientFrom(node).row(name, key, withProgress(out))
-        : await publishedRow(from, { name, key, types: types ?? PAYOUT_TYPES }, () =>
-            readFinalValue(name, place, context),
+        : await publishedRow(from, { name, key, types: types ?? PAYOUT_TYPES }, async () =>
+            root === undefined ? await readFinalValue(name, place, context) : BigInt(root),
           );
     if (found === null)
       throw new CliError(

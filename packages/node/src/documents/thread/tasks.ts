@@ -19,6 +19,7 @@ import {
   hashList,
   type ListOptions,
   saveList,
+  whyTooManyRows,
 } from "@quorate/platform/files/lists";
 import { type HashAlgorithm, hashFile, InputError } from "@quorate/platform/files/votes";
 import {
@@ -85,6 +86,8 @@ export const TASKS = {
     progress: Progress,
   ): Promise<Result<Hashed, string>> => {
     const options = { ...reading, ...reporting(progress) };
+    const excess = await whyTooManyRows(source, reading);
+    if (excess !== null) return err(excess);
     const saved = await saveList(createReadStream(source), filesOf(draft), options);
     return saved.ok ? ok(await sealList(draft, saved.value)) : err(saved.error.join("\n"));
   },

@@ -4,4 +4,5 @@ export { findRow } from "./find-row.ts";
 export { hashList } from "./hash-list.ts";
 export { writePublishedList } from "./publish-list.ts";
 export { type ListOptions, readList } from "./read-list.ts";
+export { whyTooManyRows } from "./row-limit.ts";
 export { saveList } from "./save-list.ts";

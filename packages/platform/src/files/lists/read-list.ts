@@ -37,7 +37,7 @@ export interface ListOptions extends RowOptions, CsvOptions, Work {
 }
 
 /** Leaves room for an empty line after each row, and ends an endless stream of empty lines. */
-const LINES_MAX = 3 * LIST_LIMITS.rowsMax;
+export const LINES_MAX = 3 * LIST_LIMITS.rowsMax;
 /** 10^77 is the highest power of ten in a `uint256`. */
 const DECIMALS_MAX = 77;
 
