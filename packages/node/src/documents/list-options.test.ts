@@ -10,8 +10,8 @@ test("each column of amounts has its own decimals", async () => {
 
 test("a number that may be rounded is refused, and a safe one is taken", async () => {
   const [{ client }] = (await documentsWorld()).nodes;
-  const store = (amount) => client.storeList("q", [[addressOf(1), amount]], { decimals: 18 });
+  const store = (amount) => client.storeList("q", [[addressOf(1), amount]]);
   for (const amount of [2 ** 53, 0.1 + 0.2, Number.NaN])
     await expect(store(amount)).rejects.toThrow(/^row 1: .* not a safe integer/);
-  expect((await store(2 ** 53 - 1)).totals[1]).toBe(`9007199254740991${"0".repeat(18)}`);
+  expect((await store(2 ** 53 - 1)).totals[1]).toBe("9007199254740991");
 });
