@@ -67,8 +67,13 @@ function isTrue(world: World, { seat, view: { name, value }, wait }: Waiting): b
     case "pause":
     case "abort":
       return (wait.untilMs ?? 0) > world.clock.nowMs();
-    default:
-      // The other waits end within seconds.
+    // These end within seconds, and no simulated node runs the old release.
+    case "settling":
+    case "ownNode":
+    case "votes":
+    case "timeout":
+    case "chain":
+    case "oldRelease":
       return false;
   }
 }
