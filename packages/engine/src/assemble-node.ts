@@ -481,6 +481,7 @@ export function assembleNode(
       tally: store,
       isRecorded: (txId) => results.wasEverRecorded(txId),
       isVoting: (txId) => intake.isUnderWay(txId),
+      isVotingOnLaterIds: () => intake.hasLaterIds,
     }),
     settledMs: (name) => voter.settledMs(name),
   });

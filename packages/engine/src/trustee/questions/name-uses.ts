@@ -25,6 +25,8 @@ export interface NameUseDependencies {
   readonly isBehind: () => boolean;
   /** Whether the node has accepted a vote on the id that the journal may not have yet. */
   readonly isVoting: (txId: TxId) => boolean;
+  /** False if `isVoting` is false for every id from `NAME:2` on, of any name. */
+  readonly isVotingOnLaterIds: () => boolean;
   /** Whether the node knows a final record of the id, or the cluster used it before a migration. */
   readonly isRecorded: (txId: TxId) => boolean;
 }
@@ -125,10 +127,11 @@ export class NameUses {
   }
 
   #laterIdOf(name: QuestionName): LaterId | null {
-    const { questions, journal, isVoting } = this.#deps;
+    const { questions, journal, isVoting, isVotingOnLaterIds } = this.#deps;
     const firstRecord = questions.recordsOf(name)[0]?.attempt;
     // For most names, this one query replaces 63.
     const mayHaveVotes = journal.hasIdWithPrefix(`${name}:`);
+    if (firstRecord === undefined && !mayHaveVotes && !isVotingOnLaterIds()) return null;
     for (let attempt = 2; attempt <= LIMITS.questionAttemptsMax; attempt++) {
       if (attempt === firstRecord) return { attempt, hasRecord: true };
       const txId = attemptId(name, attempt);

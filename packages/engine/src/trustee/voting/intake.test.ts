@@ -509,6 +509,22 @@ test("a vote counts as accepted until the last request for its id has ended", as
   }
 });
 
+test("it knows whether a vote on a later attempt is parked or being cast", async () => {
+  const { intake } = stage({ publisher: { cast: async () => ({ kind: "QUOTA" }) } });
+  for (const [id, isLater] of [
+    ["a:1", false],
+    ["a:65", false],
+    ["a:2", true],
+  ] as const) {
+    const request = intake.cast(voteOn(id), true);
+    expect(intake.hasLaterIds).toBe(isLater);
+    await request;
+    expect(intake.hasLaterIds).toBe(false);
+  }
+  intake.park(voteOn("b:30").txId, voteOn("b:30").value, true);
+  expect(intake.hasLaterIds).toBe(true);
+});
+
 test("a parked vote is replaced by no other value, parked or cast", async () => {
   const { intake, park, cast } = stage();
   park(["a"]);
