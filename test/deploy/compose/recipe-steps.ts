@@ -192,7 +192,7 @@ async function containerOf({ engine, project }: Scene) {
 /** A trustee proposes the card on this machine, and three more approve. */
 async function admit(scene: Scene, newcomer: Newcomer, change = "add"): Promise<void> {
   const card = await newcomer.readCard();
-  const propose = `cat > /tmp/card.json && quorate trustee ${change} /tmp/card.json --yes`;
+  const propose = `cat > /tmp/card.json && quorate trustee ${change} /tmp/card.json`;
   await scene.stack.mustExec("trustee-4", ["sh", "-c", propose], card);
   await approve(scene, { isTrustee: true });
 }
@@ -206,7 +206,7 @@ async function approve(scene: Scene, { isTrustee }: { readonly isTrustee: boolea
     ({ problem }: { problem: unknown }) => problem === null,
   );
   // In turn: the last one must see the other signatures.
-  for (const name of THREE) await quorate(name, "approve", fingerprint, "--yes");
+  for (const name of THREE) await quorate(name, "approve", fingerprint);
   const follows = (seen: { epoch: number; trustees: readonly { readonly nodeId: string }[] }) =>
     seen.epoch === epoch && seen.trustees.some(({ nodeId }) => nodeId === "frida") === isTrustee;
   // This command notes a final charter in etcd. An idle node would look at the contract a minute later.

@@ -60,7 +60,7 @@ export const scenarios = [
       {
         rule: "a trustee may have opened only so many lone ids",
         module: "engine/src/trustee/voting/lone-transactions.ts",
-        text: "if (this.roomBelow(nodeId, LIMITS.authorLoneTransactionsMax) > 0) return true;",
+        text: "if (this.#hasRoom(nodeId)) return true;",
         instead: "return true;",
       },
     ],
