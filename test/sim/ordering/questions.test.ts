@@ -41,6 +41,16 @@ test("a split gets no vote until the backends have corrected it", async () => {
   await reach("split", "answered");
 });
 
+test("the answer to a confirmation names the trustees that have yet to confirm", async () => {
+  const { ask, at, pass } = await openQuestionWorld();
+  await ask("job", 8, [3]);
+  await ask("job", 7, [0, 1, 2]);
+  await pass(2_000);
+  const [{ question }] = await at(0).confirm(["job"]);
+  const trustees = CLUSTER.nodes.slice(1, 3).map(({ nodeId }) => nodeId);
+  expect(question.wait).toMatchObject({ kind: "readiness", trustees });
+});
+
 test.each(["lost", "older"])(
   "a file that is %s undoes no correction that has a vote",
   async (kind) => {

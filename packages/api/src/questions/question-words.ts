@@ -109,11 +109,13 @@ export function nextStepOf(
     advice,
     command: `${program} ${words}`,
   });
-  const compare = showsDiff
-    ? ""
-    : ` For a document or a list, "${program} diff ${name}" shows what differs.`;
+  const mayBeFile = !showsDiff && valueInFull(value).startsWith("0x");
+  const compare = mayBeFile
+    ? ` For a document or a list, "${program} diff ${name}" shows what differs.`
+    : "";
+  const how = mayBeFile ? ", with any --hash, --document or --list FILE in place of VALUE" : "";
   const correct = step(
-    `Check this trustee's value, and do not just copy another.${compare} If it is wrong, give the right one`,
+    `Check this trustee's value, and do not just copy another.${compare} If it is wrong, give the right one${how}`,
     `ask ${name} ${input} --replace`,
   );
   if (lost === "missing") return step("An operator must act. See", "status");
@@ -142,7 +144,9 @@ export function nextStepOf(
     case "charter":
       return step("A new charter ends this wait. To propose one", "trustee renew");
     case "readiness": {
-      const held = namesOf((question.trustees ?? []).filter(({ heldBy }) => heldBy !== undefined));
+      const isHeld = ({ stance, heldBy }: QuestionTrustee): boolean =>
+        stance === "equal" && heldBy !== undefined;
+      const held = namesOf((question.trustees ?? []).filter(isHeld));
       return none(held && ` A dissent holds the question at ${held}, until it is confirmed there.`);
     }
     case "values":
@@ -211,6 +215,7 @@ export function groupByValue({ trustees = [] }: QuestionView): readonly ValueGro
 /** A few words for each thing that is notable about a trustee. */
 export function remarksOn(trustee: QuestionTrustee, { nodeId }: QuestionView): readonly string[] {
   const { value, vote, heldBy } = trustee;
+  const isOwnOrDissenter = trustee.nodeId === nodeId || trustee.stance === "differs";
   const voted = vote === value ? "voted" : `voted for ${valueInFull(vote ?? "")}`;
   return [
     trustee.nodeId === nodeId && "this trustee",
@@ -218,7 +223,8 @@ export function remarksOn(trustee: QuestionTrustee, { nodeId }: QuestionView): r
     trustee.corrected && "corrected",
     trustee.confirmed && "confirmed",
     vote === undefined ? trustee.ready && "ready" : voted,
-    heldBy && trustee.nodeId !== nodeId && `held by ${NAMES.format(heldBy)}`,
+    // A dissenter is always held by those that it holds.
+    heldBy && !isOwnOrDissenter && `held by ${NAMES.format(heldBy)}`,
     trustee.offline && "not reachable",
     trustee.oldRelease && "runs 0.7.0",
   ].filter((remark) => typeof remark === "string");

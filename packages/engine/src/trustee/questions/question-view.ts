@@ -6,6 +6,7 @@ import {
   isOpenQuestion,
   type NodeId,
   nextStep,
+  type PreVote,
   type Question,
   type QuestionFacts,
   type Standing,
@@ -61,7 +62,14 @@ export function withoutOthersValues(view: QuestionView, self: NodeId): QuestionV
 function waitOf(question: Question, facts: QuestionFacts, settledMs: number): Wait {
   const step = nextStep(question, facts, settledMs);
   if (step.kind === "store") return waitOf(step.question, facts, settledMs);
-  if (step.kind === "wait") return step.wait;
+  if (step.kind === "wait") {
+    // Just after a confirmation, the trustees that are still held matter more than the settle window.
+    const isHeld = ({ value, heldBy }: PreVote): boolean =>
+      value === question.value && heldBy.length > 0;
+    const looksAhead =
+      step.wait.kind === "settling" && !question.isReady && facts.preVotes.values().some(isHeld);
+    return looksAhead ? waitOf({ ...question, isReady: true }, facts, settledMs) : step.wait;
+  }
   // In BFT mode the log refuses votes on a lone id of an ended charter, and the node repeats them.
   const { isStranded, ownVote } = facts.attempt;
   return waitFor(isStranded && ownVote !== null ? "charter" : "ownNode");
