@@ -43,8 +43,12 @@ test("`documents row --root` proves a row against that root only", async () => {
   const summary = unwrap(await saveList([Buffer.from(ROWS.join("\n"))], files, { types }));
   const site = `${listPath}.site`;
   await writePublishedList(files, site, { summary, name: "q" });
-  const rowUnder = (root: string) =>
-    documents("row", "q", ADA, "--args", "--from", site, "--root", root);
+  const rowUnder = (root: string, from = site) =>
+    documents("row", "q", ADA, "--args", "--from", from, "--root", root);
   expect(rowUnder(tree.root).stdout).toBe(`${ADA} 1500 25 [${tree.getProof(0).join(",")}]\n`);
   expect(rowUnder(`0x${"1".repeat(64)}`)).toMatchObject({ status: 1, stdout: "" });
+  expect(rowUnder(tree.root, `${site}/manifest.json`).status).toBe(0);
+  expect(JSON.parse(documents("root", `${site}/list.csv`, "--json").stdout).valueHex).toBe(
+    tree.root,
+  );
 });

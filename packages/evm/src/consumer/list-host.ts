@@ -19,6 +19,7 @@ export interface ListHost {
 /**
  * It sends no request yet. The URL's query, such as a signature, goes with each request, and no
  * error shows it.
+ * @param url of the list's folder, or of the manifest in it
  * @throws TypeError for a URL that `fetch` can't use
  */
 export function openListHost(url: string): ListHost {
@@ -28,9 +29,10 @@ export function openListHost(url: string): ListHost {
       "url must be the http or https address of the list's folder, without a user or a password",
     );
   const label = hostOf(url);
+  const folderPath = folder.pathname.replace(/\/(?:manifest\.json)?$/, "");
   const load = async (path: string): Promise<unknown> => {
     const file = new URL(folder);
-    file.pathname = `${folder.pathname.replace(/\/$/, "")}/${path}`;
+    file.pathname = `${folderPath}/${path}`;
     try {
       return JSON.parse(await download(file));
     } catch (error) {

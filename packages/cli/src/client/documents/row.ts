@@ -1,11 +1,12 @@
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { ProvenRow } from "@quorate/api";
 import {
   findPublishedRow,
   formatValueHex,
   type ListType,
   PAYOUT_TYPES,
+  PUBLISHED_PATHS,
   parseCell,
   parseRoot,
   type QuestionName,
@@ -102,8 +103,9 @@ async function publishedRow(
 
 function loaderOf(from: string): (path: string) => Promise<unknown> {
   if (/^https?:\/\//i.test(from)) return openListHost(from).load;
+  const folder = basename(from) === PUBLISHED_PATHS.manifest ? dirname(from) : from;
   return async (path) => {
-    const file = join(from, path);
+    const file = join(folder, path);
     try {
       return JSON.parse(await readFile(file, "utf8"));
     } catch (cause) {
