@@ -54,6 +54,17 @@ test("if the node's store takes no file, the command computes the value itself, 
   expect(out.stderr()).toContain("warning: a node lacks the file: the disk is nearly full");
 });
 
+test.each([true, undefined])("ignored columns are named (dry run: %s)", async (dryRun) => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), "given-"));
+  const path = join(directory.path, "file");
+  writeFileSync(path, `name,to,amount\nAl,0x${"a".repeat(40)},5\n`);
+  const stored = { kind: "list", types: ["address"], rows: 1, totals: [null], missing: null };
+  const clients = [{ status: async () => ({ nodeId: "ada" }), storeList: async () => stored }];
+  const out = recordingTerminal();
+  await valueOfFile("q", path, { list: path, dryRun }, clients, out);
+  expect(out.stderr()).toContain('took the columns "to", "amount", and ignored "name"');
+});
+
 test("a million payouts fit in a file, with the amounts that the manual states", () => {
   const address = `0x${"a".repeat(40)}`;
   const amount = String(2n ** 256n - 1n);

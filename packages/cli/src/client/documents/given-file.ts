@@ -3,7 +3,7 @@
 import { openAsBlob } from "node:fs";
 import { ApiError, type DocumentView, type NodeClient, type StoredDocument } from "@quorate/api";
 import { LIST_LIMITS, messageOf, PAYOUT_TYPES } from "@quorate/core";
-import { hashList, readList, whyTooManyRows } from "@quorate/platform/files/lists";
+import { hashList, noteColumns, readList, whyTooManyRows } from "@quorate/platform/files/lists";
 import {
   type HashAlgorithm,
   hashFile,
@@ -100,6 +100,8 @@ export async function valueOfFile(
     for (const failure of failures) out.warn(`a node lacks the file: ${messageOf(failure)}`);
     // No vote waits for a file.
     if (stored === undefined) return await computeHere(file.stream(), path, given, out);
+    if (given.list !== undefined)
+      await noteColumns(file.stream(), { ...given, onColumns: (note) => out.note(note) });
     out.note(`${source} is ${describeDocument(stored)}. Its value is ${stored.valueHex}`);
     return stored.valueHex;
   } catch (error) {
@@ -207,7 +209,7 @@ export async function describeList(
     const excess = await whyTooManyRows(path, reading);
     if (excess !== null) throw new InputError(excess);
   }
-  const read = await readList(bytes, { ...reading, ...work });
+  const read = await readList(bytes, { ...reading, ...work, onColumns: (note) => out.note(note) });
   if (!read.ok) throw new InputError(read.error.join("\n"));
   using list = read.value;
   const hashed = await hashList(list.chunks(), { types, ...work });

@@ -17,6 +17,8 @@ const MAYBE_THOUSANDS = /^-?[1-9]\d{0,2}[.,]\d{3}$/;
 const SPREADSHEET_DIGITS = 15;
 /** An exact amount of this length equals a double with a chance of about one in a hundred. */
 const DOUBLE_SUSPECT_LENGTH = 19;
+/** Matches the error of a sum or a product of doubles, as in 0.30000000000000004. */
+const DOUBLE_NOISE = /(?:0{8}|9{8})\d{1,3}$/;
 const AS_WRITTEN = "If the amounts are right, give --as-written";
 
 /**
@@ -50,6 +52,8 @@ export class AmountColumn {
         : ok(text);
     if (/^0x/i.test(text))
       return err(`${showCell(text)} is hexadecimal, but --decimals converts only decimal numbers`);
+    if (/^[.,]\d{1,60}$/.test(text))
+      return err(`${showCell(text)} has no digit before its mark: write 0${text}`);
     const [, sign, whole, mark, fraction = ""] = DECIMAL.exec(text) ?? [];
     if (whole === undefined)
       return /^-?\d+(?:[.,'’_\s]\d+)+$/.test(text)
@@ -78,7 +82,11 @@ export class AmountColumn {
    */
   inspect(units: string, text: string, line: number): void {
     if (this.#outgrowsDouble || units.length <= SPREADSHEET_DIGITS) return;
-    const digits = units.replace("-", "");
+    const written = this.#decimals === undefined ? units : text;
+    const [whole = "", padded = ""] = written.replace("-", "").split(/[.,]/);
+    const fraction = padded.replace(/0+$/, "");
+    // The zeros that scale a whole number are no trace of rounding.
+    const digits = fraction === "" ? whole : units.replace("-", "");
     const significant = digits.replace(/0+$/, "").length;
     if (significant === SPREADSHEET_DIGITS && digits.length > significant)
       this.#spreadsheetSuspect ??= { line, text };
@@ -86,9 +94,13 @@ export class AmountColumn {
     this.#outgrowsSpreadsheet = true;
     const amount = BigInt(digits);
     const isPowerOfTwo = (amount & (amount - 1n)) === 0n;
-    if (!isDouble(digits, significant)) this.#outgrowsDouble = true;
-    else if (digits.length >= DOUBLE_SUSPECT_LENGTH && !isPowerOfTwo)
-      this.#doubleSuspect ??= { line, text };
+    // Floating point may have been used before or after the conversion to base units.
+    const isWrittenDouble = fraction !== "" && isDecimalDouble(whole, fraction);
+    // An exact amount with this many significant digits rarely leaves decimals unused.
+    const endsLikeDouble = fraction.length < (this.#decimals ?? 0) || DOUBLE_NOISE.test(fraction);
+    const isLong = digits.length >= DOUBLE_SUSPECT_LENGTH && !isPowerOfTwo;
+    if (!isWrittenDouble && !isDouble(digits, significant)) this.#outgrowsDouble = true;
+    else if (isLong || (isWrittenDouble && endsLikeDouble)) this.#doubleSuspect ??= { line, text };
   }
 
   /**
@@ -113,6 +125,13 @@ export class AmountColumn {
         why: `${showCell(this.#doubleSuspect.text)} looks rounded: every long amount is a floating-point number. Compute and export the amounts as integers. ${AS_WRITTEN}`,
       };
   }
+}
+
+/** Whether a double prints as this number, in its shortest form or with as many decimals. */
+function isDecimalDouble(whole: string, fraction: string): boolean {
+  const written = `${whole}.${fraction}`;
+  const double = Number(written);
+  return String(double) === written || double.toFixed(fraction.length) === written;
 }
 
 /** Whether these are the digits of a double: all of them, or the shortest that identify it. */

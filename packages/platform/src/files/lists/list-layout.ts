@@ -1,5 +1,15 @@
-import { amountColumnsOf, err, type ListType, ok, parseCell, type Result } from "@quorate/core";
+import {
+  amountColumnsOf,
+  err,
+  type ListType,
+  ok,
+  PAYOUT_TYPES,
+  parseCell,
+  parseListTypes,
+  type Result,
+} from "@quorate/core";
 import { type Layout, placesOf } from "../rows/layout.ts";
+import { ColumnCheck, type ColumnOptions, NUMBER_LIKE } from "./column-check.ts";
 
 const ADDRESS_NAMES = [
   "address",
@@ -17,14 +27,22 @@ const AMOUNT_NAMES = ["amount", "amount wei", "value", "wei"];
 
 /** Matches what a damaged address or hash still has. */
 const HEX_LIKE = /^\W*0x[\da-z]{6}|^[\da-f]{38}/i;
-/** Matches a number in any notation, with or without a unit. A date does not match. */
-const NUMBER_LIKE = /^\W?\d[\d.,'’_\s]*(?:e[+-]?\d+)?[a-z]{0,5}$/i;
+/** Matches 1.5, but not 1.234, which a decimal comma may follow. */
+const HAS_DECIMAL_POINT = /^-?(?![1-9]\d{0,2}\.\d{3}$)\d+\.\d+$/;
+
+interface LayoutOptions extends ColumnOptions {
+  readonly types?: readonly ListType[] | undefined;
+}
 
 /**
  * A list has a column for each type. They are found by the given names. Without those, an address
- * and an amount are found by their usual names. Otherwise the file must have exactly these columns.
+ * and an amount are found by their usual names. Otherwise the file must have exactly these columns,
+ * and its header, if any, must be the types. A layout serves one reading of one file.
  */
-export function listLayout(types: readonly ListType[], columns?: readonly string[]): Layout {
+export function listLayout(options: LayoutOptions): Layout {
+  const { types = PAYOUT_TYPES, columns } = options;
+  const decimals = [options.decimals].flat();
+  const check = new ColumnCheck(types, options);
   const isPayout = types.length === 2 && types[0] === "address" && amountColumnsOf(types)[0] === 1;
   const usualNames = isPayout ? [ADDRESS_NAMES, AMOUNT_NAMES] : null;
   const wanted = columns?.map((name) => [name]) ?? usualNames;
@@ -36,7 +54,9 @@ export function listLayout(types: readonly ListType[], columns?: readonly string
         ? `for ${types.join(",")} (name them with --columns)`
         : `${shown} (--columns chooses other names)`,
     unnamedCells: columns === undefined ? types.length : null,
-    findColumns: (names) => (wanted === null ? null : findColumns(names, wanted)),
+    findColumns: (names) =>
+      (wanted === null ? null : findColumns(names, wanted)) ??
+      (columns === undefined ? findTypes(names, types) : null),
     fits: (column, text) => fits(types[column], text),
     // One cell is enough, because the first row of a file without a header may be the wrong one.
     looksLikeRow: (cells) =>
@@ -49,7 +69,29 @@ export function listLayout(types: readonly ListType[], columns?: readonly string
         ? ok(String(value))
         : err(`the ${types[column]} must be a string, a number or a boolean`),
     explainTotal: (label) => `"${label}" looks like a sum and not a key: remove the row`,
+    checkNamedRow: (row) => check.check(row),
+    rulesOutDecimalComma: (column, cell, next) => {
+      const isBaseUnits = decimals[amountColumnsOf(types).indexOf(column)] === undefined;
+      return /^\d+$/.test(next) && (isBaseUnits || HAS_DECIMAL_POINT.test(cell));
+    },
+    // --as-written would also turn off the checks for rounding.
+    adviseOnSplit: (value) =>
+      `put its value in quotes: "${value}", or export the file with semicolons`,
   };
+}
+
+/** The header of the canonical form is its types. */
+function findTypes(
+  names: readonly string[],
+  types: readonly ListType[],
+): Result<readonly number[], string> | null {
+  const named = parseListTypes(names);
+  if (!named.ok) return null;
+  return named.value.join() === types.join()
+    ? ok([...types.keys()])
+    : err(
+        `it has other types than ${types.join()}: if you expect these, give --types ${named.value.join()}`,
+      );
 }
 
 /** Decimals fit too, because they may be converted. */

@@ -33,7 +33,6 @@ it.each(
     shuffled: `address,amount\n${B},${ODD}\n${A},1500`,
     "no header": `${A},1500\n${B},${ODD}\n`,
     "no header, and padded": `${A};1500;;\n;;;\n${B};${ODD};;\n`,
-    "an unknown header": CLEAN.replace("address,amount", "Empfänger,Betrag"),
     "CRLF and semicolons": CLEAN.replaceAll(",", ";").replaceAll("\n", "\r\n"),
     CR: CLEAN.replaceAll("\n", "\r"),
     "UTF-16 and tabs": Buffer.from(`\uFEFF${CLEAN.replaceAll(",", "\t")}`, "utf16le"),
@@ -178,7 +177,10 @@ it("reads other types by position or by name, and sorts integer keys by value", 
   const types: ListType[] = ["uint16", "bool", "int8", "bytes2"];
   const canonical = `quorate-list/1\n${types.join()}\n9,false,127,0x0001\n10,true,-128,0xabcd\n`;
   const objects = `{"b":"0xABcd","n":10,"ok":true,"d":-128}\n{"n":9,"ok":false,"d":127,"b":"0x0001"}`;
-  expect(await read("n,ok,d,b\n10,TRUE,-128,0xABCD\n9,false,127,0x0001", { types })).toBe(
+  const rows = "10,TRUE,-128,0xABCD\n9,false,127,0x0001";
+  expect(await read(rows, { types })).toBe(canonical);
+  expect(await read(canonical, { types })).toBe(canonical);
+  expect(await read(`n,ok,d,b\n${rows}`, { types, columns: ["n", "ok", "d", "b"] })).toBe(
     canonical,
   );
   expect(await read(objects, { types, columns: ["n", "ok", "d", "b"] })).toBe(canonical);

@@ -16,6 +16,7 @@ import { readRows } from "../rows/read-rows.ts";
 import { type Bytes, InputError } from "../rows/stream.ts";
 import { textBlocksOf } from "../rows/text-blocks.ts";
 import { AmountColumn } from "./amount-column.ts";
+import type { ColumnOptions } from "./column-check.ts";
 import { type CanonicalList, ListBuilder } from "./list-builder.ts";
 import { listLayout } from "./list-layout.ts";
 import { advance, type Work } from "./work.ts";
@@ -31,15 +32,13 @@ export interface RowOptions {
 }
 
 /** `asWritten` also accepts amounts that look rounded, and reads 1,500 as a decimal number. */
-export interface ListOptions extends RowOptions, CsvOptions, Work {
-  /** The name of each type's column. */
-  readonly columns?: readonly string[] | undefined;
-}
+export interface ListOptions extends RowOptions, ColumnOptions, CsvOptions, Work {}
 
 /** Leaves room for an empty line after each row, and ends an endless stream of empty lines. */
 export const LINES_MAX = 3 * LIST_LIMITS.rowsMax;
 /** 10^77 is the highest power of ten in a `uint256`. */
 const DECIMALS_MAX = 77;
+const ZERO_ADDRESS = `0x${"0".repeat(40)}`;
 
 /**
  * Reads a list from CSV or JSON Lines, and keeps only its canonical rows in memory. If any row has
@@ -49,14 +48,13 @@ export async function readList(
   bytes: Bytes,
   options: ListOptions = {},
 ): Promise<Result<CanonicalList, readonly string[]>> {
-  const { types = PAYOUT_TYPES, columns } = options;
   const misuse = whyMisused(options);
   if (misuse !== null) return err([misuse]);
   await hashesCompiled();
   const draft = new Draft(options, "line");
   try {
     const text = textBlocksOf(bytes, LINES_MAX);
-    const format = await readRows(text, listLayout(types, columns), options, (row) => {
+    const format = await readRows(text, listLayout(options), options, (row) => {
       if (row.cells.ok) draft.add(row.cells.value, row.line);
       else draft.refuse(row.line, row.cells.error);
     });
@@ -65,6 +63,17 @@ export async function readList(
     return draft.finish();
   } catch (error) {
     return draft.fail(error);
+  }
+}
+
+/** Calls `onColumns` as `readList` would, for a file that a node reads. It stops at the first row. */
+export async function noteColumns(bytes: Bytes, options: ListOptions): Promise<void> {
+  try {
+    await readRows(textBlocksOf(bytes, LINES_MAX), listLayout(options), options, () => {
+      throw new InputError("one row is enough");
+    });
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
   }
 }
 
@@ -128,6 +137,11 @@ class Draft {
     }
     const row = parseListRow(this.#list.types, converted, keccak256);
     if (!row.ok) return this.refuse(line, row.error);
+    if (row.value[0] === ZERO_ADDRESS && this.#list.types.join() === PAYOUT_TYPES.join())
+      return this.refuse(
+        line,
+        "it pays the zero address, so its amount could never be claimed: correct or remove the row",
+      );
     for (const [at, column] of this.#amounts)
       column.inspect(row.value[at] ?? "", String(cells[at]), line);
     this.#list.add(row.value, line);

@@ -1,5 +1,5 @@
 import { createReadStream } from "node:fs";
-import { LIST_LIMITS, PAYOUT_TYPES } from "@quorate/core";
+import { LIST_LIMITS } from "@quorate/core";
 import { readRows } from "../rows/read-rows.ts";
 import { InputError } from "../rows/stream.ts";
 import { textBlocksOf } from "../rows/text-blocks.ts";
@@ -16,11 +16,10 @@ const LINE_FEED = 0x0a;
 export async function whyTooManyRows(path: string, options: ListOptions): Promise<string | null> {
   // A full list with a header is not parsed twice.
   if ((await countLines(path)) <= LIST_LIMITS.rowsMax + 1) return null;
-  const { types = PAYOUT_TYPES, columns } = options;
   let rows = 0;
   try {
     const text = textBlocksOf(createReadStream(path), LINES_MAX);
-    await readRows(text, listLayout(types, columns), options, ({ cells }) => {
+    await readRows(text, listLayout(options), options, ({ cells }) => {
       if (!cells.ok) throw new InputError(cells.error);
       if (++rows > LIST_LIMITS.rowsMax) throw new InputError(TOO_MANY_ROWS);
     });

@@ -6,15 +6,13 @@ export interface Header {
   /** The line above the first row. */
   readonly line: number;
   readonly delimiter: string;
-  /** Null if the file has no header, or none with known names. */
+  /** Null if the file has no header. */
   readonly names: readonly string[] | null;
   /** The wanted columns, the key's first. */
   readonly places: readonly number[];
 }
 
 const DELIMITERS = [",", ";", "\t", "|"];
-/** U+FFFD stands for a letter in another encoding. */
-const COLUMN_NAME = /^[\p{L}\uFFFD][\p{L}\p{M}\p{N}\uFFFD _()-]*$/u;
 export const FENCE = /^\s*(?:```|~~~)\w*\s*$/;
 export const FENCE_PROBLEM =
   "it is a Markdown code fence: remove the fences above and below the rows";
@@ -65,26 +63,23 @@ function findFirstRow(head: readonly string[], layout: Layout): Header | null {
         names: null,
         places,
       };
-      checkLineAbove(head, header);
+      refuseTextAbove(head, line);
       return header;
     }
   return null;
 }
 
 /**
- * Without known names, the line above the first row may be a header or a mistyped row. It is
- * skipped only if it has a name for each column.
+ * Without known names, a header can't be told from a broken row such as `None,None`.
  * @throws InputError
  */
-function checkLineAbove(head: readonly string[], { line, delimiter, places }: Header): void {
+function refuseTextAbove(head: readonly string[], line: number): void {
   const at = head.slice(0, line).findLastIndex((text) => /[^\s,;|"]/.test(text));
   const text = head[at];
   if (text === undefined) return;
-  const names = splitLine(text, delimiter);
-  if (places.every((place) => COLUMN_NAME.test(names[place] ?? ""))) return;
   const problem = FENCE.test(text)
     ? FENCE_PROBLEM
-    : `it is neither a row nor a header with ${places.length} names: correct or remove it`;
+    : "it is neither a row nor a header with known names: correct or remove it. If it is a header, name the columns to take with --columns";
   throw new InputError(`line ${at + 1}: ${problem}`);
 }
 

@@ -41,10 +41,13 @@ export async function readCsvRows(
     const cells = record.map((cell) => cell.trim());
     if (!isData(cells, header)) return;
     const picked = pickCells(cells, header, layout);
-    if (!picked.ok || options.asWritten) return take({ line, cells: picked });
+    if (!picked.ok) return take({ line, cells: picked });
     const isCutOff = options.isPipe === true && endsInOpenCell(cells, raw, header);
-    const doubt = isCutOff ? CUT_OFF : shifted.add(line, cells, raw);
-    take({ line, cells: doubt === null ? picked : err(doubt) });
+    let problem: string | null = null;
+    if (!options.asWritten) problem = isCutOff ? CUT_OFF : shifted.add(line, cells, raw);
+    const { names, places } = header;
+    if (names !== null) problem ??= layout.checkNamedRow?.({ names, places, cells }) ?? null;
+    take({ line, cells: problem === null ? picked : err(problem) });
   });
   for (const row of shifted.problems()) take(row);
 }

@@ -49,18 +49,22 @@ function pickCells(text: string, layout: Layout, findColumns: Layout["findColumn
 
 function wantedValues(
   json: unknown,
-  { unnamedCells, wantedColumns }: Layout,
+  layout: Layout,
   findColumns: Layout["findColumns"],
 ): Result<readonly unknown[], string> {
+  const { unnamedCells, wantedColumns } = layout;
   if (Array.isArray(json) && unnamedCells !== null)
     return json.length === unnamedCells
       ? ok(json)
       : err(`it has ${json.length} cells and not ${unnamedCells}: correct it, or give --types`);
   const fields = isRecord(json) ? json : {};
-  const places = findColumns(Object.keys(fields));
+  const names = Object.keys(fields);
+  const places = findColumns(names);
   if (places === null) return err(`it must be an object with the keys ${wantedColumns}`);
-  const values = Object.values(fields);
-  return places.ok ? ok(places.value.map((at) => values[at])) : places;
+  if (!places.ok) return places;
+  const cells = Object.values(fields);
+  const problem = layout.checkNamedRow?.({ names, places: places.value, cells }) ?? null;
+  return problem === null ? ok(places.value.map((at) => cells[at])) : err(problem);
 }
 
 /**

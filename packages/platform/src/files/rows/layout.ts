@@ -21,6 +21,20 @@ export interface Layout {
   textOfJson(column: number, value: unknown): Result<string, string>;
   /** The problem of a row whose key is a label such as "Total". */
   explainTotal(label: string): string;
+  /** Sees each row that has names, with its other columns too, and returns its problem. */
+  checkNamedRow?(row: NamedRow): string | null;
+  /** Whether the last wanted cell and the next can't be one number with a decimal comma. */
+  rulesOutDecimalComma?(column: number, cell: string, next: string): boolean;
+  /** What to do with a correct row that looks split. By default, --as-written or quotes. */
+  adviseOnSplit?(value: string): string;
+}
+
+export interface NamedRow {
+  readonly names: readonly string[];
+  /** From `findColumns`. */
+  readonly places: readonly number[];
+  /** One for each name. */
+  readonly cells: readonly unknown[];
 }
 
 export interface CsvOptions {

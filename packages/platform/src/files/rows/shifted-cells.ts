@@ -80,7 +80,7 @@ export class ShiftedCells {
     const value = cells[this.#valueAt] ?? "";
     const splits = this.#splitsOf(cells, raw);
     const ambiguous = splits.find(({ form }) => form !== "words");
-    if (ambiguous !== undefined) return adviceOn(ambiguous, value);
+    if (ambiguous !== undefined) return this.#adviceOn(ambiguous, value);
     for (const split of splits) this.#addSuspect(split, line, value);
     this.#countNumbers(cells);
     return null;
@@ -103,7 +103,7 @@ export class ShiftedCells {
     this.#suspects.set(split.at + 1, suspects);
     suspects.lines.push(line);
     if (suspects.messages.length < PROBLEMS_SHOWN_MAX)
-      suspects.messages.push(adviceOn(split, value));
+      suspects.messages.push(this.#adviceOn(split, value));
   }
 
   #countNumbers(cells: readonly string[]): void {
@@ -123,9 +123,24 @@ export class ShiftedCells {
     for (let at = 0; at <= lastAt; at++) {
       if (at === places[0] || (isVouchedFor && at !== valueAt)) continue;
       const split = this.#splitAt(at, cells, raw);
-      if (split !== null && this.#isValidIfJoined(at, cells)) splits.push(split);
+      if (split === null || this.#isRuledOut(split, cells)) continue;
+      if (this.#isValidIfJoined(at, cells)) splits.push(split);
     }
     return splits;
+  }
+
+  #isRuledOut({ at, form }: Split, cells: readonly string[]): boolean {
+    const { places } = this.#header;
+    if (form !== "decimal" || at !== Math.max(...places)) return false;
+    const [cell = "", next = ""] = cells.slice(at, at + 2);
+    return this.#layout.rulesOutDecimalComma?.(places.indexOf(at), cell, next) ?? false;
+  }
+
+  #adviceOn({ text, form }: Split, value: string): string {
+    const remedy =
+      this.#layout.adviseOnSplit?.(value) ??
+      `give --as-written, or put its value in quotes: "${value}"`;
+    return `"${text}" may be one ${DOUBTS[form]}, and end the row with a delimiter for each empty cell. If the row is right, ${remedy}`;
   }
 
   /** Whether the key, and the wanted cells that would move, are valid if two cells are joined. */
@@ -159,7 +174,3 @@ const DOUBTS: Readonly<Record<Split["form"], string>> = {
   phrase: "cell, which shifts the later ones: quote it",
   words: "cell, which shifts the later ones: quote it",
 };
-
-function adviceOn({ text, form }: Split, value: string): string {
-  return `"${text}" may be one ${DOUBTS[form]}, and end the row with a delimiter for each empty cell. If the row is right, give --as-written, or put its value in quotes: "${value}"`;
-}
