@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
+import { RULES_VERSION } from "@quorate/core";
 import { run } from "@quorate/cli";
 import { startCluster } from "@quorate/dev/cluster";
 import { testClusterId } from "@quorate/testkit";
@@ -89,6 +90,8 @@ async function voteAndSign() {
   await Promise.all([world.settle("first", "7"), client.vote("first", "7")]);
   await soon(async () => (await client.transaction("first")).status).toBe("CONFIRMED");
   await certify("second");
+  // A file of questions that was never written has nothing to lose.
+  await createNodeClient(node).give("asked", "7");
 }
 
 // Once, before whichever test is first. `soon` can't run in `beforeAll`.
@@ -199,7 +202,7 @@ test.each([
 ])("%s of a newer release is refused untouched: %s", async (name, content) => {
   await using _folder = await savedFolder(node);
   writeFileSync(pathOf(node, name), content);
-  const newest = name === "outcomes.journal" || content.includes("rules") ? 2 : 1;
+  const newest = content.includes("rules") ? RULES_VERSION : name === "outcomes.journal" ? 2 : 1;
   await expectRefusal(node, new RegExp(`${name}.* version 7, .* version ${newest}\\b`));
   expect(readFileSync(pathOf(node, name), "utf8")).toBe(content);
 });
