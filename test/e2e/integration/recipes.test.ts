@@ -79,7 +79,8 @@ describe.skipIf(lacks("python3"))("the Python recipe", () => {
     const db = new DatabaseSync(join(cwd, "backend.db"), { timeout: 30_000 });
     db.exec(/executescript\("""([^]*?)"""/.exec(recipe)![1]!);
     db.exec(`
-      INSERT INTO job VALUES ('lost', '42', 'waiting'), ('kept', '42', 'waiting');
+      INSERT INTO job (name, value, given, answer)
+        VALUES ('lost', '42', '42', 'waiting'), ('kept', '42', '42', 'waiting');
       INSERT INTO outcome SELECT name, 'result', name || ':1', value, 0, name FROM job`);
     const python = spawn("python3", ["-c", recipe], { cwd, env: { ...env, QUORATE_NODE: url } });
     onTestFinished(() => {
