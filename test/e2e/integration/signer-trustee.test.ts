@@ -70,7 +70,7 @@ for (const order of ["etcd", "trustees"])
       const file = join(directory, `${words[0]}.json`);
       const by = async ({ configFile }, ...argv) =>
         JSON.parse(await quorate([...argv, "--out", file, "--config", configFile, "--json"]));
-      let last = await by(first, "trustee", ...words, "--yes");
+      let last = await by(first, "trustee", ...words, ...(words[0] === "rules" ? [] : ["--yes"]));
       for (const node of others) {
         expect(last.inForce).toBe(false);
         last = await by(node, "approve", file, ...CONSENT);

@@ -144,7 +144,12 @@ async function admitLearner(context: ScenarioContext) {
   );
   const [first, second, third, fourth, newcomer] = nodes;
   const change = async (...words) => {
-    const { fingerprint } = await json(first, "trustee", ...words, "--yes");
+    const { fingerprint } = await json(
+      first,
+      "trustee",
+      ...words,
+      ...(words[0] === "rules" ? [] : ["--yes"]),
+    );
     await approve(second, fingerprint);
     await hasApprovals(third, 2);
     return approve(third, fingerprint);

@@ -163,6 +163,8 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
   try {
     while (report.frames < frames) await live();
   } catch (error) {
+    // No input is to blame.
+    if (trail.length === 0) throw error;
     const hexes = trail.map(caseToHex);
     const hex = hexes.at(-1) ?? "";
     const alone = (await replay([hex], sabotage)) !== null;

@@ -215,6 +215,8 @@ export class Stage {
       { store },
       {
         gossip: this.#network.gossip,
+        // The node has no peers, and so no pre-votes.
+        preVoteLink: { startId: 1, listen: () => {}, isConnected: () => false, send: () => {} },
         logger: this.#logger,
         // Counters only: a run of 100,000 frames observes too much to keep.
         metrics: { ...quietMetrics, counter: (options) => this.#metrics.counter(options) },
