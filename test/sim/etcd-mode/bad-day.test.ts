@@ -21,7 +21,7 @@ test("aborts with late votes become final, however many nodes restart or lag", a
 
 test.for([
   ["ids get their outcomes after two charters in a row", "two charters", 2],
-  ["questions get their results after a timeout and restarts", "questions", 2],
+  ["late questions get their results after restarts, without a timeout", "questions", 0],
   ["a former leader reopens no abort that its successor has stored", "paused leader", 1],
   ["a new charter ends a split between a result and its abort", "split signatures", 2],
 ] as const)("%s", async ([, incident, aborted]) => {

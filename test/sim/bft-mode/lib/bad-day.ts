@@ -132,7 +132,7 @@ export const INCIDENTS = {
     heal();
   },
 
-  /** Two backends ask questions, and their first attempts time out. Nodes restart, and the others ask. */
+  /** Two backends ask questions, and a deadline passes. Nodes restart, and the others ask. */
   async questions(world) {
     const { random, clock } = world;
     const seats = random.shuffled(world.members);

@@ -127,7 +127,7 @@ export const INCIDENTS = {
     for (const { cutFrom } of lagging) cutFrom.delete("etcd");
   },
 
-  /** Two backends ask questions, and their first attempts time out. Nodes restart, and the others ask. */
+  /** Two backends ask questions, and a deadline passes. Nodes restart, and the others ask. */
   async questions(world: World, random: SeededRandom) {
     const members = random.shuffled(membersOf(world));
     const running = (seats: readonly NodeSeat[]) => seats.flatMap(({ trustee }) => trustee ?? []);
