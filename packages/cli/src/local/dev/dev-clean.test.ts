@@ -10,7 +10,11 @@ const at = useScratch("test");
 const [OLD, LAST] = ["run-1800000000000-7", "run-1800000000001-8"];
 const ENDED = { pid: process.pid, startedAt: "0" };
 const clean = (...flags: string[]) => quorate("dev", "clean", "--dir", at(), ...flags);
-const withAnvil = (run: string) => [`${run}/cluster/trustee-1/evm.key`, `${run}/servers/anvil.log`];
+const withAnvil = (run: string) => [
+  `${run}/cluster/trustee-1/evm.key`,
+  `${run}/cluster/trustee-1/votes.journal.documents/catalog.db`,
+  `${run}/servers/anvil.log`,
+];
 
 function save(...files: string[]): void {
   for (const file of files) {

@@ -21,8 +21,8 @@ export const clean = command({
     ),
   },
   examples: ["quorate dev clean"],
-  notes: `It deletes the files whose names dev up uses, and the data folders etcd, postgres, blocks and ledger
-with all their content. Other files stay. Exit code 1 if a cluster is kept.`,
+  notes: `It deletes the files whose names dev up uses, and the data folders etcd, postgres, blocks, ledger
+and votes.journal.documents with all their content. Other files stay. Exit code 1 if a cluster is kept.`,
   run: async ({ dir, abandonEther }, out) => {
     const directory = resolve(dir);
     const state = await readState(directory);

@@ -13,7 +13,7 @@ const SHARED_FOLDER = new RegExp(`^(?:servers|cluster|cluster/${PROCESS})$`);
 const OF_A_PROCESS = [
   String.raw`(?:node|submitter|card|tokens|charter|charters)\.json|charters\.json\.etcd`,
   String.raw`(?:node|evm|submitter|anchor|ledger)\.key|(?:vote|read|operate|submitter)\.token`,
-  String.raw`votes\.journal(?:\.feed|\.lost|\.questions(?:\.synced)?|\.records|\.spent)?|outcomes\.journal(?:\.index)?`,
+  String.raw`votes\.journal(?:\.documents|\.feed|\.lost|\.questions(?:\.synced)?|\.records|\.spent)?|outcomes\.journal(?:\.index)?`,
   String.raw`accusations\.journal(?:\.bans)?|(?:keys|journals)\.unused|rpc-headers(?:\.txt)?`,
   "blocks|ledger",
 ];
