@@ -25,6 +25,14 @@ TraceBanElsewhere(e) ==
   /\ bans' = [bans EXCEPT ![e.n] = e.grade]
   /\ UNCHANGED <<signed, met, forgers, tally, forgeries, due, settled, view>>
 
+(* A writer in etcd mode derives the excluded trustees from the bans that it has verified, in the *)
+(* order of its own change stream. So it may correct a writer that had yet to see a ban, or be   *)
+(* that writer. Either way, only banned trustees are concerned.                                  *)
+TraceExclude(e) ==
+  /\ \A n \in (e.excluded \ Stored.excluded) \cup (Stored.excluded \ e.excluded) : bans[n] # "none"
+  /\ tally' = [tally EXCEPT ![Tx].excluded = e.excluded]
+  /\ UNCHANGED <<signed, met, forgers, bans, forgeries, due, settled, view>>
+
 (* WHAT WAS RECORDED OF A COMMIT *)
 
 (* The keys that it put, over those that were there. *)
@@ -98,6 +106,7 @@ TraceStep(e) ==
   \/ e.do = "due" /\ DeadlinePasses(Tx)
   \/ e.do = "settle" /\ SettleElapses(Tx)
   \/ e.do = "ban elsewhere" /\ TraceBanElsewhere(e)
+  \/ e.do = "exclude" /\ TraceExclude(e)
   \/ e.do = "commit" /\ TraceCommit(e)
   \/ e.do = "claim" /\ TraceClaim(e)
   \/ e.do = "confirm" /\ TraceConfirm(e)

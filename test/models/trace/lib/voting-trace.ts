@@ -93,6 +93,11 @@ export function votingTrace(
       since !== undefined &&
       (!shareClock(since, call) || call.beganAt - since.beganAt >= ms * 1_000);
     bansElsewhere(call, call.revision);
+    const [before, after] = [new Set(record?.excluded), new Set(call.record?.excluded)];
+    const corrected =
+      met === undefined ? before.difference(after) : before.symmetricDifference(after);
+    if (rules.version >= 3 && call.record !== null && corrected.size > 0)
+      push({ do: "exclude", excluded: names([...after]) });
     for (const vote of call.votes.filter(({ nodeId }) => !voters.has(nodeId))) {
       push({ do: "sign", n: name(vote.nodeId), v: value(vote.value) });
       voters.add(vote.nodeId);
