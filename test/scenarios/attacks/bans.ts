@@ -330,7 +330,7 @@ export const scenarios = [
 async function getBanned(stage: Stage): Promise<Identity> {
   const txId = "prelude";
   const evil = await stage.join();
-  await stage.vote(txId, stage.honest.slice(0, 1));
+  await stage.vote(txId, stage.honest.slice(0, 2));
   stage.mustAbort.add(txId);
   const both = ["7", "8"].map((value) => stage.message(evil.key, value, txId));
   await stage.strike(evil, both);

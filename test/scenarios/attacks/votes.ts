@@ -49,7 +49,7 @@ export const scenarios = [
     summary:
       "a trustee signs two values; half of the nodes get the second one first: whichever is recorded first, the other makes the proof, and the ban is the same everywhere",
     act: async (stage, evil) => {
-      await stage.vote(TARGET, stage.honest.slice(0, 1));
+      await stage.vote(TARGET, stage.honest.slice(0, 2));
       stage.mustAbort.add(TARGET);
       const both = ["7", "8"].map((value) => stage.message(evil.key, value));
       await Promise.all([
@@ -57,7 +57,7 @@ export const scenarios = [
         stage.strike(evil, both.toReversed(), stage.honest.slice(2)),
       ]);
       await stage.caught(evil, "DOUBLE_VOTING");
-      await stage.vote(TARGET, stage.honest.slice(1));
+      await stage.vote(TARGET, stage.honest.slice(2));
     },
   }),
 

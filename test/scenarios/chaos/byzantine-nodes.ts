@@ -37,14 +37,15 @@ async function equivocate(
   to: readonly [Stage["honest"], Stage["honest"]],
 ) {
   const txId = `byzantine-${name}`;
-  const [first] = stage.honest;
   stage.mustAbort.add(txId);
   const evil = await stage.join(name);
-  if (first !== undefined) await stage.vote(txId, [first]);
-  for (const [i, nodes] of to.entries())
-    await stage.strike(evil, [stage.message(evil.key, `${i + 1}`, txId)], nodes);
+  // A double vote aborts an id only once its deadline runs, which takes three votes here.
+  await stage.vote(txId, stage.honest.slice(0, 2));
+  await stage.strike(evil, [stage.message(evil.key, "1", txId)], to[0]);
+  await stage.recorded(txId, name);
+  await stage.strike(evil, [stage.message(evil.key, "2", txId)], to[1]);
   await stage.caught(evil, "DOUBLE_VOTING");
   await stage.reached(txId, "aborted");
-  await stage.vote(txId, stage.honest.slice(1));
+  await stage.vote(txId, stage.honest.slice(2));
   return evil;
 }

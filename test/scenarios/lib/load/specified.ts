@@ -182,8 +182,9 @@ async function commitCrime(stage: Stage, name: string): Promise<number> {
   const minority = Number(name.split("-").at(-1)) % 2 === 1;
   stage.mustAbort.add(txId);
   const evil = await stage.join(name);
-  // All but one have voted when the dissenter does; the last one then completes the majority.
-  await stage.vote(txId, minority ? others : [first]);
+  // All but one have voted when the offender does, so the id is not lone. Against a dissenter, the
+  // last one then completes the majority.
+  await stage.vote(txId, others);
   await evil.peer.publish([stage.message(evil.key, "1", txId)]);
   await stage.recorded(txId, name);
   stage.struck();
@@ -192,7 +193,7 @@ async function commitCrime(stage: Stage, name: string): Promise<number> {
   if (rest === null) await evil.peer.publish([stage.message(evil.key, "2", txId)]);
   await stage.reached(txId, "aborted");
   const { aborted = Infinity } = stage.progress.courses.get(txId) ?? {};
-  await (rest ?? stage.vote(txId, others));
+  await (rest ?? stage.vote(txId, [first]));
   await stage.caught(evil, minority ? "MINORITY_VOTE" : "DOUBLE_VOTING");
   return Math.round(aborted - sinceMs);
 }

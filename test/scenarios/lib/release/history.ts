@@ -37,11 +37,11 @@ export async function makeHistory(drill: OldCluster): Promise<void> {
 async function banOffender({ stage, nodes }: OldCluster): Promise<void> {
   const offender = await stage.join();
   stage.mustAbort.add(ABORTED);
-  await stage.vote(ABORTED, nodes.slice(0, 1));
+  await stage.vote(ABORTED, nodes.slice(0, 2));
   await stage.cast(offender, "7", ABORTED);
   await stage.strike(offender, [stage.message(offender.key, "8", ABORTED)]);
   await stage.caught(offender, "DOUBLE_VOTING");
-  await stage.vote(ABORTED, nodes.slice(1));
+  await stage.vote(ABORTED, nodes.slice(2));
 }
 
 async function awaitFinalAbort({ oldApi, nodes, until }: OldCluster): Promise<void> {
