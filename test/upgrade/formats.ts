@@ -4,12 +4,12 @@
 import { writeBridgeFile } from "./lib/bridge-file.ts";
 import { writeClusterFile, writeDatedCard, writeUnusedMarker } from "./lib/cluster-file.ts";
 import { writeDepositBook } from "./lib/deposit-book.ts";
-import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { writeDocumentStore } from "./lib/document-store.ts";
+import { writeEtcdSize } from "./lib/etcd-size.ts";
 import { writeFeedFile } from "./lib/feed-file.ts";
+import { LOG_NODE, NODE } from "./lib/file-readers.ts";
 import { writeList, writePublished } from "./lib/list-files.ts";
 import { writeLostFile } from "./lib/lost-file.ts";
-import { LOG_NODE, NODE } from "./lib/file-readers.ts";
 import {
   after,
   ETCD,
@@ -350,7 +350,7 @@ export const STORED: readonly StoredFormat[] = [
     mark: after("quorate-charter/"),
     reader: DOCUMENTS,
     declaredAs: ["charter", "quorate-charter/1"],
-    note: "Since 0.2.0 it may state [`valueBits`](../build/consumers.md#signed-formats), a [`restart`](../operate/recovery.md#restart-the-log) and `precharter`",
+    note: "Since 0.2.0 it may state [`valueBits`](../reference/recorder.md#signed-formats), a [`restart`](../operate/recovery.md#restart-the-log) and `precharter`",
   },
   {
     name: "proposal",

@@ -12,7 +12,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newDirectory, soon } from "./world.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const page = await readFile(join(ROOT, "docs/build/clients.md"), "utf8");
+const read = (page: string) => readFile(join(ROOT, "docs/build", page), "utf8");
+const pages = (await read("clients.md")) + (await read("recipes.md"));
 const directory = await newDirectory();
 const project = join(directory, "project");
 const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: project });
@@ -31,7 +32,7 @@ const give = (trustee: 1 | 2, ...words: string[]) =>
 /** It runs on the client's own package here. package.test.ts has the one of "quorate/client". */
 const exampleIn = (heading: string, language: string): string =>
   new RegExp(`^#+ ${heading}\n[^]*?^\`\`\`${language}\n([^]*?)^\`\`\``, "m")
-    .exec(page)?.[1]
+    .exec(pages)?.[1]
     .replace("quorate/client", "@quorate/api") ?? expect.fail(heading);
 
 /** Starts an example as a trustee's program, until it is killed or the test ends. */

@@ -143,7 +143,7 @@ async function restartSlowly(scene: Scene): Promise<void> {
   await scene.comes(async () => !(await since()) && (await gauge()) === 0, "the absence to end");
 }
 
-/** Steps 2 and 3 of docs/operate/upgrade.md. The release stays the same. */
+/** "Replace the processes" of docs/operate/upgrade.md. The release stays the same. */
 async function upgrade(scene: Scene): Promise<void> {
   const { nodes, submitters } = scene.cluster;
   for (const { name } of nodes) scene.late.add(name);

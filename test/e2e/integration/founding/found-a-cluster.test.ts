@@ -189,14 +189,14 @@ function expectNoSecretSent(parties: Parties): void {
 }
 
 test.each<Mode>(["etcd", "BFT"])(
-  "in %s mode, four organisations that share only public files confirm a result, and a fifth joins",
+  "in %s mode, four organisations that share only public files answer a question, and a fifth joins",
   { timeout: 600_000 },
   async (mode) => {
     const blocks = readBlocks(mode);
     const parties = new Parties(join(scratch, mode), blocks, await siteFor(mode));
     const [createKeys, createCluster, ...rest] = blocks;
     const deployment = rest.splice(0, mode === "etcd" ? 4 : 1);
-    const [joinAndStart, vote, readHistory, ...later] = rest;
+    const [joinAndStart, ask, readHistory, ...later] = rest;
 
     await createAndFundKeys(parties, createKeys);
     for (const name of FOUNDERS)
@@ -231,8 +231,8 @@ test.each<Mode>(["etcd", "BFT"])(
 
     for (const name of FOUNDERS) await parties.until(name, "status", "4 of 4 trustees are online");
     expectServersRunning(parties);
-    await parties.play(vote);
-    await parties.until("anna", "export", "tx-1");
+    await parties.play(ask);
+    await parties.until("anna", "export", "first-question");
     const [history] = await parties.play(readHistory);
     expect(history).not.toContain("the ledger is off");
 
@@ -262,9 +262,9 @@ test.each<Mode>(["etcd", "BFT"])(
     // The threshold is 4 now, so without Dora this result needs Frida's vote.
     const voters = ["anna", "ben", "cleo", "frida"];
     for (const name of voters) await parties.until(name, "status", "5 of 5 trustees are online");
-    const secondVote = { ...vote, lines: vote.lines.map((line) => line.replace("tx-1", "tx-2")) };
-    await parties.play({ ...secondVote, shown: [] }, { names: voters });
-    await parties.until("frida", "export", "tx-2");
+    const lines = ask.lines.map((line) => line.replace("first-question", "second-question"));
+    await parties.play({ ...ask, lines, shown: [] }, { names: voters });
+    await parties.until("frida", "export", "second-question");
 
     expectServersRunning(parties);
     expect([...parties.unplayed]).toEqual([]);

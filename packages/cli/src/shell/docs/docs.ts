@@ -19,7 +19,7 @@ const docs = command({
       "a page, or page#section; without it, all pages are listed",
     ),
   },
-  examples: ["quorate docs", "quorate docs bridge/tutorial", "quorate docs build/clients#errors"],
+  examples: ["quorate docs", "quorate docs bridge/tutorial", "quorate docs reference/api#errors"],
   run: async ({ name }, out) => {
     if (!existsSync(MANUAL)) throw new CliError(`this installation lacks its manual, ${MANUAL}`);
     const pages = [...pagesIn(MANUAL, "**/*.md"), ...pagesIn(ROOT, "archive/*.md")];
