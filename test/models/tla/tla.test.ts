@@ -13,6 +13,7 @@ const SMALL_INSTANCES = [
   "Certificates-trustee.cfg",
   "Charters-rivals.cfg",
   "Clocks-four.cfg",
+  "Clocks-signed.cfg",
   "Consensus-five-lockstep.cfg",
   "Consensus-four-lockstep.cfg",
   "Handover-honest.cfg",
