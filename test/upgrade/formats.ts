@@ -468,8 +468,12 @@ export const SENT: readonly SentFormat[] = [
     tags: { "quorate/vote/v1": "0.2.0", "quorate/trustee-set/v1": "0.2.0" },
   },
   {
-    name: "statement on a block, the ledger's roll call",
-    tags: { "quorate/log/v1": "0.1.0", "quorate/roll-call/v1": "0.1.0" },
+    name: "statement on a block, report to the log, the ledger's roll call",
+    tags: {
+      "quorate/log/v1": "0.1.0",
+      "quorate/report/v1": "0.8.0",
+      "quorate/roll-call/v1": "0.1.0",
+    },
   },
   {
     name: "receipt, presence, announced formats",

@@ -192,6 +192,7 @@ export function assembleNode(
         journal.noteGaps();
       },
       staleMark,
+      frameIntervalMs: () => publisher.intervalMs,
     },
     recorderHooks: {
       metrics,

@@ -159,7 +159,8 @@ function advance(next: Transition): Certified | null {
   // only this trustee's timer, and make it leave the round before the leader knows that a block is
   // wanted.
   const isUnheard = state.proposal === null && !state.hasWanted;
-  if (isUnheard && next.waitUntil(state.activeMs + TIMES.want) === "over") {
+  const dueMs = Math.max(state.activeMs, context.pacedUntilMs ?? 0);
+  if (isUnheard && next.waitUntil(dueMs + TIMES.want) === "over") {
     state.hasWanted = true;
     sendHead(next, null, true);
   }

@@ -93,7 +93,7 @@ function proposalDueMs({ state, context }: Transition, activeMs: number): number
   // While blocks change nothing, urgent work may be stuck, and must not cause blocks without pause.
   if (!context.isIdling && context.isUrgent()) return context.nowMs;
   const paceMs = context.isIdling && !context.hasWork() ? TIMES.idlePace : TIMES.pace;
-  return Math.max(activeMs + TIMES.gather, state.proposedMs + paceMs);
+  return Math.max(activeMs + TIMES.gather, state.proposedMs + paceMs, context.pacedUntilMs ?? 0);
 }
 
 /**

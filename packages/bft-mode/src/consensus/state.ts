@@ -15,7 +15,7 @@ export const TIMES = {
    */
   idlePace: 600,
   /**
-   * If a trustee expects a block and sees no proposal within this time, it asks its peers for one.
+   * If a trustee sees no proposal within this time after one was due, it asks its peers for one.
    */
   want: 250,
   /**
@@ -178,6 +178,8 @@ export interface Context {
   readonly nowMs: number;
   /** True if too many recent blocks have changed nothing. */
   readonly isIdling?: boolean;
+  /** The time before which a leader proposes only urgent work, if the host limits the block rate. */
+  readonly pacedUntilMs?: number;
   sign(text: string): string;
   verify(signer: PeerId, text: string, signature: string): boolean;
   isConnected(peer: PeerId): boolean;

@@ -9,6 +9,7 @@ import { Deliverer, type DelivererDependencies } from "./delivery/deliverer.ts";
 import { Exchange } from "./delivery/exchange.ts";
 import { Handover } from "./handover/handover.ts";
 import { StrandedClaims, type StrandedClaimsDependencies } from "./handover/stranded-claims.ts";
+import { BlockPace } from "./host/block-pace.ts";
 import { commitState } from "./host/commit-state.ts";
 import { Divergence } from "./host/divergence.ts";
 import { Driver } from "./host/driver.ts";
@@ -24,6 +25,7 @@ import { LogStore } from "./log-store.ts";
 import { ClockPoll } from "./mempool/clock-poll.ts";
 import type { SavedTimer } from "./mempool/clock-timers.ts";
 import { Mempool } from "./mempool/mempool.ts";
+import { ReportExchange } from "./mempool/report-exchange.ts";
 import type { Tell } from "./peers/notes.ts";
 import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.ts";
 import { isStateNote, StateNotes } from "./peers/state-notes.ts";
@@ -182,7 +184,12 @@ export class LogOrdering implements Ordering {
     const [dayTimers] = this.store.blocks.notes<SavedTimer[]>("day-timers");
     const isNodeBehind = (): boolean =>
       node.charters.verified().length < this.store.tally.charter.epoch;
-    const mempool = new Mempool({ ...this.#deps, ...hooks, dayTimers, isNodeBehind, onWork });
+    const pace = new BlockPace({
+      clock: this.#deps.clock,
+      tally: this.store.tally,
+      frameIntervalMs: () => node.frameIntervalMs(),
+    });
+    const mempool = new Mempool({ ...this.#deps, ...hooks, dayTimers, isNodeBehind, pace, onWork });
     const shared = { ...this.#deps, charters: node.charters, exchange: this.exchange };
     const replica = (): Replica => this.#loaded.driver.replica;
     const handover = new Handover({ ...shared, mempool, replica, network: this.#network });
@@ -205,6 +212,12 @@ export class LogOrdering implements Ordering {
     });
     const reporter = new Reporter(mempool, { ...this.#deps, ledger: () => this.ledger });
     const poll = new ClockPoll({ ...this.#deps, mempool, snapshots });
+    const reportExchange = new ReportExchange({
+      ...this.#deps,
+      mempool,
+      snapshots,
+      isConnected: (peer) => this.#network.isConnected(peer) && this.store.isOnline(peer),
+    });
     const parts: LogParts = {
       ...this.#loaded,
       store: this.store,
@@ -216,6 +229,8 @@ export class LogOrdering implements Ordering {
       node,
       mempool,
       poll,
+      reportExchange,
+      pace,
       reporter,
       snapshots,
       handover,
@@ -254,8 +269,8 @@ export class LogOrdering implements Ordering {
         void this.#wired.node.lookAtContract(txId, withoutWaiting);
     };
     const delivering = { run: (until: Options) => this.deliverer.run(until, watch) };
-    const { reporter, stranded, poll } = this.#wired;
-    const background = runTogether([delivering, reporter, stranded, poll], options);
+    const { reporter, stranded, poll, reportExchange } = this.#wired;
+    const background = runTogether([delivering, reporter, stranded, poll, reportExchange], options);
     const handling = this.#handleEvents(options);
     await Promise.race([handling, background]);
     // A component has ended although the signal was not aborted. Returning makes the node stop.

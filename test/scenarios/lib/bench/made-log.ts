@@ -11,16 +11,15 @@ import {
   signedText,
 } from "../../../../packages/bft-mode/src/consensus/messages.ts";
 import { applyBlock } from "../../../../packages/bft-mode/src/ordering/replicated/apply-block.ts";
-import {
-  formatPayload,
-  NO_MARKS,
-} from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { NO_MARKS } from "../../../../packages/bft-mode/src/ordering/replicated/clocks.ts";
+import { formatPayload } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
 import { ReplicatedTally } from "../../../../packages/bft-mode/src/ordering/replicated/tally.ts";
 import { LogLedger } from "../../../../packages/bft-mode/src/ordering/reports/log-ledger.ts";
 import { OwnSnapshots } from "../../../../packages/bft-mode/src/ordering/snapshots/own-snapshots.ts";
 import { withOwnSignature } from "../../../../packages/bft-mode/src/ordering/snapshots/signatures.ts";
 import { BlockStore } from "../../../../packages/bft-mode/src/ordering/storage/block-store.ts";
 import { StateStore } from "../../../../packages/bft-mode/src/ordering/storage/state-store.ts";
+import { confirmationBy } from "../../../sim/bft-mode/lib/signed-reports.ts";
 import { recordKey } from "../check/judge.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { chunksOf, membersOf, votesOn } from "../cluster/trustees.ts";
@@ -91,20 +90,17 @@ export async function makeLog(
     Array.from({ length: ids }, (_, i) => madeId(i)),
     BLOCK_IDS,
   );
-  const witnesses = faultsOf(nodes.length) + 1;
-  const height = batches.length + (isDelivered ? FINALITY_BLOCKS + witnesses - 1 : 0);
+  const witnesses = nodes.slice(0, faultsOf(nodes.length) + 1);
+  const height = batches.length + (isDelivered ? FINALITY_BLOCKS : 0);
   for (let at = 0; at < height; at++) {
     const opened = (batches[at] ?? []).map((txId) => ({ txId, value: MADE_VALUE }));
     const votes = [...votesOn({ set: first, nodes, verify }, opened).values()].flat();
-    // So f + 1 proposers in a row confirm each batch.
-    const final = Array.from({ length: witnesses }, (_, i) => at - FINALITY_BLOCKS - i).filter(
-      (index) => isDelivered && index in batches,
-    );
-    const deliveries = final.map((index) => ({
-      txHash: keccak256(toHex(index)),
-      blockNumber: String(index),
-      count: batches[index].length,
-    }));
+    const index = at - FINALITY_BLOCKS;
+    const confirmed = isDelivered ? (batches[index] ?? []) : [];
+    const confirmations = (confirmed.length > 0 ? witnesses : []).map((node) => {
+      const place = { txHash: keccak256(toHex(index)), blockNumber: String(index) };
+      return confirmationBy(node, tally, confirmed, [{ ...place, count: confirmed.length }]);
+    });
     const block = {
       height: at + 1,
       parent: tally.head.hash,
@@ -116,8 +112,8 @@ export async function makeLog(
         parts: framePartsOf(votes, verify).map((part) => ({ part })),
         evidence: [],
         marks: NO_MARKS,
-        confirmed: final.flatMap((index) => batches[index]),
-        deliveries: deliveries.length > 0 ? deliveries : undefined,
+        confirmed: [],
+        signed: { timers: [], confirmations },
         charter: null,
       }),
     };

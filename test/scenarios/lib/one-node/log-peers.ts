@@ -9,9 +9,9 @@ import {
 } from "../../../../packages/bft-mode/src/consensus/messages.ts";
 import { leaderOf } from "../../../../packages/bft-mode/src/consensus/transition.ts";
 import { applyBlock } from "../../../../packages/bft-mode/src/ordering/replicated/apply-block.ts";
+import { NO_MARKS } from "../../../../packages/bft-mode/src/ordering/replicated/clocks.ts";
 import {
   formatPayload,
-  NO_MARKS,
   PAYLOAD_MAX,
 } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
 import { openState } from "../bench/made-log.ts";

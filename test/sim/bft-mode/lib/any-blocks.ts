@@ -24,6 +24,7 @@ import { formatPayload } from "../../../../packages/bft-mode/src/ordering/replic
 import { ReplicatedTally } from "../../../../packages/bft-mode/src/ordering/replicated/tally.ts";
 import { LogLedger } from "../../../../packages/bft-mode/src/ordering/reports/log-ledger.ts";
 import { LAWS } from "./laws.ts";
+import { confirmationBy, newIn, timerReportBy } from "./signed-reports.ts";
 import { KEYS } from "./world.ts";
 
 // A final block that throws would stop every node at every start. So here all proposers lie, with
@@ -74,6 +75,17 @@ function drawEvidence(random, tally) {
   return { type: "INVALID_SIGNATURE", envelope };
 }
 
+function drawReports(random, tally, drawMarks) {
+  const some = (share) =>
+    NODES.filter(({ peerId }) => tally.charter.byPeerId.has(peerId) && random.next() < share);
+  const claimed = () =>
+    TX_IDS.filter((txId) => tally.claimOf(txId) !== null && random.next() < 0.5);
+  return newIn(tally, {
+    timers: some(0.6).map((node) => timerReportBy(node, tally, drawMarks())),
+    confirmations: some(0.2).map((node) => confirmationBy(node, tally, claimed())),
+  });
+}
+
 function drawBlock(random, tally, { next, timeMs }) {
   const { height, hash: parent, stateHash } = tally.head;
   const proposer = pick(random, tally.committee);
@@ -84,16 +96,18 @@ function drawBlock(random, tally, { next, timeMs }) {
   });
   const fresh = votes.filter((one) => tally.standingOf(one) === "NEW");
   const mark = (lagMax) => Math.max(0, height - random.below(lagMax));
+  const marks = () => ({ settle: mark(6), deadline: mark(15), day: mark(30) });
   const expired = TX_IDS.filter((txId) => tally.awaitsExpiryBy(proposer, txId));
   const payload = formatPayload({
     timeMs,
     parts: framePartsOf(fresh, KEYS.verify).map((part) => ({ part })),
     evidence: random.next() < 0.04 ? [drawEvidence(random, tally)] : [],
-    marks: { settle: mark(6), deadline: mark(15), day: mark(30) },
+    marks: marks(),
     confirmed: TX_IDS.filter((txId) => tally.awaitsWordOf(proposer, txId) && random.next() < 0.2),
     charter: random.next() < 0.6 ? next : null,
     expired: expired.length > 0 ? expired : undefined,
     state: stateHash,
+    signed: tally.charter.rules.version >= 3 ? drawReports(random, tally, marks) : undefined,
   });
   return { height: height + 1, parent, proposer, rejoins: [], payload };
 }

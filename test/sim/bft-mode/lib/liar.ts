@@ -1,14 +1,20 @@
 import {
-  charterToJson,
   doubleVotingEvidence,
   encodeFrame,
   fieldsOfPart,
   framePartsOf,
   signFrame,
+  unwrap,
   utf8,
 } from "@quorate/core";
 import { kindOf, simVerify } from "@quorate/testkit";
+import {
+  formatPayload,
+  parsePayload,
+} from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { NO_REPORTS } from "../../../../packages/bft-mode/src/ordering/replicated/signed-reports.ts";
 import { after } from "./laws.ts";
+import { confirmationBy, newIn, timerReportBy } from "./signed-reports.ts";
 
 export const partsOf = (votes) => framePartsOf(votes, simVerify).map(fieldsOfPart);
 
@@ -22,63 +28,139 @@ function spoil(json, pick) {
   return Object.assign(structuredClone(json), { [key]: spoil(json[key], pick) });
 }
 
-/** What a lying proposer changes in the payload that its node has made. Some of it is valid. */
+const entriesOf = (votes) => framePartsOf(votes, simVerify).map((part) => ({ part }));
+const marksAt = (height) => ({ settle: height, deadline: height, day: height });
+
+/**
+ * What a lying proposer changes in the payload that its node has made. Some of it is valid. Under
+ * rules version 3 it signs `marks` and `confirmed`, and adds them to the other trustees' reports.
+ */
 export const LIES = {
-  hurry: ({ tally: { head } }) => ({
+  hurry: ({ tally }) => ({ parts: [], marks: marksAt(tally.head.height) }),
+  hold: ({ own }) => ({
     parts: [],
-    marks: { settle: head.height, deadline: head.height, day: head.height },
+    confirmed: [],
+    marks: marksAt(0),
+    signed: own.signed && NO_REPORTS,
   }),
-  hold: () => ({ parts: [], confirmed: [], marks: { settle: 0, deadline: 0, day: 0 } }),
-  confirm: ({ tally, seat, txIds }) => ({
-    confirmed: txIds.filter((txId) => tally.awaitsWordOf(seat.peerId, txId)),
-  }),
-  charter: ({ world }) => ({ charter: world.approved ? charterToJson(world.approved) : null }),
+  confirm: ({ unconfirmed }) => ({ confirmed: unconfirmed }),
+  charter: ({ world }) => ({ charter: world.approved ?? null }),
   time: ({ own, pick }) => ({ timeMs: own.timeMs + pick([-23, 23, 25]) * 3_600_000 }),
   /** Among them are the votes of expired lone ids. */
   replay: ({ tally, heard }) => ({
-    parts: partsOf([...heard.values()].filter((vote) => tally.standingOf(vote) === "NEW")),
+    parts: entriesOf([...heard.values()].filter((vote) => tally.standingOf(vote) === "NEW")),
   }),
+  /** Among them are those of earlier charters and segments. */
+  "replay reports": ({ own, tally, reports }) => ({
+    parts: [],
+    signed: own.signed && newIn(tally, { ...NO_REPORTS, timers: [...reports.values()] }),
+  }),
+  "forge reports": ({ own, tally, seat }) => {
+    const report = timerReportBy(seat.identity, tally, marksAt(tally.head.height));
+    const timers = tally.committee.map((signer) => ({ ...report, signer }));
+    return { parts: [], signed: own.signed && newIn(tally, { ...NO_REPORTS, timers }) };
+  },
   repeat: ({ own }) => ({ parts: [...own.parts, ...own.parts] }),
   forge: ({ own }) => ({
-    parts: own.parts.map((part) => ({ ...part, values: part.values.map(() => "9") })),
+    parts: own.parts.map(({ part }) => ({
+      part: { ...part, votes: part.votes.map((vote) => ({ ...vote, value: 9n })) },
+    })),
   }),
-  "double vote": ({ own, pair }) => ({ parts: [...own.parts, ...partsOf(pair())] }),
+  "double vote": ({ own, pair }) => ({ parts: [...own.parts, ...entriesOf(pair())] }),
   evidence: ({ pair }) => ({ evidence: [doubleVotingEvidence(...pair())] }),
-  spoil: ({ own, pick }) => spoil(own, pick),
+  /** It changes the payload's JSON. */
+  spoil: () => ({}),
 };
 
-/** The seat's node lies in its blocks, and holds no vote when it is polled. @returns ends the lies */
+/** Replaces the seat's own signed reports with those that the payload's plain fields describe. */
+function withOwnReports({ identity, tally, peerId }, payload) {
+  const { signed, marks, confirmed } = payload;
+  if (signed === undefined) return payload;
+  const own = newIn(tally, {
+    timers: [timerReportBy(identity, tally, marks)],
+    confirmations: [confirmationBy(identity, tally, confirmed)],
+  });
+  const merged = (kind) => [
+    ...signed[kind].filter(({ signer }) => signer !== peerId),
+    ...own[kind],
+  ];
+  return {
+    ...payload,
+    signed: { timers: merged("timers"), confirmations: merged("confirmations") },
+  };
+}
+
+/**
+ * The seat's node lies in its blocks, and holds no vote when it is polled. After each block it sends
+ * false reports to all, or it sends none at all.
+ * @returns ends the lies
+ */
 export function makeLiar(world, seat, lies) {
   const pick = (items) => items[world.random.below(items.length)];
   const heard = new Map();
+  /** The newest report of timers that each trustee has sent. */
+  const reports = new Map();
   let isLying = true;
   seat.isHonest = false;
+  const unconfirmed = () =>
+    [...world.laws.txIds].filter((txId) => seat.tally.awaitsWordOf(seat.peerId, txId));
 
   function lie(text) {
     const { tally } = seat;
-    const own = JSON.parse(text);
-    const txIds = [...world.laws.txIds];
+    const own = unwrap(parsePayload(text, tally.charter.rules.version));
     const pair = () => {
-      const txId = pick([...txIds, "unheard"]);
+      const txId = pick([...world.laws.txIds, "unheard"]);
       const sets = tally.head.charters.filter(({ charter }) => charter.byPeerId.has(seat.peerId));
       return [7, 9].map((value) => world.voteOf(seat, txId, value, pick(sets).charter));
     };
     const name = pick(lies);
     world.note(`${seat.name} lies: ${name}`);
     world.count("lies");
-    const known = { world, seat, tally, own, txIds, heard, pair, pick };
-    return JSON.stringify({ ...own, ...LIES[name](known) });
+    const known = {
+      world,
+      seat,
+      tally,
+      own,
+      heard,
+      reports,
+      pair,
+      pick,
+      unconfirmed: unconfirmed(),
+    };
+    const told = formatPayload(withOwnReports(seat, { ...own, ...LIES[name](known) }));
+    return name === "spoil" ? JSON.stringify(spoil(JSON.parse(told), pick)) : told;
   }
 
-  seat.onBuild.push(({ link, onWire }) => {
+  function falseReports() {
+    const { identity, tally } = seat;
+    world.count("false reports");
+    return {
+      kind: "reports",
+      timers: timerReportBy(identity, tally, marksAt(tally.head.height)),
+      confirmation: confirmationBy(identity, tally, unconfirmed()),
+    };
+  }
+
+  seat.onBuild.push(({ link, log, onWire }) => {
     const { send } = link;
     link.send = (peer, data) => {
-      if (!isLying || kindOf(data) !== "waiting") return send(peer, data);
+      const kind = isLying ? kindOf(data) : null;
+      if (kind === "reports") return;
+      if (kind !== "waiting") return send(peer, data);
       const json = Buffer.from(data).toString();
       send(peer, utf8(JSON.stringify({ ...JSON.parse(json), parts: [] })));
     };
+    after(log.store.tally, "execute", () => {
+      const { charter, committee } = log.store.tally;
+      if (!isLying || lies.includes("hold") || charter.rules.version < 3) return;
+      const data = utf8(JSON.stringify(falseReports()));
+      for (const peer of committee) if (peer !== seat.peerId) send(peer, data);
+    });
     onWire.push((mempool) => {
       after(mempool, "offer", (_, one) => heard.set(`${one.vote.txId} ${one.peerId}`, one));
+      after(mempool, "addReports", (_, { timers }) => {
+        for (const one of timers) reports.set(one.signer, one);
+      });
       const payload = mempool.payload.bind(mempool);
       const plainPayload = mempool.plainPayload.bind(mempool);
       let told = null;

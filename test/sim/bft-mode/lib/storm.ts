@@ -1,7 +1,7 @@
-import { SeatFeed } from "./feed.ts";
 import { RULES_VERSION } from "@quorate/core";
 import { prng } from "@quorate/testkit";
 import { pick } from "../../../kit/pick.ts";
+import { SeatFeed } from "./feed.ts";
 import { FORGERIES, forge } from "./forgeries.ts";
 import { after } from "./laws.ts";
 import { addTwin, LIES, makeLiar, publishForgery } from "./liar.ts";
@@ -86,7 +86,7 @@ function drawOptions(seed: number): WorldOptions {
     trustees,
     threshold: pick(random, { 4: [2, 3, 3, 3], 5: [3, 4], 7: [4, 5] }[trustees]),
     rules: {
-      version: pick(random, [1, RULES_VERSION, RULES_VERSION]),
+      version: pick(random, [1, 2, RULES_VERSION, RULES_VERSION]),
       policy: pick(random, ["strict-abort", "quarantine-and-continue"]),
       deadlineMs: 2_000,
     },

@@ -1,4 +1,5 @@
 import type { Charter, LogRestart, SignedCharter } from "@quorate/core";
+import { lastRestartIn } from "../replicated/charter-change.ts";
 import type { Head } from "../replicated/state.ts";
 
 /**
@@ -43,9 +44,4 @@ export function segmentAfter(
   const end = successorOf(charter)?.restart ?? null;
   const isDropped = end !== null && (end.segment < charter.epoch || end.height <= head.height);
   return { charter, isOpening, end, isDropped };
-}
-
-/** The newest charter that restarts the consensus log, or else the first one. */
-export function lastRestartIn(charters: readonly SignedCharter[]): Charter {
-  return charters.reduce((last, one) => (one.charter.restart ? one : last)).charter;
 }

@@ -5,8 +5,8 @@ import type { Replica } from "../../consensus/state.ts";
 import { isPrepared } from "../../consensus/votes.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { NoteOf } from "../peers/notes.ts";
+import { lastRestartIn } from "../replicated/charter-change.ts";
 import type { SegmentKeeper } from "./segment-keeper.ts";
-import { lastRestartIn } from "./segments.ts";
 import type { NodeStatus, Survey } from "./survey.ts";
 
 export interface StatusBoardDependencies {

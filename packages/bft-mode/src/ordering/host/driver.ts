@@ -29,6 +29,8 @@ export interface Application {
   hasWork(): boolean;
   /** Whether the work fills a block or holds evidence, so that a leader proposes it at once. */
   isUrgent(): boolean;
+  /** The time before which a leader proposes only urgent work, on the monotonic clock. */
+  pacedUntilMs(): number;
   /** The next time at which a timer may create work, on the monotonic clock. */
   dueAfter(nowMs: number): number;
   /** The payload of this trustee's next block. */
@@ -149,6 +151,7 @@ export class Driver {
       lastBlock: end,
       nowMs: clock.monotonicMs(),
       isIdling: application.isIdling(),
+      pacedUntilMs: application.pacedUntilMs(),
       sign: (text) => toBase64(signer.sign(utf8(text))),
       verify: (peer, text, signature) => this.#verify(signers, peer, text, signature),
       // A frozen process keeps its connections open for a while, so also require recent messages.

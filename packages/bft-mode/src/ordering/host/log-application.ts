@@ -80,6 +80,11 @@ export class LogApplication implements Application {
     return this.#parts.mempool.isUrgent();
   }
 
+  pacedUntilMs(): number {
+    const { mempool, pace } = this.#parts;
+    return mempool.needsEachProposer ? -Infinity : pace.dueMs;
+  }
+
   dueAfter(nowMs: number): number {
     const { mempool, gate } = this.#parts;
     return Math.min(mempool.dueAfter(nowMs), gate.opensAtMs > nowMs ? gate.opensAtMs : Infinity);
@@ -121,6 +126,7 @@ export class LogApplication implements Application {
     // number of them.
     if (written.length === 0 && changes.every(({ kind }) => kind === "receipts"))
       this.#emptyBlocks.count();
+    this.#parts.pace.countBlock();
     mempool.onExecuted(executed, block.proposer === self);
     poll.wake();
     this.publish(changes);

@@ -17,6 +17,8 @@ export async function routeNote(from: PeerId, note: Note, parts: LogParts): Prom
       return snapshots.onChunk(from, note);
     case "poll":
       return handover.segments.segment.isDropped ? null : poll.onPoll(from, note);
+    case "reports":
+      return parts.reportExchange.onReports(from, note);
     case "hello":
       store.roster.onHello(from, note);
       return null;

@@ -16,6 +16,8 @@ import { quorumSizeOf } from "../../consensus/messages.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "../peers/notes.ts";
+import { DECIDING_CLOCKS, type DecidingClock } from "../replicated/clocks.ts";
+import { signsReports } from "../replicated/signed-reports.ts";
 import { mayDecide } from "./deferred-reports.ts";
 import type { Mempool } from "./mempool.ts";
 
@@ -33,13 +35,7 @@ export interface ClockPollDependencies {
   readonly snapshots: { readonly isInstalling: boolean };
 }
 
-/**
- * The timers whose end requires polling the peers for pending votes. The `day` timer decides no
- * outcome, so it is not listed.
- */
-const POLLED = ["settle", "deadline"] as const;
-type Polled = (typeof POLLED)[number];
-type PolledMarks = Record<Polled, number>;
+type PolledMarks = Record<DecidingClock, number>;
 
 /** The polling state for one peer. Times are on the monotonic clock. */
 interface Polling {
@@ -63,10 +59,10 @@ const REPEAT_MS = 1_000;
 const IDS_MAX = 2_500;
 
 /**
- * Collects the peers' pending votes before this node reports that a settle window or deadline has
- * ended. A node that was offline or paused has missed votes, which its timers cannot detect. So it
- * first asks c − 1 peers for their pending votes on those ids. Any vote that N − c + 1 honest
- * trustees hold is then in its block.
+ * Under rules versions 1 and 2, collects the peers' pending votes before this node reports that a
+ * settle window or deadline has ended. A node that was offline or paused has missed votes, which its
+ * timers cannot detect. So it first asks c − 1 peers for their pending votes on those ids. Any vote
+ * that N − c + 1 honest trustees hold is then in its block.
  *
  * A reply can take 100 ms to process, and only a new block makes room for more votes in the next
  * reply. So each peer has at most one outstanding poll, and polls without progress back off.
@@ -130,7 +126,7 @@ export class ClockPoll {
     if (snapshots.isInstalling || isRepeated) return workMs;
     const marks = { ...poll.marks };
     const votes: VerifiedVote[] = [];
-    for (const clock of POLLED) {
+    for (const clock of DECIDING_CLOCKS) {
       marks[clock] = Math.min(marks[clock], store.tally.head.height);
       if (mempool.pendingVotes === 0) continue;
       const txIds = store.state.running(clock, 0, marks[clock], IDS_MAX + 1);
@@ -138,7 +134,7 @@ export class ClockPoll {
       if (leftOut !== null) marks[clock] = (store.tally.tx(leftOut).clocks[clock] ?? 1) - 1;
       workMs += txIds.length * COST_MS.polledId;
     }
-    const fallsShort = POLLED.some((clock) => marks[clock] < poll.marks[clock]);
+    const fallsShort = DECIDING_CLOCKS.some((clock) => marks[clock] < poll.marks[clock]);
     if (votes.length > 0 && fallsShort) this.#shortAnswers.set(from, now);
     tell(from, { kind: "waiting", marks, parts: framePartsOf(votes, verify).map(fieldsOfPart) });
     return workMs + votes.length * COST_MS.polledVote;
@@ -149,7 +145,7 @@ export class ClockPoll {
     const count = parts.reduce((sum, { part }) => sum + part.votes.length, 0);
     if (count > WAITING_VOTES_MAX || !this.#deps.store.tally.charter.byPeerId.has(from)) return;
     if (!parts.every(({ part }) => this.#take(part))) return;
-    const hasProgress = POLLED.some((clock) => marks[clock] > this.#answerOf(from, clock));
+    const hasProgress = DECIDING_CLOCKS.some((clock) => marks[clock] > this.#answerOf(from, clock));
     this.#endPoll(from, hasProgress);
     this.#answered.set(from, marks);
     this.wake();
@@ -184,10 +180,11 @@ export class ClockPoll {
   #review(nowMs: number): number {
     const { self, store, mempool, snapshots } = this.#deps;
     const { committee } = store.tally;
+    if (signsReports(store.tally.charter.rules)) return Infinity;
     if (!committee.includes(self) || snapshots.isInstalling) return Infinity;
     const ended = mempool.timers.endedAt(nowMs);
-    for (const clock of POLLED) this.#clear(clock, ended[clock]);
-    const open = POLLED.filter((clock) => this.#cleared[clock] < ended[clock]);
+    for (const clock of DECIDING_CLOCKS) this.#clear(clock, ended[clock]);
+    const open = DECIDING_CLOCKS.filter((clock) => this.#cleared[clock] < ended[clock]);
     const marks = { settle: ended.settle, deadline: ended.deadline };
     const pollsDueMs = committee
       .filter((peer) => open.some((clock) => this.#answerOf(peer, clock) < marks[clock]))
@@ -195,7 +192,7 @@ export class ClockPoll {
     return Math.min(mempool.dueAfter(nowMs), ...pollsDueMs);
   }
 
-  #clear(clock: Polled, ended: number): void {
+  #clear(clock: DecidingClock, ended: number): void {
     const { store, mempool } = this.#deps;
     const { committee } = store.tally;
     if (ended <= this.#cleared[clock]) return;
@@ -214,7 +211,7 @@ export class ClockPoll {
   }
 
   /** The height up to which a peer has replied. */
-  #answerOf(peer: PeerId, clock: Polled): number {
+  #answerOf(peer: PeerId, clock: DecidingClock): number {
     if (peer === this.#deps.self) return Infinity;
     return this.#answered.get(peer)?.[clock] ?? 0;
   }
@@ -223,7 +220,7 @@ export class ClockPoll {
    * Appends the pending votes that could affect these ids when the timer ends.
    * @returns the first id that does not fit, or null
    */
-  #collect(clock: Polled, txIds: readonly TxId[], votes: VerifiedVote[]): TxId | null {
+  #collect(clock: DecidingClock, txIds: readonly TxId[], votes: VerifiedVote[]): TxId | null {
     const { mempool } = this.#deps;
     for (const [index, txId] of txIds.entries()) {
       const more = mempool.proposableOn(txId).filter((vote) => this.#matters(clock, vote));
@@ -237,7 +234,7 @@ export class ClockPoll {
    * Whether the vote could change the outcome when this timer ends, by preventing the result's
    * delivery or the abort.
    */
-  #matters(clock: Polled, { vote }: VerifiedVote): boolean {
+  #matters(clock: DecidingClock, { vote }: VerifiedVote): boolean {
     const { status, record } = this.#deps.store.tally.tx(vote.txId).snapshot;
     if (clock === "deadline") return status === "COLLECTING";
     return status === "THRESHOLD_REACHED" && vote.value !== record?.value;

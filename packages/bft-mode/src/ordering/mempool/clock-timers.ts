@@ -1,5 +1,5 @@
 import type { Clock as MonotonicClock } from "@quorate/core/ports";
-import { CLOCKS, type Clock, type Marks, NO_MARKS } from "../replicated/payload.ts";
+import { CLOCKS, type Clock, type Marks, NO_MARKS } from "../replicated/clocks.ts";
 
 interface Timer {
   /** The height of the block that started the timer. */

@@ -37,8 +37,8 @@ export function mayDecide(
 
 /**
  * Defers this node's non-urgent reports to the consensus log, such as confirmations, to avoid
- * creating blocks just for them. A report needs blocks from f + 1 proposers, which votes often
- * cause anyway. When this node proposes a block, it also includes reports that are not yet due.
+ * creating blocks just for them. A report needs a block, or before rules version 3 those of f + 1
+ * proposers, which votes often cause anyway. A block also includes reports that are not yet due.
  */
 export class DeferredReports {
   readonly #clock: Clock;

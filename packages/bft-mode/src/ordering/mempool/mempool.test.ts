@@ -1,20 +1,22 @@
 import { renewCharter, unwrap } from "@quorate/core";
 import { signedCharter, txIdOf, vote, votes } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { PAYLOAD_MAX } from "../replicated/payload.ts";
+import { payloadLimitsOf } from "../replicated/payload.ts";
 import { TALLY_MAX } from "../replicated/tally-state.ts";
 import { clusterOf, DOMAIN, openBench } from "../testing/bench.ts";
 
+const BLOCK_MAX = payloadLimitsOf({ version: 1 });
+
 test("a backlog of confirmations costs a block's worth of reads, and each awaited one is proposed in turn", async () => {
   const { mempool, tally } = (await openBench(clusterOf({ trustees: 4, threshold: 3 }))).at(0);
-  const backlog = Array.from({ length: 20 * PAYLOAD_MAX.confirmed }, (_, i) => `tx-${i}`);
+  const backlog = Array.from({ length: 20 * BLOCK_MAX.confirmed }, (_, i) => `tx-${i}`);
   const even = backlog.filter((_, i) => i % 2 === 0);
   const awaited = new Set(even);
   const asked = vi.spyOn(tally, "awaitsWordOf").mockImplementation((_, txId) => awaited.has(txId));
 
   const proposed = [];
   for (mempool.attest(backlog); mempool.hasWork(); mempool.attest([])) {
-    expect(asked.mock.calls.length).toBeLessThanOrEqual(3 * PAYLOAD_MAX.confirmed);
+    expect(asked.mock.calls.length).toBeLessThanOrEqual(3 * BLOCK_MAX.confirmed);
     asked.mockClear();
     const { confirmed } = JSON.parse(mempool.payload());
     proposed.push(...confirmed);
@@ -29,7 +31,7 @@ describe("work is urgent", () => {
 
   test("once the votes fill a block", async () => {
     const { at, hear } = await openBench(cluster);
-    const specs = idsUpTo(PAYLOAD_MAX.votes / 8).map((txId) => ({ txId, value: 1 }));
+    const specs = idsUpTo(BLOCK_MAX.votes / 8).map((txId) => ({ txId, value: 1 }));
     const frames = [0, 1, 2, 3].flatMap((index) =>
       ["a", "b"].map((tag) =>
         votes(
@@ -49,9 +51,9 @@ describe("work is urgent", () => {
   test("once the confirmations fill a block", async () => {
     const { mempool, tally } = (await openBench(cluster)).at(0);
     vi.spyOn(tally, "awaitsWordOf").mockReturnValue(true);
-    mempool.attest(idsUpTo(PAYLOAD_MAX.confirmed - 1));
+    mempool.attest(idsUpTo(BLOCK_MAX.confirmed - 1));
     expect(mempool.isUrgent()).toBe(false);
-    mempool.attest(idsUpTo(PAYLOAD_MAX.confirmed));
+    mempool.attest(idsUpTo(BLOCK_MAX.confirmed));
     expect(mempool.isUrgent()).toBe(true);
   });
 

@@ -1,6 +1,5 @@
 import {
   conflictOf,
-  framePartsOf,
   LIMITS,
   type NodeId,
   type PeerId,
@@ -21,24 +20,31 @@ import {
 } from "@quorate/core/ports";
 import { countWrites, News } from "@quorate/core/runtime";
 import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
-import { TIMES } from "../../consensus/state.ts";
 import type { Executed } from "../replicated/block-execution.ts";
 import {
   CLOCKS,
   type Clock,
-  formatPayload,
+  DECIDING_CLOCKS,
+  laterMarks,
   type Marks,
+} from "../replicated/clocks.ts";
+import {
   PAYLOAD_MAX,
   type Payload,
+  type PayloadLimits,
+  payloadLimitsOf,
 } from "../replicated/payload.ts";
 import type { Reports } from "../replicated/reports.ts";
+import { NO_REPORTS, type SignedReports, signsReports } from "../replicated/signed-reports.ts";
 import type { ReplicatedTally } from "../replicated/tally.ts";
-import { keyOf, TALLY_MAX, type VoteStanding } from "../replicated/tally-state.ts";
+import { TALLY_MAX, type VoteStanding } from "../replicated/tally-state.ts";
 import type { StateStore } from "../storage/state-store.ts";
 import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
 import { DeferredReports, mayDecide } from "./deferred-reports.ts";
+import { fitPayload, type Pending } from "./fit-payload.ts";
 import { type Notes, OwnReports } from "./own-reports.ts";
 import { QuotaVotes } from "./quota-votes.ts";
+import { ReportPool } from "./report-pool.ts";
 
 export interface MempoolDependencies extends RecorderHooks {
   readonly self: PeerId;
@@ -53,6 +59,8 @@ export interface MempoolDependencies extends RecorderHooks {
   readonly dayTimers?: readonly SavedTimer[] | undefined;
   /** Whether the consensus log has a charter that this node has yet to see in the contract. */
   readonly isNodeBehind?: () => boolean;
+  /** The time between two blocks of a busy log, in ms. */
+  readonly pace: { readonly intervalMs: number };
   /** Called when there may be new work for the consensus log. */
   readonly onWork: () => void;
 }
@@ -60,17 +68,22 @@ export interface MempoolDependencies extends RecorderHooks {
 /** How long a stopping node waits for its pending votes to enter the consensus log, in ms. */
 const DRAIN_MS = 3_000;
 /**
- * A vote that has waited this long, in ms, has missed a block. So blocks are full by some limit,
- * which for long ids or small frames is not the number of votes.
+ * A vote that has waited for the time of this many blocks has missed one. So blocks are full by some
+ * limit, which for long ids or small frames is not the number of votes.
  */
-const BACKLOG_MS = 2 * TIMES.pace;
+const BACKLOG_BLOCKS = 2;
+/**
+ * How long a signed report waits for the other trustees' reports before it asks for a block, in ms.
+ * The leader proposes as soon as it has enough of them, so one block mostly suffices. Nodes end a
+ * timer at nearly the same time, but they poll the chain at different times.
+ */
+const PEERS_WAIT_MS = { timers: 300, confirmations: 1_500 } as const;
+const ALL_IDS = 2 ** 31;
 
-interface Waiting {
-  readonly vote: VerifiedVote;
+interface Waiting extends Pending {
   /** Copies of the vote's fields, because each new vote searches its id's waiting votes by them. */
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
-  readonly sinceMs: number;
   readonly waiters: ((outcome: CastOutcome) => void)[];
 }
 
@@ -84,6 +97,9 @@ type Settled = Exclude<VoteStanding, "NEW" | "EARLY"> | "STOPPED";
  */
 export class Mempool implements VoteRecorder {
   readonly reports: OwnReports;
+  readonly pool: ReportPool;
+  /** Told when this node may have something new to report. */
+  readonly toReport = new News();
   readonly #deps: MempoolDependencies & Omit<MempoolDependencies["store"], "blocks">;
   /** The votes that wait for a block, oldest first. */
   readonly #waiting = new Set<Waiting>();
@@ -107,10 +123,12 @@ export class Mempool implements VoteRecorder {
   /** When the consensus log's settle windows, deadlines and days end on this node's clock. */
   readonly timers: ClockTimers;
   /**
-   * When each timer had ended and the peers' pending votes had also been collected. Only then does
-   * this node's block report the timer.
+   * When `clear` was called for each timer. This node reports a timer only after, or together with,
+   * the votes that it had received by then.
    */
   readonly #cleared: ClockTimers;
+  /** Since when this node has had a signed report of timers that the log lacks. */
+  #timersSignedMs: number | null = null;
   readonly #deferred: DeferredReports;
   readonly #beyondQuota = new QuotaVotes();
   readonly #executed = new News();
@@ -124,6 +142,7 @@ export class Mempool implements VoteRecorder {
     const { tally, state } = dependencies.store;
     this.#deps = { ...dependencies, tally, state };
     this.reports = new OwnReports(dependencies);
+    this.pool = new ReportPool(dependencies.self, dependencies.store);
     this.timers = new ClockTimers(dependencies.clock);
     this.#cleared = new ClockTimers(dependencies.clock);
     this.#deferred = new DeferredReports(dependencies.clock, tally);
@@ -284,13 +303,14 @@ export class Mempool implements VoteRecorder {
     this.#charter = charter;
     this.#via = via;
     this.#dropAttested();
+    this.toReport.tell();
     this.#deps.onWork();
   }
 
   #dropAttested(): void {
     const { tally, self } = this.#deps;
     const awaitsWord = (txId: TxId): boolean => tally.awaitsWordOf(self, txId);
-    this.reports.dropPlaces(trimFront(this.#confirmed, PAYLOAD_MAX.confirmed, awaitsWord));
+    this.reports.dropPlaces(trimFront(this.#confirmed, this.#limits.confirmed, awaitsWord));
     trimFront(this.#expired, PAYLOAD_MAX.expired, (txId) => tally.awaitsExpiryBy(self, txId));
     const next = this.#via[0] ?? this.#charter;
     if (next?.charter.previous === tally.charter.fingerprint) return;
@@ -354,11 +374,18 @@ export class Mempool implements VoteRecorder {
     const reported = Math.max(tally.marksOf(self).deadline, tally.agreedMark("deadline"));
     this.#deferred.dropDeadlines(reported);
     this.#dropAttested();
+    this.pool.review();
+    if (this.pool.own.timers === null) this.#timersSignedMs = null;
+    this.toReport.tell();
   }
 
   /** When the next timer ends or a deferred report is due, on the monotonic clock. */
   dueAfter(nowMs: number): number {
-    const reportsDueMs = [this.#confirmationsDueMs, this.#deferred.deadlinesDueMs];
+    const reportsDueMs = [
+      this.#confirmationsDueMs,
+      this.#timersDueMs,
+      this.#deferred.deadlinesDueMs,
+    ];
     return Math.min(this.timers.dueAfter(nowMs), ...reportsDueMs.filter((dueMs) => dueMs > nowMs));
   }
 
@@ -369,16 +396,28 @@ export class Mempool implements VoteRecorder {
   get #confirmationsDueMs(): number {
     const [sinceMs] = this.#confirmed.values();
     if (sinceMs === undefined) return Infinity;
-    return this.#confirmed.size < PAYLOAD_MAX.confirmed ? this.#deferred.dueMs(sinceMs) : sinceMs;
+    const isFull = this.#confirmed.size >= this.#limits.confirmed;
+    const awaitsPeers = this.#signsReports && !this.pool.mayConfirm;
+    const dueMs = isFull ? sinceMs : this.#deferred.dueMs(sinceMs);
+    return dueMs + (awaitsPeers ? PEERS_WAIT_MS.confirmations : 0);
+  }
+
+  get #signsReports(): boolean {
+    return signsReports(this.#deps.tally.charter.rules);
+  }
+
+  get #limits(): PayloadLimits {
+    return payloadLimitsOf(this.#deps.tally.charter.rules);
   }
 
   /**
-   * Records that the timers started up to this height have ended, and that enough peers have sent
-   * their pending votes.
+   * Records that the timers started up to this height have ended. Before rules version 3, enough
+   * peers must also have sent their pending votes.
    */
   clear(clock: Clock, height: number): void {
-    const before = this.#cleared.endedBefore(Infinity).deadline;
-    if (clock === "deadline" && height > before)
+    const before = this.#cleared.endedBefore(Infinity)[clock];
+    if (height <= before) return;
+    if (clock === "deadline")
       this.#deferred.addDeadlines(height, mayDecide(this.#deps, before, height));
     this.#cleared.endAt(clock, height, this.#deps.clock.monotonicMs());
     this.#deps.onWork();
@@ -391,18 +430,47 @@ export class Mempool implements VoteRecorder {
   #marksBefore(atMs: number): Marks {
     const { tally, self, clock } = this.#deps;
     const { day } = this.timers.endedAt(Math.min(atMs, clock.monotonicMs()));
-    const marks = { ...this.#cleared.endedBefore(atMs), day };
-    for (const one of CLOCKS) marks[one] = Math.max(marks[one], tally.marksOf(self)[one]);
+    return laterMarks({ ...this.#cleared.endedBefore(atMs), day }, tally.marksOf(self));
+  }
+
+  /**
+   * The marks that this node may sign. A leader could put a signed report into a block without this
+   * node's votes, so they stop below the first timer whose id awaits a vote that arrived in time.
+   */
+  reportableMarks(): Marks {
+    const { tally, state } = this.#deps;
+    const ended = this.#marksBefore(Infinity);
+    const marks = { ...this.#marksBefore(this.#oldestMs()) };
+    for (const clock of DECIDING_CLOCKS) {
+      const startOf = (txId: TxId): number => tally.tx(txId).clocks[clock] ?? 0;
+      const awaitsVote = (txId: TxId): boolean => {
+        const oldest = this.#proposable(this.#byId.get(txId) ?? []).next().value;
+        return oldest !== undefined && startOf(txId) > this.#marksBefore(oldest.sinceMs)[clock];
+      };
+      const first = state.running(clock, marks[clock], ended[clock], ALL_IDS).find(awaitsVote);
+      marks[clock] = first === undefined ? ended[clock] : startOf(first) - 1;
+    }
     return marks;
   }
 
-  proposableOn(txId: TxId): VerifiedVote[] {
-    const votes = this.#byId.get(txId)?.map(({ vote }) => vote) ?? [];
-    return votes.filter((vote) => this.#deps.tally.standingOf(vote) === "NEW");
+  /** The oldest results that this node must report, with their chain transactions. */
+  nextConfirmations(): Reports {
+    return this.reports.confirming([...this.#confirmed.keys().take(this.#limits.confirmed)]);
   }
 
-  #proposable(among = this.#waiting) {
-    return among.values().filter(({ vote }) => this.#deps.tally.standingOf(vote) === "NEW");
+  /** Takes signed reports for this node's next block. The caller has verified them. */
+  addReports(reports: SignedReports): void {
+    this.pool.add(reports);
+    if (this.pool.own.timers !== null) this.#timersSignedMs ??= this.#deps.clock.monotonicMs();
+    this.#deps.onWork();
+  }
+
+  proposableOn(txId: TxId): VerifiedVote[] {
+    return Array.from(this.#proposable(this.#byId.get(txId) ?? []), ({ vote }) => vote);
+  }
+
+  #proposable(among: Iterable<Waiting> = this.#waiting): IteratorObject<Waiting, undefined> {
+    return Iterator.from(among).filter(({ vote }) => this.#deps.tally.standingOf(vote) === "NEW");
   }
 
   #oldestMs(): number {
@@ -410,34 +478,48 @@ export class Mempool implements VoteRecorder {
   }
 
   hasWork(): boolean {
-    const { tally, state, self } = this.#deps;
+    const { tally, self } = this.#deps;
     if (this.#charter?.charter.restart !== undefined) return true;
     if (!tally.charter.byPeerId.has(self)) return false;
     if (this.reports.hasWork) return true;
     if (this.#expired.size > 0) return true;
     if (this.#oldestMs() < Infinity || this.#offences.size > 0) return true;
-    const nowMs = this.#deps.clock.monotonicMs();
-    if (this.#confirmationsDueMs <= nowMs) return true;
+    if (this.#confirmationsDueMs <= this.#deps.clock.monotonicMs()) return true;
     const attested = tally.head.said.get(self)?.charter;
     if (this.#charter !== null && this.#charter.charter.fingerprint !== attested) return true;
-    const marks = this.#marksBefore(Infinity);
-    const said = tally.marksOf(self);
-    const runs = (one: Clock, after: number, through: number): boolean =>
-      after < through && state.running(one, after, through, 1).length > 0;
-    const isDue = (one: Clock): boolean =>
-      one !== "deadline" || this.#deferred.deadlinesDueMs <= nowMs;
-    return CLOCKS.some(
-      (one) =>
-        (isDue(one) && runs(one, said[one], marks[one])) || runs(one, 0, tally.agreedMark(one)),
-    );
+    return CLOCKS.some((clock) => this.#needsBlockFor(clock));
+  }
+
+  /** Whether a timer of this kind is ready to end, or this node's report of one is due. */
+  #needsBlockFor(clock: Clock): boolean {
+    const { tally, state, self } = this.#deps;
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (state.running(clock, 0, tally.agreedMark(clock), 1).length > 0) return true;
+    if (clock === "deadline" && this.#deferred.deadlinesDueMs > nowMs) return false;
+    const marks = this.#signsReports ? this.pool.own.timers?.marks : this.#marksBefore(Infinity);
+    const unreported = state.running(clock, tally.marksOf(self)[clock], marks?.[clock] ?? 0, 1);
+    if (unreported.length === 0) return false;
+    return !this.#signsReports || this.#timersDueMs <= nowMs || this.pool.endsTimer(clock);
+  }
+
+  /** When this node's signed report of timers needs a block, even without the others' reports. */
+  get #timersDueMs(): number {
+    return (this.#timersSignedMs ?? Infinity) + PEERS_WAIT_MS.timers;
+  }
+
+  /** Whether a charter or an expiry waits, which needs a block from each of a quorum of proposers. */
+  get needsEachProposer(): boolean {
+    return this.#charter !== null || this.#expired.size > 0;
   }
 
   /** Whether the next block would be full or hold evidence, so that waiting for more gains nothing. */
   isUrgent(): boolean {
+    const { pace, clock } = this.#deps;
+    const limits = this.#limits;
     if (this.#offences.size > 0 || !this.#proposable(this.#doubleVotes).next().done) return true;
-    if (this.#confirmed.size >= PAYLOAD_MAX.confirmed) return true;
-    const waitMs = this.#waiting.size >= PAYLOAD_MAX.votes ? 0 : BACKLOG_MS;
-    return this.#oldestMs() + waitMs <= this.#deps.clock.monotonicMs();
+    if (this.#confirmed.size >= limits.confirmed) return true;
+    const waitMs = this.#waiting.size >= limits.votes ? 0 : BACKLOG_BLOCKS * pace.intervalMs;
+    return this.#oldestMs() + waitMs <= clock.monotonicMs();
   }
 
   /**
@@ -448,10 +530,11 @@ export class Mempool implements VoteRecorder {
     const evidence = [...this.#offences.values().take(PAYLOAD_MAX.evidence)].map(
       ({ violation }) => violation.evidence,
     );
-    const confirmed = [...this.#confirmed.keys().take(PAYLOAD_MAX.confirmed)];
     const expired = [...this.#expired.values().take(PAYLOAD_MAX.expired)];
+    const signed = this.#signedReports();
     const reports = {
-      ...this.reports.next(confirmed),
+      ...(signed === undefined ? this.nextConfirmations() : { confirmed: [], signed }),
+      ...this.reports.forLedger(),
       expired: expired.length > 0 ? expired : undefined,
     };
     for (const some of [evidence, []]) {
@@ -463,33 +546,31 @@ export class Mempool implements VoteRecorder {
 
   /** A fallback payload with only votes, ended timers and charters. */
   plainPayload(): string {
-    return this.#withVotes({ evidence: [], confirmed: [] });
+    const all = this.#signedReports();
+    const signed = all && { ...all, confirmations: [] };
+    return this.#withVotes({ evidence: [], confirmed: [], signed });
   }
 
-  /**
-   * Builds a payload with the oldest votes that fit. It reports only the timers that had ended
-   * before the first omitted vote arrived.
-   */
-  #withVotes(entries: Reports & Pick<Payload, "evidence" | "expired">): string {
-    const { clock, verify } = this.#deps;
-    const all = this.#proposable()
-      .take(PAYLOAD_MAX.votes + 1)
-      .toArray();
+  #signedReports(): SignedReports | undefined {
+    if (!this.#signsReports) return undefined;
+    return this.#charter?.charter.restart === undefined ? this.pool.forBlock() : NO_REPORTS;
+  }
+
+  #withVotes(entries: Reports & Pick<Payload, "evidence" | "expired" | "signed">): string {
+    const { clock, verify, tally } = this.#deps;
     const rest = {
       timeMs: Math.floor(clock.nowMs()),
       ...entries,
       charter: this.#charter,
       via: this.#via.length > 0 ? this.#via : undefined,
+      state: tally.head.stateHash,
     };
-    for (let count = Math.min(all.length, PAYLOAD_MAX.votes); ; count = Math.floor(0.7 * count)) {
-      // Deduplicate, because the same vote may be pending under two charters.
-      const votes = new Map(all.slice(0, count).map(({ vote }) => [keyOf(vote), vote]));
-      const parts = framePartsOf([...votes.values()], verify).map((part) => ({ part }));
-      if (parts.length > PAYLOAD_MAX.parts) continue;
-      const marks = this.#marksBefore(all[count]?.sinceMs ?? Infinity);
-      const text = formatPayload({ ...rest, state: this.#deps.tally.head.stateHash, parts, marks });
-      if (text.length <= PAYLOAD_CHARS_MAX || count === 0) return text;
-    }
+    return fitPayload(rest, {
+      pending: this.#proposable(),
+      marksBefore: (atMs) => this.#marksBefore(atMs),
+      limits: this.#limits,
+      verify,
+    });
   }
 
   async drain(options: AbortOptions = {}): Promise<void> {

@@ -109,10 +109,10 @@ export class OwnReports {
   }
 
   /**
-   * The report fields of the next payload. Ids whose chain transactions exceed
-   * `REPORTS_MAX.deliveries` wait for a later block.
+   * Adds the chain transactions to these results. Ids whose chain transactions exceed
+   * `REPORTS_MAX.deliveries` wait for a later report.
    */
-  next(confirmable: readonly TxId[]): Reports {
+  confirming(confirmable: readonly TxId[]): Reports {
     if (!this.isOn) return { confirmed: confirmable };
     const byHash = Map.groupBy(confirmable, (txId) => this.#places.get(txId)?.txHash);
     const placed: TxId[] = [];
@@ -124,13 +124,17 @@ export class OwnReports {
       deliveries.push({ txHash, blockNumber: place.blockNumber.toString(), count: txIds.length });
       placed.push(...txIds);
     }
-    const receipts = leadingRun(this.#receipts.slice(0, REPORTS_MAX.receipts));
     return {
       confirmed: [...placed, ...(byHash.get(undefined) ?? [])],
       deliveries: deliveries.length > 0 ? deliveries : undefined,
-      receipts: receipts.length > 0 ? receipts : undefined,
-      anchor: this.#unsaidAnchor,
     };
+  }
+
+  /** The receipts and the anchor for the next payload. */
+  forLedger(): Pick<Reports, "receipts" | "anchor"> {
+    if (!this.isOn) return {};
+    const receipts = leadingRun(this.#receipts.slice(0, REPORTS_MAX.receipts));
+    return { receipts: receipts.length > 0 ? receipts : undefined, anchor: this.#unsaidAnchor };
   }
 
   onExecuted(changes: readonly Change[]): void {

@@ -23,6 +23,7 @@ import {
 } from "@quorate/core";
 import { readStatements } from "../../consensus/messages.ts";
 import { readAnchor } from "../replicated/reports.ts";
+import { readConfirmation, readTimerReport } from "../replicated/signed-reports.ts";
 import { SNAPSHOT_NOTES } from "./snapshot-notes.ts";
 
 /** Maximum charter proposals that one trustee may advertise to the others. */
@@ -93,8 +94,13 @@ const NOTES = {
    */
   ask: fieldsOf({ certificate: readCertificate }),
   answer: fieldsOf({ batchId: parsedBy(parseBytes32), signature }),
+  /** The sender's signed reports, for the receiver's next block. From rules version 3 on. */
+  reports: fieldsOf({
+    timers: nullable(readTimerReport),
+    confirmation: nullable(readConfirmation),
+  }),
   /**
-   * Asks for the receiver's pending votes on the ids whose timers have ended at the sender.
+   * Before rules version 3: asks for the receiver's pending votes on the ids whose timers have ended at the sender.
    * `waiting` is the reply.
    */
   poll: fieldsOf({ marks }),

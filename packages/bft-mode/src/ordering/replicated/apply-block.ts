@@ -1,6 +1,8 @@
+import type { Change } from "@quorate/core/ports";
 import type { Block } from "../../consensus/messages.ts";
 import type { Executed, OnVotes } from "./block-execution.ts";
 import type { ReplicatedLedger } from "./ledger.ts";
+import { signsReports } from "./signed-reports.ts";
 import { nextStateHash } from "./state-hash.ts";
 import type { StateTables } from "./state-tables.ts";
 import type { ReplicatedTally } from "./tally.ts";
@@ -32,6 +34,14 @@ export class DivergedError extends Error {
 const STATEMENT_CHARS = 250;
 
 /**
+ * From rules version 3 on, a vote takes a few characters of a block, but as much of the state as
+ * before. It counts for this many, so that a snapshot's layer does not grow.
+ */
+const VOTE_CHARS = 32;
+
+const isVote = ({ kind }: Change): boolean => kind === "vote";
+
+/**
  * Executes the next final block on the tally and the ledger. The caller commits the state.
  * @throws DivergedError before it changes anything
  */
@@ -52,7 +62,8 @@ export function applyBlock(
   const { head, charter } = tally;
   if (charter.rules.version >= 2) {
     const chars = block.payload.length + STATEMENT_CHARS * charter.trustees.length;
-    head.logChars = (head.logChars ?? 0) + chars;
+    const votes = signsReports(charter.rules) ? executed.changes.filter(isVote).length : 0;
+    head.logChars = (head.logChars ?? 0) + chars + VOTE_CHARS * votes;
     head.stateHash = nextStateHash(head, executed, entries);
     for (const { now } of executed.written) state.snapshots.markChanged(now.snapshot.txId);
   }

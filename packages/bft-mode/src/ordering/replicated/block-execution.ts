@@ -33,9 +33,11 @@ import { type Block, hashOf } from "../../consensus/messages.ts";
 import type { Opened } from "./block-validity.ts";
 import { addChanges } from "./changes.ts";
 import { attestationsNeeded } from "./charter-change.ts";
+import { CLOCKS, type Clock, laterMarks } from "./clocks.ts";
 import { attestExpiry } from "./expiry.ts";
-import { CLOCKS, type Clock, type Payload } from "./payload.ts";
+import { type Payload } from "./payload.ts";
 import { commonPlace, isSameAnchor, type Place, placesOf } from "./reports.ts";
+import { type SignedReports, signsReports } from "./signed-reports.ts";
 import { type Tx, type Violation, violationIdOf } from "./state.ts";
 import { addPlaces, encodeRow } from "./state-codec.ts";
 import type { StateTables } from "./state-tables.ts";
@@ -64,7 +66,7 @@ export interface Executed {
   readonly timeMs: number;
   /** The block's changes, in the form in which etcd's watch reports one commit. */
   readonly changes: readonly Change[];
-  /** Results that f + 1 proposers have now seen in the contract. */
+  /** Results that f + 1 trustees have now seen in the contract. */
   readonly confirmed: readonly ResultItem[];
   /** Each update that the voting rules made to an id, with the id's status before it. */
   readonly commits: readonly Commit[];
@@ -119,7 +121,8 @@ export class BlockExecution {
     const { head } = this.#tally;
     const { height, proposer } = block;
     const opened = this.#opened;
-    const { marks, charter } = opened;
+    const { charter, signed } = opened;
+    const marks = signed === undefined ? opened.marks : this.#tally.marksOf(proposer);
     if (this.#version >= 2)
       this.#store.parts.put(
         height,
@@ -139,6 +142,7 @@ export class BlockExecution {
       this.#decide(txId, votes, false, onVotes?.(votes, byId.size));
     for (const offence of opened.offences) this.#convict(offence);
     this.#takeReports(opened, proposer);
+    if (signed !== undefined) this.#takeSigned(signed);
     for (const txId of opened.expired ?? []) this.#expireClaim(txId, proposer);
     // Timers are read from the store. Save the changed ids first, or an id whose votes have just
     // fallen below the threshold would still have its settle timer there.
@@ -319,6 +323,23 @@ export class BlockExecution {
     if (alike.length >= this.#tally.witnesses) this.#run.anchored = anchor;
   }
 
+  #takeSigned({ timers, confirmations }: SignedReports): void {
+    const { said } = this.#tally.head;
+    for (const report of timers) {
+      const marks = laterMarks(this.#tally.marksOf(report.signer), report.marks);
+      said.set(report.signer, { height: 0, charter: null, ...said.get(report.signer), marks });
+    }
+    for (const report of confirmations) {
+      const places = placesOf(report);
+      for (const txId of report.confirmed) {
+        // A report is signed as a whole, so it may name results that need it no more.
+        const { snapshot, seenBy } = this.#tx(txId);
+        if (snapshot.status === "SUBMITTED" && !seenBy.includes(report.signer))
+          this.#confirm(txId, report.signer, places.get(txId));
+      }
+    }
+  }
+
   #expireClaim(txId: TxId, proposer: PeerId): void {
     const fields = attestExpiry(this.#tx(txId), proposer, this.#tally.charter);
     this.#put(txId, fields);
@@ -328,14 +349,16 @@ export class BlockExecution {
     this.#run.commits.push({ writes, before: "SUBMITTED" });
   }
 
-  #confirm(txId: TxId, proposer: PeerId, place: Place | undefined): void {
+  #confirm(txId: TxId, trustee: PeerId, place: Place | undefined): void {
     const { byPeerId } = this.#tally.charter;
     const tx = this.#tx(txId);
     const seenBy = tx.seenBy.filter((peer) => byPeerId.has(peer));
-    seenBy.push(proposer);
+    seenBy.push(trustee);
     const seenIn = seenBy.length === 1 ? place : commonPlace(tx.seenIn, place);
     const isPending = seenBy.length < this.#tally.witnesses;
-    this.#replace(tx, { ...tx, seenBy, seenIn: isPending ? seenIn : undefined });
+    const keepsNames = isPending || !signsReports({ version: this.#version });
+    const seen = { seenBy: keepsNames ? seenBy : [], seenIn: isPending ? seenIn : undefined };
+    this.#replace(tx, { ...tx, ...seen });
     const { claim: value, record } = tx.snapshot;
     if (isPending || value === null) return;
     const named = record && seenIn ? { ...record, chain: seenIn } : null;
@@ -344,17 +367,13 @@ export class BlockExecution {
   }
 
   /**
-   * Acts on the timers that f + 1 proposers have reported as ended. At least one of them is honest,
-   * and its block held every vote that it had received when the timer ended. So dissent that
-   * reached the honest trustees in time is applied before the result is claimed.
+   * Acts on the timers that enough trustees have reported as ended. An honest trustee's report never
+   * precedes a vote that it had received when the timer ended. So dissent that reached the honest
+   * trustees in time is applied before the result is claimed.
    */
   #endClocks(clock: Clock): void {
-    for (const txId of this.#store.running(
-      clock,
-      0,
-      this.#tally.agreedMark(clock),
-      TALLY_MAX.ended,
-    )) {
+    const limit = this.#version >= 3 ? TALLY_MAX.ended : Math.min(TALLY_MAX.ended, 1_000);
+    for (const txId of this.#store.running(clock, 0, this.#tally.agreedMark(clock), limit)) {
       const { snapshot, clocks } = this.#tx(txId);
       if (clocks[clock] === null) continue;
       this.#put(txId, { clocks: { ...clocks, [clock]: null } });

@@ -2,9 +2,11 @@ import type { Charter, TxId, VerifiedVote } from "@quorate/core";
 import type { StandaloneViolation } from "@quorate/core/ports";
 import type { Block } from "../../consensus/messages.ts";
 import { areChartersValid } from "./charter-change.ts";
+import { CLOCKS } from "./clocks.ts";
 import { verifyBlockPart } from "./heard-votes.ts";
-import { CLOCKS, formatPayload, PAYLOAD_MAX, type Payload, parsePayload } from "./payload.ts";
+import { formatPayload, type Payload, parsePayload, payloadLimitsOf } from "./payload.ts";
 import { areReportsValid } from "./reports.ts";
+import { areGenuine, NO_REPORTS, type SignedReports } from "./signed-reports.ts";
 import type { VotePlace } from "./state.ts";
 import { keyOf, type TallyDependencies, type TallyState } from "./tally-state.ts";
 
@@ -31,8 +33,10 @@ export function openBlock(
   const charters = tally.charters();
   // Reject padding, and payloads that cost more to verify than an honest leader's.
   if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
-  const { parts, evidence, timeMs } = read.value;
-  if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
+  const { parts, evidence, timeMs, signed = NO_REPORTS } = read.value;
+  const voteCount = parts.reduce((n, { part }) => n + part.votes.length, 0);
+  if (voteCount > payloadLimitsOf(tally.charter.rules).votes) return null;
+  if (!areGenuine(signed, tally, verify)) return null;
   if (!areReportsValid(read.value, block.proposer, charters, verify)) return null;
   const byId = new Map<TxId, IdVotes>();
   for (const [at, { part }] of parts.entries()) {
@@ -57,6 +61,20 @@ function areDistinct(votes: readonly VerifiedVote[]): boolean {
   return voters.size === votes.length || new Set(votes.map(keyOf)).size === votes.length;
 }
 
+/** Whether each report tells the log something new, about blocks that it has. */
+function areNew({ timers, confirmations }: SignedReports, tally: TallyState): boolean {
+  return (
+    timers.every(
+      ({ signer, marks }) =>
+        CLOCKS.every((clock) => marks[clock] <= tally.head.height) &&
+        CLOCKS.some((clock) => marks[clock] > tally.marksOf(signer)[clock]),
+    ) &&
+    confirmations.every(({ signer, confirmed }) =>
+      confirmed.some((txId) => tally.awaitsWordOf(signer, txId)),
+    )
+  );
+}
+
 /**
  * Whether a block is valid in the current state. Every entry must change something, or a Byzantine
  * proposer could fill the disks.
@@ -69,9 +87,11 @@ export function fitsState(
   opening?: Charter,
 ): boolean {
   const { byId, confirmed, marks } = opened;
-  const { expired = [], charter: next } = opened;
+  const { expired = [], charter: next, signed = NO_REPORTS } = opened;
   const restarting = next?.charter.restart && next.charter;
   if (restarting?.fingerprint !== opening?.fingerprint) return false;
+  // The reports of the old segment may rely on blocks that the restart has dropped.
+  if (restarting && signed.timers.length + signed.confirmations.length > 0) return false;
   const isNew = (vote: VerifiedVote): boolean => tally.standingOf(vote) === "NEW";
   return (
     opened.state === tally.head.stateHash &&
@@ -79,6 +99,7 @@ export function fitsState(
     new Set(confirmed).size === confirmed.length &&
     byId.values().every(({ votes }) => areDistinct(votes) && votes.every(isNew)) &&
     confirmed.every((txId) => tally.awaitsWordOf(block.proposer, txId)) &&
+    areNew(signed, tally) &&
     new Set(expired).size === expired.length &&
     expired.every((txId) => tally.awaitsExpiryBy(block.proposer, txId)) &&
     CLOCKS.every((clock) => marks[clock] < block.height)

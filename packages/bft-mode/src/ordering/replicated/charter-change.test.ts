@@ -3,7 +3,8 @@ import { expect, test } from "vitest";
 import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
 import { clusterOf } from "../testing/bench.ts";
 import { fittingOneBlock, roomInRestartBlock } from "./charter-change.ts";
-import { formatPayload, NO_MARKS, parsePayload } from "./payload.ts";
+import { NO_MARKS } from "./clocks.ts";
+import { formatPayload, parsePayload } from "./payload.ts";
 
 const pendingOf = (trustees) =>
   Array(40).fill({ charter: clusterOf({ trustees, threshold: trustees }).set, signatures: [] });

@@ -88,3 +88,8 @@ export function attestationsNeeded(current: Charter, next: Charter): number {
   const { length } = current.trustees;
   return current.rules.version >= 2 ? quorumSizeOf(length) : faultsOf(length) + 1;
 }
+
+/** The newest charter that restarts the consensus log, or else the first one. */
+export function lastRestartIn(charters: readonly SignedCharter[]): Charter {
+  return charters.reduce((last, one) => (one.charter.restart ? one : last)).charter;
+}

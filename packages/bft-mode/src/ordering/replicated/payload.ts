@@ -4,50 +4,68 @@ import {
   evidenceOf,
   fieldsOf,
   fieldsOfPart,
+  LIMITS,
   listOf,
   nullable,
+  ok,
   optional,
   parsedBy,
   parseJson,
   parseTxId,
   type ReadBy,
+  type Reader,
   type Result,
   type Rules,
   readCharter,
   readPart,
   textLike,
   timeMs,
-  wholeNumber,
 } from "@quorate/core";
+import { NO_MARKS, readMarks } from "./clocks.ts";
+import {
+  confirmationIn,
+  partIn,
+  readTable,
+  tabulateConfirmations,
+  tabulateParts,
+} from "./payload-tables.ts";
 import { readAnchor, readDeliveries, readReceipts } from "./reports.ts";
-
-/**
- * The three timers of an id: its settle window, its deadline, and the day after which its votes are
- * archived.
- */
-export const CLOCKS = ["settle", "deadline", "day"] as const;
-export type Clock = (typeof CLOCKS)[number];
-
-/**
- * A block height for each kind of timer. All timers that started up to that height have ended on
- * the proposer's monotonic clock.
- */
-export type Marks = Readonly<Record<Clock, number>>;
-export const NO_MARKS: Marks = { settle: 0, deadline: 0, day: 0 };
+import {
+  CONFIRMED_MAX,
+  readTimerReport,
+  type SignedReports,
+  signsReports,
+} from "./signed-reports.ts";
 
 /**
  * Maximum entries in a block's payload. Each part (the votes under one signature) costs a signature
  * check, each confirmed id takes up to 130 bytes, and evidence of a forged message takes up to 90
- * kB.
+ * kB. There is room for one frame interval of a hundred trustees at 300 ids a second.
  */
 export const PAYLOAD_MAX = {
-  votes: 2_000,
-  parts: 200,
+  votes: 12_000,
+  parts: 400,
   evidence: 1,
-  confirmed: 500,
+  /** In one trustee's report. */
+  confirmed: CONFIRMED_MAX,
   expired: 100,
   via: 32,
 } as const;
+
+export type PayloadLimits = Readonly<Record<keyof typeof PAYLOAD_MAX, number>>;
+
+/** Blocks are not paced before rules version 3, and are smaller. */
+export function payloadLimitsOf(rules: Pick<Rules, "version">): PayloadLimits {
+  if (signsReports(rules)) return PAYLOAD_MAX;
+  return {
+    ...PAYLOAD_MAX,
+    votes: Math.min(PAYLOAD_MAX.votes, 2_000),
+    parts: Math.min(PAYLOAD_MAX.parts, 200),
+    confirmed: Math.min(PAYLOAD_MAX.confirmed, 500),
+  };
+}
+
+const MAX_IN_1 = payloadLimitsOf({ version: 1 });
 
 /**
  * A block's payload under rules version 1. Votes and evidence carry their own signatures. The ended
@@ -60,11 +78,11 @@ const VERSION_1 = {
    * year, and is never used to expire a timer.
    */
   timeMs,
-  parts: listOf(readPart, PAYLOAD_MAX.parts),
+  parts: listOf(readPart, MAX_IN_1.parts),
   evidence: listOf<Evidence>(evidenceOf, PAYLOAD_MAX.evidence),
-  marks: fieldsOf({ settle: wholeNumber, deadline: wholeNumber, day: wholeNumber }),
+  marks: readMarks,
   /** Decided ids whose value the proposer has seen in the contract at a final block. */
-  confirmed: listOf(parsedBy(parseTxId), PAYLOAD_MAX.confirmed),
+  confirmed: listOf(parsedBy(parseTxId), MAX_IN_1.confirmed),
   /** The next charter, once the contract holds it at a final block. */
   charter: nullable(readCharter),
 };
@@ -91,18 +109,42 @@ const via = optional(listOf(readCharter, PAYLOAD_MAX.via));
 
 const VERSION_2 = { ...VERSION_1, via, ...ADDED_IN_2 };
 
+/**
+ * A block's payload. From rules version 3 on it has `signed`, which replaces `marks`, `confirmed`
+ * and `deliveries`. Those are then empty.
+ */
+export type Payload = Fields<typeof VERSION_1> &
+  Partial<Fields<typeof VERSION_2>> & { readonly signed?: SignedReports | undefined };
+
+type Fields<Readers> = { readonly [Name in keyof Readers]: ReadBy<Readers[Name]> };
+
+const readTables = fieldsOf({ pairs: readTable, recorded: readTable });
+
+const readVersion3: Reader<Payload> = (input, at) => {
+  const tables = readTables(input, at);
+  if (!tables.ok) return tables;
+  const { marks: _, confirmed: __, deliveries: ___, ...unchanged } = VERSION_2;
+  const read = fieldsOf({
+    ...unchanged,
+    parts: listOf(partIn(tables.value.pairs), PAYLOAD_MAX.parts),
+    timers: listOf(readTimerReport, LIMITS.trusteesMax),
+    confirmations: listOf(confirmationIn(tables.value.recorded), LIMITS.trusteesMax),
+  })(input, at);
+  if (!read.ok) return read;
+  const { timers, confirmations, ...rest } = read.value;
+  return ok({ ...rest, marks: NO_MARKS, confirmed: [], signed: { timers, confirmations } });
+};
+
 const READERS = {
   1: fieldsOf(VERSION_1),
   2: fieldsOf(VERSION_2),
-  3: fieldsOf(VERSION_2),
+  3: readVersion3,
   /**
    * The reader for a block that restarts the consensus log, which is the only version 1 block that
    * may list intermediate charters (`via`). Release 0.1.0 ignores that field in any other block.
    */
   restart: fieldsOf({ ...VERSION_1, via }),
 };
-
-export type Payload = ReadBy<(typeof READERS)[1]> & Partial<ReadBy<(typeof READERS)[2]>>;
 
 /**
  * Parses a block's payload.
@@ -115,12 +157,18 @@ export function parsePayload(text: string, version: Rules["version"] = 1): Resul
 }
 
 /** Encodes a payload as ASCII-only JSON, so that its length equals its size in bytes. */
-export function formatPayload({ parts, charter, ...rest }: Payload): string {
-  const json = {
-    ...rest,
-    via: rest.via?.map(charterToJson),
-    parts: parts.map(({ part }) => fieldsOfPart(part)),
-  };
+export function formatPayload(payload: Payload): string {
+  const { charter, via, parts, signed, marks, confirmed, deliveries, ...rest } = payload;
+  const votes = parts.map(({ part }) => part);
+  const entries =
+    signed === undefined
+      ? { parts: votes.map(fieldsOfPart), marks, confirmed, deliveries }
+      : {
+          ...tabulateParts(votes),
+          timers: signed.timers,
+          ...tabulateConfirmations(signed.confirmations),
+        };
+  const json = { ...rest, via: via?.map(charterToJson), ...entries };
   return JSON.stringify({ ...json, charter: charter && charterToJson(charter) }).replace(
     /[^ -~]/g,
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -48,9 +48,15 @@ export interface Reports {
 /** A result's chain transaction, as the tally keeps it. */
 export type Place = NonNullable<TxRecord["chain"]>;
 
+/** Whether each delivery covers some of the confirmed ids, and no others. */
+export function areDeliveriesValid({ confirmed, deliveries = [] }: Reports): boolean {
+  const placed = deliveries.reduce((sum, { count }) => sum + count, 0);
+  return placed <= confirmed.length && deliveries.every(({ count }) => count > 0);
+}
+
 /**
- * Validates a block's reports. Deliveries must not cover more ids than are confirmed. Receipts must
- * be the proposer's own, and be consecutive within one run of its process.
+ * Validates a proposer's reports. Receipts must be its own, and be consecutive within one run of its
+ * process.
  */
 export function areReportsValid(
   reports: Reports,
@@ -58,9 +64,8 @@ export function areReportsValid(
   charters: Charters,
   verify: Verify,
 ): boolean {
-  const { confirmed, deliveries = [], receipts = [] } = reports;
-  const placed = deliveries.reduce((sum, { count }) => sum + count, 0);
-  if (placed > confirmed.length || deliveries.some(({ count }) => count === 0)) return false;
+  const { receipts = [] } = reports;
+  if (!areDeliveriesValid(reports)) return false;
   if (leadingRun(receipts).length < receipts.length) return false;
   return receipts.every(
     (one) => one.peerId === proposer && verifyReceipt(one, charters, verify).ok,
@@ -91,8 +96,8 @@ export function placesOf({ confirmed, deliveries = [] }: Reports): ReadonlyMap<T
 }
 
 /**
- * Keeps a result's chain transaction only if all f + 1 confirming proposers name the same one. A
- * Byzantine proposer can thus keep the hash out of the ledger, but cannot insert a false one or
+ * Keeps a result's chain transaction only if all f + 1 confirming trustees name the same one. A
+ * Byzantine trustee can thus keep the hash out of the ledger, but cannot insert a false one or
  * delay the confirmation.
  */
 export function commonPlace(before: Place | undefined, said: Place | undefined): Place | undefined {

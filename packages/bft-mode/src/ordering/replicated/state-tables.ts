@@ -1,6 +1,6 @@
 import type { FramePart, TxId, TxSnapshot } from "@quorate/core";
 import type { LedgerAppend, LedgerStore } from "@quorate/core/ports";
-import type { Clock } from "./payload.ts";
+import type { Clock } from "./clocks.ts";
 import type { Head, Tx, Violation } from "./state.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { Bytes32, PeerId, SignedCharter, TxRecord, TxSnapshot, Value } from "@quorate/core";
 import type { Anchor, BanEntry, StandaloneViolation } from "@quorate/core/ports";
-import type { Clock, Marks } from "./payload.ts";
+import type { Clock, Marks } from "./clocks.ts";
 
 // The state that the consensus log replicates. Its field names are part of the stored format, so do
 // not rename them.
@@ -31,7 +31,10 @@ export interface Tx {
    * start the deadline.
    */
   readonly opener: PeerId | null;
-  /** The proposers that have reported the id's value in the contract. */
+  /**
+   * The trustees that have reported the id's value in the contract. From rules version 3 on, they
+   * are kept only until the id is confirmed.
+   */
   readonly seenBy: readonly PeerId[];
   /**
    * Since rules version 2: the votes as the id's row lists them, if it lists any by its position in
@@ -40,7 +43,7 @@ export interface Tx {
    */
   readonly places?: string | undefined;
   /**
-   * The chain transaction that all proposers in `seenBy` have named. It is kept only until the id
+   * The chain transaction that all trustees in `seenBy` have named. It is kept only until the id
    * is confirmed.
    */
   readonly seenIn?: NonNullable<TxRecord["chain"]> | undefined;
@@ -67,7 +70,7 @@ export interface Head {
   readonly charters: SignedCharter[];
   readonly bans: Map<PeerId, BanEntry>;
   readonly lone: Map<PeerId, number>;
-  /** Each proposer's latest reports, and the height of its last block. */
+  /** Each trustee's latest reports, and the height of its last block, or 0. */
   readonly said: Map<
     PeerId,
     { height: number; marks: Marks; charter: Bytes32 | null; anchor?: Anchor }

@@ -13,16 +13,19 @@ import {
   type SigningDomain,
   type TxId,
   type TxSnapshot,
+  type Value,
   type VerifiedVote,
   type Verify,
   verifyEvidence,
 } from "@quorate/core";
 import type { StandaloneViolation } from "@quorate/core/ports";
 import { LRUCache } from "lru-cache";
-import { type Committee, faultsOf } from "../../consensus/messages.ts";
+import { type Committee, faultsOf, quorumSizeOf } from "../../consensus/messages.ts";
+import { lastRestartIn } from "./charter-change.ts";
+import { type Clock, type Marks, NO_MARKS } from "./clocks.ts";
 import { awaitsExpiry } from "./expiry.ts";
 import type { HeardVotes } from "./heard-votes.ts";
-import { type Clock, NO_MARKS } from "./payload.ts";
+import { type ReportContext, signsReports } from "./signed-reports.ts";
 import type { Head, Tx, Violation } from "./state.ts";
 import type { StateTables } from "./state-tables.ts";
 
@@ -40,8 +43,11 @@ export interface TallyDependencies {
 export type VoteStanding = "NEW" | "EARLY" | "RECORDED" | "QUOTA" | RefusedByRules;
 
 export const TALLY_MAX = {
-  /** Maximum ids per kind of timer that one block expires. The next block handles the rest. */
-  ended: 1_000,
+  /**
+   * Maximum ids per kind of timer that one block expires: as many as a full block of three trustees
+   * starts. The next block handles the rest. Before rules version 3 it is 1,000.
+   */
+  ended: 4_000,
   /**
    * Maximum lone ids (too few votes to start a deadline) per trustee. It is twice what an honest
    * node admits, so it limits only a Byzantine proposer.
@@ -60,7 +66,7 @@ export const TALLY_MAX = {
 } as const;
 
 /** The tally after the last executed block, with queries on it. */
-export class TallyState {
+export class TallyState implements ReportContext {
   readonly head: Head;
   readonly #store: StateTables;
   readonly #deps: TallyDependencies;
@@ -83,6 +89,10 @@ export class TallyState {
   /** The charter in force. */
   get charter(): Charter {
     return this.#charterOf(this.head.charters.length);
+  }
+
+  get segment(): number {
+    return lastRestartIn(this.head.charters).epoch;
   }
 
   get committee(): Committee {
@@ -171,9 +181,20 @@ export class TallyState {
     return this.head.bans.get(peerId)?.grade === "PROOF";
   }
 
-  awaitsWordOf(proposer: PeerId, txId: TxId): boolean {
+  claimOf(txId: TxId): Value | null {
+    return this.peek(txId).snapshot.claim;
+  }
+
+  awaitsWordOf(trustee: PeerId, txId: TxId): boolean {
     const { snapshot, seenBy } = this.peek(txId);
-    return snapshot.status === "SUBMITTED" && !seenBy.includes(proposer);
+    return snapshot.status === "SUBMITTED" && !seenBy.includes(trustee);
+  }
+
+  /** How many more trustees must report an unconfirmed result in the contract. */
+  confirmationsNeeded(txId: TxId): number {
+    const { byPeerId } = this.charter;
+    const counting = this.peek(txId).seenBy.filter((peer) => byPeerId.has(peer));
+    return Math.max(1, this.witnesses - counting.length);
   }
 
   awaitsExpiryBy(proposer: PeerId, txId: TxId): boolean {
@@ -181,18 +202,30 @@ export class TallyState {
   }
 
   /**
-   * The height up to which f + 1 proposers report that this kind of timer has ended. Byzantine
-   * proposers alone can neither advance it nor hold it back.
+   * The height up to which the log ends this kind of timer. Byzantine trustees alone can neither
+   * advance it nor hold it back.
+   *
+   * A signed report speaks only for the votes of its signer, so a timer that decides outcomes also
+   * needs the reports of a quorum. Before rules version 3, each proposer polled a quorum instead.
+   * @param marksOf each trustee's marks. Default: those in the log
    */
-  agreedMark(clock: Clock): number {
-    // Ignore banned trustees. They receive no gossip, so their blocks would lack dissenting votes.
-    const hearing = this.committee.filter((peerId) => !this.head.bans.has(peerId));
-    const marks = hearing.map((peerId) => this.marksOf(peerId)[clock]);
-    return marks.sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
+  agreedMark(clock: Clock, marksOf = (peer: PeerId): Marks => this.marksOf(peer)): number {
+    const witnessed = this.witnessedMark(clock, marksOf);
+    if (clock === "day" || !signsReports(this.charter.rules)) return witnessed;
+    const marks = this.committee.map((peer) => marksOf(peer)[clock]);
+    return Math.min(witnessed, nthHighest(marks, quorumSizeOf(marks.length)));
   }
 
-  marksOf(proposer: PeerId) {
-    return this.head.said.get(proposer)?.marks ?? NO_MARKS;
+  /** The height up to which f + 1 trustees report that this kind of timer has ended. */
+  witnessedMark(clock: Clock, marksOf = (peer: PeerId): Marks => this.marksOf(peer)): number {
+    // Ignore banned trustees. They receive no gossip, so they would not have heard dissenting votes.
+    const hearing = this.committee.filter((peerId) => !this.head.bans.has(peerId));
+    const marks = hearing.map((peer) => marksOf(peer)[clock]);
+    return nthHighest(marks, this.witnesses);
+  }
+
+  marksOf(trustee: PeerId): Marks {
+    return this.head.said.get(trustee)?.marks ?? NO_MARKS;
   }
 
   /** All charters that the consensus log has adopted, by epoch. */
@@ -210,6 +243,10 @@ export class TallyState {
   setOf({ record }: TxSnapshot): Charter {
     return record === null ? this.charter : this.#charterOf(record.epoch);
   }
+}
+
+function nthHighest(heights: readonly number[], n: number): number {
+  return heights.toSorted((a, b) => b - a)[n - 1] ?? 0;
 }
 
 export const keyOf = ({ vote }: VerifiedVote) => `${vote.txId} ${vote.nodeId} ${vote.value}`;

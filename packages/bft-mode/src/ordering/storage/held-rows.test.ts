@@ -1,7 +1,7 @@
 import { emptySnapshot } from "@quorate/core";
 import { prng, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { CLOCKS } from "../replicated/payload.ts";
+import { CLOCKS } from "../replicated/clocks.ts";
 import { encodeRow } from "../replicated/state-codec.ts";
 import { StateStore } from "./state-store.ts";
 

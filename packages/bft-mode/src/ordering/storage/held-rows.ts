@@ -1,5 +1,5 @@
 import type { TxId, TxStatus } from "@quorate/core";
-import type { Clock } from "../replicated/payload.ts";
+import type { Clock } from "../replicated/clocks.ts";
 import type { Tx } from "../replicated/state.ts";
 import type { Database, HeldWrites } from "./database.ts";
 

@@ -16,7 +16,7 @@ import type { LedgerAppend, LedgerHead, LedgerStore } from "@quorate/core/ports"
 import { tileIn } from "@quorate/ledger";
 import { cutTile } from "@quorate/ledger/tlog";
 import { SqliteFileError, type SqliteFormat } from "@quorate/platform/sqlite";
-import { CLOCKS, type Clock } from "../replicated/payload.ts";
+import { CLOCKS, type Clock } from "../replicated/clocks.ts";
 import { type Head, type Tx, type Violation, violationIdOf } from "../replicated/state.ts";
 import { decodeFields, decodeRow, encodeRow, type StoredId } from "../replicated/state-codec.ts";
 import type { StateTables } from "../replicated/state-tables.ts";

@@ -1,4 +1,4 @@
-import type { VerifiedVote } from "@quorate/core";
+import type { PeerId, VerifiedVote } from "@quorate/core";
 import {
   addressOf,
   memoryLogger,
@@ -14,7 +14,10 @@ import {
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
 import { type Block, hashOf } from "../../consensus/messages.ts";
+import { TIMES } from "../../consensus/state.ts";
 import { Mempool } from "../mempool/mempool.ts";
+import { ReportExchange } from "../mempool/report-exchange.ts";
+import { readNote } from "../peers/notes.ts";
 import { applyBlock } from "../replicated/apply-block.ts";
 import type { HeardVotes } from "../replicated/heard-votes.ts";
 import { formatPayload, type Payload, parsePayload } from "../replicated/payload.ts";
@@ -40,13 +43,22 @@ function voteQueueMetrics() {
   };
 }
 
+interface BenchNode {
+  readonly self: PeerId;
+  readonly state: StateStore;
+  readonly tally: ReplicatedTally;
+  readonly mempool: Mempool;
+  readonly exchange: ReportExchange;
+  readonly ledger: LogLedger;
+}
+
 /** Each trustee's tally, mempool and ledger. The test makes blocks final in consensus' place. */
 export async function openBench(cluster: TestCluster, clock = new SimClock()) {
   const stores: StateStore[] = [];
   const close = (): void => stores.splice(0).forEach((store) => store.db.close());
   const directories = cluster.nodes.map(() => scratchFile("blocks"));
   onTestFinished(close);
-  const open = async (index: number, state: StateStore) => {
+  const open = async (index: number, state: StateStore): Promise<BenchNode> => {
     const { peerId: self, signer } = nodeAt(cluster, index);
     const shared = { ...cluster, self, clock, domain: DOMAIN };
     const heard: HeardVotes = (vote) => mempool.waitingLike(vote);
@@ -57,6 +69,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
       ...shared,
       ...hooks,
       metrics,
+      pace: { intervalMs: TIMES.pace },
       store: { tally, state, blocks: { note: () => {}, notes: () => [] } },
     });
     // No peer is polled here, so a clock is cleared as soon as it runs out.
@@ -67,6 +80,20 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     };
     for (const name of ["settle", "deadline"] as const)
       mempool.timers.start(name, tally.head.height, tally.charter.rules[`${name}Ms`]);
+    const exchange = new ReportExchange({
+      ...shared,
+      signer,
+      mempool,
+      store: { tally },
+      snapshots: { isInstalling: false },
+      isConnected: () => true,
+      // Any node may lead next, so all get the reports.
+      tell: (_, sent) => {
+        const note = readNote(JSON.parse(JSON.stringify(sent)));
+        if (note?.kind !== "reports") expect.fail("the reports are unreadable");
+        for (const node of nodes) if (node.self !== self) node.exchange.onReports(self, note);
+      },
+    });
     const ledger = await LogLedger.load({
       ...shared,
       store: { state, tally },
@@ -76,7 +103,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
       metrics: memoryMetrics(),
       tell: (to, note) => void told.push({ from: index, to, note }),
     });
-    return { self, state, tally, mempool, ledger };
+    return { self, state, tally, mempool, exchange, ledger };
   };
   const told: { from: number; to: string | null; note: object }[] = [];
   for (const directory of directories) stores.push(new StateStore(directory));
@@ -84,6 +111,10 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
   const nodes = await Promise.all(stores.map((state, i) => open(i, state)));
   const at = (index: number) => nodes[index] ?? expect.fail(`there is no node ${index}`);
 
+  /** These trustees sign and send what they can report under rules version 3. */
+  const report = (by = [...nodes.keys()]): void => {
+    for (const index of by) at(index).exchange.review();
+  };
   /** @param edit what a lying proposer changes */
   const propose = (index: number, edit: Partial<Payload> = {}): Block => {
     const { self: proposer, tally, mempool } = at(index);
@@ -112,6 +143,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     at,
     clock,
     close,
+    report,
     propose,
     finalize,
     /** @param by default: all have heard them */
@@ -121,7 +153,11 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     /** Trustees lead in turn until none has work. @returns how many blocks that took */
     run: (leaders = [...nodes.keys()]): number => {
       let blocks = 0;
-      for (; leaders.some((index) => at(index).mempool.hasWork()); blocks++) {
+      const hasWork = (): boolean => {
+        report(leaders);
+        return leaders.some((index) => at(index).mempool.hasWork());
+      };
+      for (; hasWork(); blocks++) {
         expect(blocks).toBeLessThan(100);
         finalize(propose(leaders[(at(0).tally.head.height + 1) % leaders.length] ?? 0));
       }

@@ -1,4 +1,3 @@
-import type { StaleMark } from "../journals/stale-mark.ts";
 import type { Charter } from "../../charter/charter.ts";
 import type { SignedCharter } from "../../charter/charter-file.ts";
 import type { Epoch, QuestionName, TxId, Value } from "../../ids.ts";
@@ -6,6 +5,7 @@ import type { RefusedByRules } from "../../tally/decide.ts";
 import type { VerifiedVote } from "../../vote/verify.ts";
 import type { SignedVote } from "../../vote/vote.ts";
 import type { Check } from "../check.ts";
+import type { StaleMark } from "../journals/stale-mark.ts";
 import type { AbortOptions } from "../lifecycle.ts";
 import type {
   ChangeSet,
@@ -130,6 +130,8 @@ export interface OrderingHost {
    */
   noteGaps(): void;
   readonly staleMark: StaleMark;
+  /** The current time between two frames of a busy node's votes, in ms. */
+  frameIntervalMs(): number;
 }
 
 /** The changes of the tally, for one node. */
