@@ -91,10 +91,49 @@ schedule("a proposer that missed a vote does not end the deadline", {}, async (w
   expect(await missVote(world, 7, [1, 2])).toEqual({ kind: "SUBMIT", value: 7n });
 });
 
+// The two that have the vote withhold their reports, so the id waits until they get a block through.
+const SIGNED = { rules: { version: 3 } };
+
+schedule("a leader that omits dissent lacks the reports for a claim", SIGNED, async (world) => {
+  expect(await missVote(world, 8, [1, 2, 3])).toBeNull();
+  expect(txAt(world.seats[2]).decision).toEqual(ABORTED);
+});
+
+schedule("a leader that omits a vote lacks the reports for a timeout", SIGNED, async (world) => {
+  expect(await missVote(world, 7, [1, 2])).toBeNull();
+  expect(txAt(world.seats[2]).decision).toEqual({ kind: "SUBMIT", value: 7n });
+});
+
+schedule("a trustee that never reports holds no timer back", SIGNED, async (world, seats) => {
+  makeLiar(world, seats[3], ["hold"]);
+  await world.start();
+  for (const seat of seats.slice(0, 3)) world.cast(seat, "a", 7);
+  await world.clock.advance(2_000);
+  expect(txAt(seats[0]).claim).toBe(7n);
+});
+
+schedule(
+  "a trustee that restarts often holds no deadline back",
+  { rules: { version: 3, deadlineMs: 20_000 } },
+  async (world, [first, second, restarting, offline]) => {
+    await world.start();
+    offline.crash();
+    for (const seat of [first, second]) world.cast(seat, "a", 7);
+    for (let round = 0; round < 3; round++) {
+      await world.clock.advance(12_000);
+      restarting.crash();
+      restarting.start();
+    }
+    expect(txAt(first).decision).toEqual({ kind: "ABORT", reason: "SILENT_FAILURE" });
+  },
+);
+
 // Only an overload notices the others.
-for (const [name, { law, plant }] of Object.entries(MISTAKES).filter(([, one]) => !one.overload))
+const SCHEDULED = Object.entries(MISTAKES).filter(([, one]) => !one.overload);
+for (const [name, { law, plant, rulesVersion = 1 }] of SCHEDULED)
   test(`the laws notice the mistake ${name}`, async () => {
-    const { laws } = await inWorld({ mistake: plant }, (world) => missVote(world, 7, [1, 2]));
+    const options = { mistake: plant, rules: { version: rulesVersion } };
+    const { laws } = await inWorld(options, (world) => missVote(world, 7, [1, 2]));
     expect(laws.broken[0]?.split(":")[0]).toBe(law);
   });
 

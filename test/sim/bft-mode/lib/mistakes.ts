@@ -1,7 +1,7 @@
 import { LIMITS } from "@quorate/core";
+import { kindOf } from "@quorate/testkit";
 import { OVERLOAD_MISTAKES } from "../../../kit/overload.ts";
 import { LAWS } from "./laws.ts";
-import { kindOf } from "@quorate/testkit";
 
 /** Mistakes to plant in each process, with the law that must notice. The product has no switch for them. */
 export const MISTAKES = {
@@ -32,6 +32,19 @@ export const MISTAKES = {
   "one-proposer-ends-a-clock": {
     law: LAWS.dissent,
     plant: ({ log }) => Object.defineProperty(log.store.tally, "witnesses", { value: 1 }),
+  },
+  "reports-need-no-quorum": {
+    law: LAWS.dissent,
+    rulesVersion: 3,
+    plant: ({ log: { store } }) => (store.tally.agreedMark = store.tally.witnessedMark),
+  },
+  "reports-overtake-votes": {
+    law: LAWS.dissent,
+    rulesVersion: 3,
+    plant: ({ onWire, process }) =>
+      onWire.push((mempool) => {
+        mempool.reportableMarks = () => mempool.timers.endedAt(process.clock.monotonicMs());
+      }),
   },
   "peers-not-polled": {
     law: LAWS.dissent,

@@ -11,11 +11,11 @@ import {
   vote,
 } from "@quorate/testkit";
 import { bftMode, guardRun, SimCluster, withLimits } from "@quorate/testkit/cluster";
-import { COST_MS, SHARES } from "../../../../packages/node/src/network/options.ts";
-import { WorkBudget } from "../../../../packages/node/src/network/work-budget.ts";
 import { PAYLOAD_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
 import { TALLY_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/tally-state.ts";
 import { SNAPSHOT_LIMITS } from "../../../../packages/bft-mode/src/ordering/storage/snapshot-format.ts";
+import { COST_MS, SHARES } from "../../../../packages/node/src/network/options.ts";
+import { WorkBudget } from "../../../../packages/node/src/network/work-budget.ts";
 import { checkFeeds } from "./feed.ts";
 import { Laws } from "./laws.ts";
 import { FINALITY, Seat } from "./seat.ts";
@@ -44,6 +44,8 @@ export interface WorldOptions {
   readonly rules?: object;
   /** For example `{ PAYLOAD_MAX: { votes: 2 } }`. */
   readonly limits?: object;
+  /** Further settings of each node, such as `frameIntervalMs`. */
+  readonly settings?: object;
   readonly startMs?: number;
   /** Results in one transaction. */
   readonly batchMax?: number;
@@ -122,7 +124,7 @@ export class World extends SimCluster {
       mode: bftMode,
       keys,
       first: unwrap(makeCharter({ ...keys.set, trustees: members, threshold, rules })),
-      settings: { finality: FINALITY, endpoints },
+      settings: { finality: FINALITY, endpoints, ...options.settings },
       clock,
       chain: { fault: () => (this.isChainAway ? { fail: true } : null) },
       gossipNetwork: network.gossip,
