@@ -125,7 +125,7 @@ async function storedDisputeHolds(drill: OldCluster, backends: Backends): Promis
   await backends.seeAnswered(STORED, drill.nodes);
 }
 
-/** Beside the old release the other three vote at once, so a vote of Ada's would get Cy banned. */
+/** Beside the old release a node votes at once, but not on a held question. Nor does the old node. */
 async function holdOutlastsRollback(drill: OldCluster, backends: Backends): Promise<void> {
   const [ada, bob, cy, dan] = drill.nodes;
   const name = "rolled-back";
@@ -141,10 +141,12 @@ async function holdOutlastsRollback(drill: OldCluster, backends: Backends): Prom
   await backends.give(name, RIGHT, [ada, bob, dan]);
   await backends.see(name, heldBy(cy), [ada, bob, dan]);
   await drill.replace([ada], drill.old);
-  await backends.see(name, { ...heldBy(cy), attempt: 2 }, [bob]);
-  assert.ok(!(await backends.votersOn(`${name}:1`, bob)).includes(ada.name), "Ada has voted");
+  // With this result, every node has voted beside the old release.
+  await backends.give("after-rollback", RIGHT, drill.nodes);
+  await backends.seeAnswered("after-rollback", drill.nodes);
   await drill.replace([ada], CURRENT);
-  await backends.see(name, heldBy(cy), [ada]);
+  await backends.see(name, { ...heldBy(cy), attempt: 1 }, [ada, bob]);
+  assert.deepEqual(await backends.votersOn(`${name}:1`, bob), []);
   await cliAt(cy).run("ask", name, RIGHT, "--replace", "--no-wait");
   await backends.seeAnswered(name, drill.nodes);
 }
