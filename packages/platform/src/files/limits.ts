@@ -20,10 +20,7 @@ export const FILE_BYTES_MAX = {
    * trustees fit.
    */
   kept: 64 * MIB,
-  /**
-   * The limit for a file of votes, which is read whole, and for a list as a user gives it. A
-   * million votes take about 200 MiB.
-   */
+  /** The limit for a file of votes, and for a list as a user gives it. */
   rows: 500 * MIB,
 } as const;
 

@@ -9,7 +9,7 @@ import { firstAnswering } from "../voting/look-up.ts";
 import { progressOf } from "../voting/progress.ts";
 import { AskRun } from "./ask-run.ts";
 import { summaryOf, valueLines } from "./render.ts";
-import type { Row } from "./rows.ts";
+import type { Rows } from "./rows.ts";
 
 export interface AskOptions {
   readonly replace: boolean;
@@ -32,7 +32,7 @@ interface NodeReport {
 /** Gives the rows to each node, and by default awaits the results. @returns the exit code */
 export async function askAll(
   clients: readonly NodeClient[],
-  rows: readonly Row[],
+  rows: Rows,
   options: AskOptions,
   out: Output,
 ): Promise<number> {
@@ -63,7 +63,7 @@ export async function askAll(
 /** Asks through one node, and prints the progress. Never rejects. */
 async function askThrough(
   client: NodeClient,
-  rows: readonly Row[],
+  rows: Rows,
   { replace, wait, isFile, signal }: AskOptions & { readonly signal: AbortSignal },
   out: Output,
 ): Promise<NodeReport> {

@@ -7,7 +7,7 @@ import { Remarks } from "../voting/progress.ts";
 import { BATCH_ROWS, giveRows, type RowAnswer } from "./give-rows.ts";
 import { PackedBatches } from "./packed-batches.ts";
 import { summaryOf } from "./render.ts";
-import type { Row } from "./rows.ts";
+import type { Row, Rows } from "./rows.ts";
 
 export interface RunOptions {
   readonly replace: boolean;
@@ -54,13 +54,13 @@ export class AskRun {
   example: QuestionView | null = null;
 
   readonly #client: NodeClient;
-  readonly #rows: readonly Row[];
+  readonly #rows: Rows;
   readonly #options: RunOptions;
   readonly #stages: Uint8Array;
   readonly #questions = new PackedBatches<QuestionView>();
   readonly #failures = new PackedBatches<Failure>();
 
-  constructor(client: NodeClient, rows: readonly Row[], options: RunOptions) {
+  constructor(client: NodeClient, rows: Rows, options: RunOptions) {
     this.#client = client;
     this.#rows = rows;
     this.#options = options;
@@ -115,7 +115,8 @@ export class AskRun {
 
   async #readWaiting(): Promise<void> {
     const { signal } = this.#options;
-    const first = this.#rows[this.#stages.indexOf(STAGES.indexOf("waiting"))]?.txId ?? "";
+    const firstAt = this.#stages.indexOf(STAGES.indexOf("waiting"));
+    const first = this.#rows.slice(firstAt, firstAt + 1)[0]?.txId ?? "";
     await this.#retry(() => this.#client.question(first, { waitMs: WAIT_MS, signal }));
     const { waiting } = this.counts;
     const startMs = performance.now();
@@ -141,11 +142,11 @@ export class AskRun {
 
   *#batchesIn(stage: Stage): Generator<Batch> {
     for (let from = 0; from < this.#rows.length; from += BATCH_ROWS) {
-      const batch = this.#rows
+      if (!this.#stages.subarray(from, from + BATCH_ROWS).includes(STAGES.indexOf(stage))) continue;
+      yield this.#rows
         .slice(from, from + BATCH_ROWS)
         .map((row, i) => ({ at: from + i, row }))
         .filter(({ at }) => this.#stageAt(at) === stage);
-      if (batch.length > 0) yield batch;
     }
   }
 

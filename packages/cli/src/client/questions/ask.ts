@@ -25,7 +25,7 @@ import {
 } from "../voting/value-inputs.ts";
 import { askAll } from "./ask-all.ts";
 import { confirmDissent, dryRun } from "./dry-run.ts";
-import { type Row, readRows } from "./rows.ts";
+import { oneRow, readRows } from "./rows.ts";
 
 const INPUTS = {
   name: argument<string | undefined>("[name]", "the question: 1 to 125 of A-Z a-z 0-9 . _ : -"),
@@ -103,16 +103,14 @@ async function readOne(given: Given, out: Output) {
     throw usageErrors([name, value].flatMap((one) => (one.ok ? [] : [one.error.message])));
   const clients = clientsOf(given);
   await checkWidth(text, given, clients);
-  const rows: Row[] = [{ txId: name.value, value: value.value }];
-  return { clients, rows };
+  return { clients, rows: oneRow({ txId: name.value, value: value.value }) };
 }
 
 async function readDocument(text: string, path: string, given: Given, out: Output) {
   const name = parsedBy(parseQuestionName)(text);
   const clients = clientsOf(given);
   const value = unwrap(parseValueInput(await valueOfFile(name, path, given, clients, out), 256));
-  const rows: Row[] = [{ txId: name, value }];
-  return { clients, rows };
+  return { clients, rows: oneRow({ txId: name, value }) };
 }
 
 async function readFile(given: Given & { readonly file: string }, out: Output) {

@@ -11,13 +11,13 @@ import { progressOf, Remarks } from "../voting/progress.ts";
 import { failureOf } from "./ask-run.ts";
 import { BATCH_ROWS, giveRows, type RowAnswer } from "./give-rows.ts";
 import { PackedBatches } from "./packed-batches.ts";
-import type { Row } from "./rows.ts";
+import type { Row, Rows } from "./rows.ts";
 
 type RowConflict = Conflict & { readonly name: string };
 
 interface Comparison {
   readonly clients: readonly NodeClient[];
-  readonly rows: readonly Row[];
+  readonly rows: Rows;
   readonly replace: boolean;
 }
 
@@ -31,7 +31,7 @@ export async function dryRun(comparison: Comparison, out: Output): Promise<numbe
     if (out.json) all.put(batch++, conflicts);
   }
   const votes = comparison.rows.length;
-  const rows = rowsByLine(comparison.rows);
+  const rows = comparison.rows.inFileOrder().map(({ txId, value, line }) => ({ name: txId, value, line }));
   if (out.json) await largeJson(out).answer({ dryRun: true, votes, rows, conflicts: all.values() });
   else {
     const lines = rows.map(
@@ -95,9 +95,4 @@ function describeDissent(question: Exclude<RowAnswer, ApiError>): string | null 
   if (state !== "disputed") return null;
   const others = dissentersOf(question).map(({ nodeId }) => nodeId);
   return `${name} would be disputed: ${formatValue(value)} differs from the value of ${others.join(", ")}`;
-}
-
-function* rowsByLine(rows: readonly Row[]) {
-  for (const { txId, value, line } of rows.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0)))
-    yield { name: txId, value, line };
 }

@@ -81,7 +81,10 @@ async function* disputes(
   } while (after !== undefined);
 }
 
-function* inBatches<T>(items: readonly T[]): Generator<readonly T[]> {
+function* inBatches<T>(items: {
+  readonly length: number;
+  slice(from: number, to: number): readonly T[];
+}): Generator<readonly T[]> {
   for (let from = 0; from < items.length; from += BATCH_ROWS)
     yield items.slice(from, from + BATCH_ROWS);
 }

@@ -39,7 +39,8 @@ export async function voteFile(
   out: Output,
 ): Promise<number> {
   const { client, status } = await firstAnswering(clients);
-  const { votes, duplicates } = await readValueFile(options, status, out);
+  const { votes: table, duplicates } = await readValueFile(options, status, out);
+  const votes = table.slice();
 
   if (options.dryRun) {
     const conflicts = await findConflicts(client, votes, out);

@@ -1,3 +1,4 @@
 export { HASH_ALGORITHMS, type HashAlgorithm, hashFile } from "./hash-file.ts";
-export { type FileVote, readVotes, type VoteFile } from "./read-votes.ts";
+export { readVotes, type VoteFile } from "./read-votes.ts";
+export type { FileVote } from "./vote-table.ts";
 export { InputError, isPipe, streamInput } from "../rows/stream.ts";

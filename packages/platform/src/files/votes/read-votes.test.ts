@@ -8,7 +8,7 @@ import { streamInput } from "../rows/stream.ts";
 const trickle = (content) =>
   Readable.from(Array.from(Buffer.from(content), (byte) => Buffer.of(byte)));
 const read = (content, options = {}) => readVotes(trickle(content), { valueBits: 64, ...options });
-const pairsOf = (file) => file.error ?? file.value.votes.map(({ txId, value }) => [txId, value]);
+const pairsOf = (file) => file.error ?? file.value.votes.slice().map(({ txId, value }) => [txId, value]);
 
 const ODD = 9007199254740993n;
 const CLEAN = `id,value\na,1\nb,${ODD}\n`;
@@ -84,6 +84,26 @@ it("takes wide values in a wide cluster, and columns of other names", async () =
 it("lists the first problems and counts the rest", async () => {
   const { error } = await read(`id,value\n${"a,x\n".repeat(150)}`);
   expect(error.slice(19)).toEqual([expect.stringMatching(/^line 21/), "and 130 more"]);
+});
+
+it("keeps a file that outgrows its memory, and returns any range of it by id", async () => {
+  const count = 60_000;
+  const idOf = (number: number) => `${number}-`.padStart(7, "0").padEnd(128, "x");
+  const valueOf = (number: number) => 2n ** 255n + BigInt(number);
+  // A prime factor shuffles the rows.
+  const numbers = Array.from({ length: count }, (_, at) => (at * 7_919) % count);
+  const lines = [...numbers, 0].map((number) => `${idOf(number)},${valueOf(number)}\n`);
+  const bytes = [Buffer.from(`id,value\n${lines.join("")}`)];
+  const { votes, duplicates } = (await readVotes(bytes, { valueBits: 256 })).value;
+  expect([votes.length, duplicates]).toEqual([count, 1]);
+  expect(votes.slice(count - 2, count + 5)).toEqual(
+    [count - 2, count - 1].map((number) => ({
+      txId: idOf(number),
+      value: valueOf(number),
+      line: numbers.indexOf(number) + 2,
+    })),
+  );
+  expect(votes.inFileOrder().every(({ txId }, at) => txId === idOf(numbers[at]))).toBe(true);
 });
 
 it("stops reading a pipe that never ends", async () => {
