@@ -21,7 +21,7 @@ import { built, CLUSTER_ID, useStage } from "./stage.ts";
 const DELAY = 1_000;
 const LIFETIME = 50_000;
 const { abi } = built.ListPayout;
-const { chain, owner, guardian, stranger, deploy, cluster, record } = await useStage();
+const { chain, owner, guardian, thirdParty, deploy, cluster, record } = await useStage();
 
 let accounts = 0;
 const newAccount = () => getAddress(slice(keccak256(toHex(++accounts)), 12));
@@ -52,7 +52,7 @@ async function payoutOf(asset = "ether") {
     const [left, claimableAt, expiresAt] = await payout.read("budgetOf", period);
     return { left, claimableAt, expiresAt };
   };
-  const anyone = payout.as(stranger);
+  const anyone = payout.as(thirdParty);
   return {
     payout,
     anyone,
@@ -171,10 +171,10 @@ test("each stage allows only its own calls, to the second, and a refusal names t
 test("only the owner moves budgets, and only the guardian cancels", async () => {
   const { payout, fund } = await payoutOf();
   await fund(1, 10n);
-  for (const account of [owner, stranger])
+  for (const account of [owner, thirdParty])
     expect(await payout.as(account).refusal("cancel", 1)).toBe("OnlyFor");
   await payout.as(guardian).write("cancel", 1);
-  for (const account of [guardian, stranger]) {
+  for (const account of [guardian, thirdParty]) {
     const caller = payout.as(account);
     expect(await caller.paying(1n).refusal("fund", 2, 1n)).toBe("OnlyFor");
     expect(await caller.paying(1n).refusal("topUp", 1, 1n, zeroHash)).toBe("OnlyFor");
@@ -186,10 +186,10 @@ test("a deployment with a setting that would lock funds or drop the guard is ref
   const settings = [cluster.recorder, CLUSTER_ID, zeroAddress, owner, guardian, DELAY, LIFETIME];
   const notARecorder = (await deploy("PlainToken")).address;
   for (const [at, value, error] of [
-    [0, stranger, "NotA256BitRecorder(address)"],
+    [0, thirdParty, "NotA256BitRecorder(address)"],
     [0, notARecorder, "NotA256BitRecorder(address)"],
     [1, "", "MissingSetting(string)"],
-    [2, stranger, "NotAToken(address)"],
+    [2, thirdParty, "NotAToken(address)"],
     [3, zeroAddress, "MissingSetting(string)"],
     [4, zeroAddress, "MissingSetting(string)"],
     [5, 0, "MissingSetting(string)"],
@@ -204,7 +204,7 @@ describe("against forgeries", () => {
   test("a lower attempt that is recorded after the pin changes nothing", async () => {
     const { anyone, fund, agree, budgetOf } = await payoutOf();
     const honest = listOf([newAccount(), 10n]);
-    const forged = listOf([stranger, 10n]);
+    const forged = listOf([thirdParty, 10n]);
     await fund(1, 10n);
     await agree(1, honest.root, 2);
     await anyone.write("open", 1);
@@ -242,7 +242,7 @@ describe("against forgeries", () => {
     const { root, claims } = listOf([newAccount(), 10n], [newAccount(), 20n]);
     await makeClaimable(1, root, 100n);
     for (const claim of [
-      claims[0].with(0, stranger),
+      claims[0].with(0, thirdParty),
       claims[0].with(1, 20n),
       claims[0].with(2, []),
     ])
@@ -384,7 +384,7 @@ test("the manual's ballot counts each member's weight once", async () => {
   const [, weight, proof] = claims[0];
   await record(await ballot.read("name"), root);
   await ballot.write("open");
-  expect(await ballot.as(stranger).refusal("vote", 1, weight, proof)).toBe("NotInList");
+  expect(await ballot.as(thirdParty).refusal("vote", 1, weight, proof)).toBe("NotInList");
   await ballot.write("vote", 1, weight, proof);
   expect(await ballot.refusal("vote", 2, weight, proof)).toBe("RowAlreadySpent");
   expect(await ballot.read("weightOf", 1)).toBe(3n);

@@ -46,7 +46,7 @@ export async function useStage() {
   const chain = createTestClient({ mode: "anvil", transport, pollingInterval: 10 })
     .extend(publicActions)
     .extend(walletActions);
-  const [owner, guardian, stranger] = await chain.getAddresses();
+  const [owner, guardian, thirdParty] = await chain.getAddresses();
 
   const mined = async (hash: Hex) => {
     const receipt = await chain.waitForTransactionReceipt({ hash, checkReplacement: false });
@@ -85,7 +85,7 @@ export async function useStage() {
     chain,
     owner,
     guardian,
-    stranger,
+    thirdParty,
     deploy,
     cluster: { rpc: anvil.rpcUrl, recorder: recorder.address, clusterId: CLUSTER_ID },
     record: (name: string, value: string, attempt = 1) =>

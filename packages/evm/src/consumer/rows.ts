@@ -15,6 +15,8 @@ import type { Block, Cluster } from "./cluster.ts";
 import { openListHost } from "./list-host.ts";
 import { recordedValueOf, VerificationError } from "./verify-result.ts";
 
+// `Cell` and `ProvenRow` repeat types of core, whose declarations the package does not ship.
+
 /** A column's value. Give a large number as a bigint or as decimal digits. */
 export type Cell = string | bigint | number | boolean;
 

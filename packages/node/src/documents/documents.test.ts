@@ -177,7 +177,7 @@ test("a full store takes the value, says that the file is missing, and fetches i
   expect(await a.metrics.text()).toMatch(/^document_problems 1$/m);
 
   expect(await a.client.deleteDocuments("old")).toEqual({ deleted: 1 });
-  await a.keeper.refetch({ signal: new AbortController().signal });
+  await a.runJobs();
   expect(a.problems()).toEqual([]);
   expect((await a.client.documents()).documents).toMatchObject([{ name: "new", bytes: 60_000 }]);
 });
@@ -205,7 +205,7 @@ test("a result's document stays, an open question's too, and the others go after
   const keptOn = async (day: number, sweeps = 2): Promise<string[]> => {
     time.aheadMs = day * 86_400_000;
     for (let at = 0; at < sweeps; at++)
-      await a.keeper.sweep({ signal: new AbortController().signal });
+      await a.runJobs();
     const { documents } = await a.client.documents();
     return documents.map(({ name, role }) => `${name} ${role}`).toSorted();
   };

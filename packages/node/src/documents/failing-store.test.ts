@@ -74,7 +74,7 @@ test("a result that a full store can't fetch is a problem, until there is room",
   await expect(a.client.document("q")).rejects.toThrow("no room");
   expect(causesOf(a)).toContain("those of q");
   await a.client.deleteDocuments("old");
-  await a.keeper.refetch({ signal: new AbortController().signal });
+  await a.runJobs();
   expect((await a.client.documents()).documents).toMatchObject([{ role: "result", bytes: 60_000 }]);
 });
 

@@ -81,7 +81,6 @@ export function wireDocuments(ports: DocumentPorts) {
     documents,
     store,
     uploads,
-    keeper,
     work,
     problems,
     open,

@@ -135,6 +135,6 @@ test("a comparison does not fix the form of a result", async () => {
   expect((await d.client.diff("q")).others).toMatchObject([{ document: narrow }]);
   end("q", agreed);
   await d.client.diff("q");
-  await d.keeper.sweep({ signal: new AbortController().signal });
+  await d.runJobs();
   expect(await d.client.document("q")).toMatchObject({ types: ["address", "uint256"] });
 });

@@ -9,7 +9,7 @@ import { createApiToken, createOpsServer } from "@quorate/platform/http";
 import { DocumentStore } from "@quorate/platform/journals";
 import { createMetrics } from "@quorate/platform/telemetry";
 import { memoryLogger, realClock, testCluster } from "@quorate/testkit";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
 import { addDocumentRoutes } from "../../http/documents/document-routes.ts";
 import type { QuestionValues } from "../cluster.ts";
 import { wireDocuments } from "../wire-documents.ts";
@@ -69,11 +69,12 @@ export async function documentsWorld({ bytesMax = 2 ** 30, valueBits = 256, size
       const json = JSON.parse(Buffer.from(request).toString());
       return tampers.get(peer)?.(honest, json) ?? answered(honest);
     };
+    const problems = new Problems({ clock, logger });
     const parts = wireDocuments({
       clock,
       logger,
       metrics,
-      problems: new Problems({ clock, logger }),
+      problems,
       program: join(import.meta.dirname, "thread.ts"),
       store: new DocumentStore(directory, { cluster: `0x${"9".repeat(64)}`, bytesMax }),
       requests: { ask, listen: (listener) => void listeners.set(peerId, listener) },
@@ -114,6 +115,16 @@ export async function documentsWorld({ bytesMax = 2 ** 30, valueBits = 256, size
       /** Plays the backend, which gives the value of what it has stored. */
       give: (name: string, { value }: { readonly value: string }): void =>
         void questionOf(name).values.set(nodeId, unwrap(parseWideValue(value))),
+      /** Runs each of the two jobs once. A job reports to `problems` when its run ends. */
+      runJobs: async (): Promise<void> => {
+        using advise = vi.spyOn(problems, "advise");
+        const stop = new AbortController();
+        const running = parts.run({ signal: stop.signal });
+        await vi.waitUntil(() => advise.mock.calls.length >= 2, { interval: 1, timeout: 30_000 });
+        stop.abort();
+        await running;
+        for (const [, error] of advise.mock.calls) if (error !== null) throw error;
+      },
       tamper: (how: Tamper): void => void tampers.set(peerId, how),
     };
   };

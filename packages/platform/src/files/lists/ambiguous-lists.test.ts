@@ -124,6 +124,7 @@ describe("a number after the amount", () => {
     ["1,500", undefined],
     ["1,25E+18", undefined],
     ["12,50", 2],
+    ["12,50", undefined],
     ["1.234,5", 3],
   ])("needs quotes in %s, which leave the other checks on", async (cells, decimals) => {
     const problem = await read(below(cells), { columns, decimals });

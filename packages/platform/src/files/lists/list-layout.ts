@@ -29,6 +29,8 @@ const AMOUNT_NAMES = ["amount", "amount wei", "value", "wei"];
 const HEX_LIKE = /^\W*0x[\da-z]{6}|^[\da-f]{38}/i;
 /** Matches 1.5, but not 1.234, which a decimal comma may follow. */
 const HAS_DECIMAL_POINT = /^-?(?![1-9]\d{0,2}\.\d{3}$)\d+\.\d+$/;
+/** Matches an amount that is too long to count whole tokens. */
+const BASE_UNITS = /^-?\d{16,}$/;
 
 interface LayoutOptions extends ColumnOptions {
   readonly types?: readonly ListType[] | undefined;
@@ -41,7 +43,6 @@ interface LayoutOptions extends ColumnOptions {
  */
 export function listLayout(options: LayoutOptions): Layout {
   const { types = PAYOUT_TYPES, columns } = options;
-  const decimals = [options.decimals].flat();
   const check = new ColumnCheck(types, options);
   const isPayout = types.length === 2 && types[0] === "address" && amountColumnsOf(types)[0] === 1;
   const usualNames = isPayout ? [ADDRESS_NAMES, AMOUNT_NAMES] : null;
@@ -70,10 +71,9 @@ export function listLayout(options: LayoutOptions): Layout {
         : err(`the ${types[column]} must be a string, a number or a boolean`),
     explainTotal: (label) => `"${label}" looks like a sum and not a key: remove the row`,
     checkNamedRow: (row) => check.check(row),
-    rulesOutDecimalComma: (column, cell, next) => {
-      const isBaseUnits = decimals[amountColumnsOf(types).indexOf(column)] === undefined;
-      return /^\d+$/.test(next) && (isBaseUnits || HAS_DECIMAL_POINT.test(cell));
-    },
+    // A missing --decimals rules nothing out, because the user may have forgotten it.
+    rulesOutDecimalComma: (cell, next) =>
+      /^\d+$/.test(next) && (BASE_UNITS.test(cell) || HAS_DECIMAL_POINT.test(cell)),
     // --as-written would also turn off the checks for rounding.
     adviseOnSplit: (value) =>
       `put its value in quotes: "${value}", or export the file with semicolons`,

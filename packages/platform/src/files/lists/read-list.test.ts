@@ -1,7 +1,8 @@
 import { LIST_LIMITS, type ListType, unwrap } from "@quorate/core";
 import { getAddress } from "viem";
 import { describe, expect, it } from "vitest";
-import { type ListOptions, listOfRows, readList } from "./read-list.ts";
+import { ListBuilder } from "./list-builder.ts";
+import { type ListOptions, readList } from "./read-list.ts";
 
 const A = "0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed";
 const B = "0xfb6916095ca1df60bb79ce92ce3ea74c37c5d359";
@@ -189,20 +190,6 @@ it("reads other types by position or by name, and sorts integer keys by value", 
   expect(await read(objects, { types, columns: ["n"] })).toMatch(/one name for each/);
 });
 
-it("makes the same list of rows in memory, and refuses a number that may be rounded", () => {
-  const rows = [
-    [B, BigInt(ODD)],
-    [getAddress(A), 1500],
-  ];
-  expect(textOf(unwrap(listOfRows(rows)))).toBe(CANONICAL);
-  expect(textOf(unwrap(listOfRows([[A, 2]], { decimals: 2 })))).toMatch(/,200\n$/);
-  expect(listOfRows([[A, 1e18], [B], [C, 0.1]], { decimals: 2 }).error).toEqual([
-    expect.stringMatching(/^row 1: .*may have been rounded/),
-    expect.stringMatching(/^row 2: it has 1 cells/),
-    expect.stringMatching(/^row 3: .*may have been rounded/),
-  ]);
-});
-
 describe("limits", () => {
   function* endless(start: string, text: string) {
     yield Buffer.from(start);
@@ -220,14 +207,9 @@ describe("limits", () => {
   });
 
   it("takes a million rows, and no more", () => {
-    function* rows(count: number) {
-      for (let key = 0; key < count; key++) yield [key];
-    }
-    using list = unwrap(listOfRows(rows(LIST_LIMITS.rowsMax), { types: ["uint32"] }));
-    expect(list.count).toBe(LIST_LIMITS.rowsMax);
-    expect(listOfRows(rows(Infinity), { types: ["uint32"] }).error).toEqual([
-      expect.stringMatching(/more than 1000000 rows/),
-    ]);
+    using list = new ListBuilder(["uint32"]);
+    for (let key = 1; key <= LIST_LIMITS.rowsMax; key++) list.add([String(key)], key);
+    expect(() => list.add(["0"], 0)).toThrow(/more than 1000000 rows/);
   });
 });
 

@@ -1,6 +1,5 @@
 import {
   amountColumnsOf,
-  type CellInput,
   err,
   hashesCompiled,
   keccak256,
@@ -21,7 +20,8 @@ import { type CanonicalList, ListBuilder } from "./list-builder.ts";
 import { listLayout } from "./list-layout.ts";
 import { advance, type Work } from "./work.ts";
 
-export interface RowOptions {
+/** `asWritten` also accepts amounts that look rounded, and reads 1,500 as a decimal number. */
+export interface ListOptions extends ColumnOptions, CsvOptions, Work {
   /** By default an address and an amount. */
   readonly types?: readonly ListType[] | undefined;
   /**
@@ -30,9 +30,6 @@ export interface RowOptions {
    */
   readonly decimals?: number | readonly number[] | undefined;
 }
-
-/** `asWritten` also accepts amounts that look rounded, and reads 1,500 as a decimal number. */
-export interface ListOptions extends RowOptions, ColumnOptions, CsvOptions, Work {}
 
 /** Leaves room for an empty line after each row, and ends an endless stream of empty lines. */
 export const LINES_MAX = 3 * LIST_LIMITS.rowsMax;
@@ -51,7 +48,7 @@ export async function readList(
   const misuse = whyMisused(options);
   if (misuse !== null) return err([misuse]);
   await hashesCompiled();
-  const draft = new Draft(options, "line");
+  const draft = new Draft(options);
   try {
     const text = textBlocksOf(bytes, LINES_MAX);
     const format = await readRows(text, listLayout(options), options, (row) => {
@@ -77,23 +74,6 @@ export async function noteColumns(bytes: Bytes, options: ListOptions): Promise<v
   }
 }
 
-/** Makes a list of rows in memory. A program's amounts are not suspected of being rounded. */
-export function listOfRows(
-  rows: Iterable<readonly CellInput[]>,
-  options: RowOptions = {},
-): Result<CanonicalList, readonly string[]> {
-  const misuse = whyMisused(options);
-  if (misuse !== null) return err([misuse]);
-  const draft = new Draft(options, "row");
-  try {
-    let number = 0;
-    for (const row of rows) draft.add(row, ++number);
-    return draft.finish();
-  } catch (error) {
-    return draft.fail(error);
-  }
-}
-
 function whyMisused({ types = PAYOUT_TYPES, columns, decimals }: ListOptions): string | null {
   if (columns !== undefined && columns.length !== types.length)
     return `--columns has ${columns.length} names, but the types are ${types.join(",")}: give one name for each`;
@@ -110,28 +90,23 @@ function whyMisused({ types = PAYOUT_TYPES, columns, decimals }: ListOptions): s
 class Draft {
   readonly #list: ListBuilder;
   readonly #work: Work;
-  readonly #unit: "line" | "row";
   /** By column. */
   readonly #amounts: ReadonlyMap<number, AmountColumn>;
   readonly #problems: string[] = [];
 
-  constructor(options: ListOptions, unit: "line" | "row") {
+  constructor(options: ListOptions) {
     const { types = PAYOUT_TYPES, decimals = [] } = options;
     const each = [decimals].flat();
     this.#list = new ListBuilder(types);
     this.#work = options;
-    this.#unit = unit;
     this.#amounts = new Map(amountColumnsOf(types).map((at, i) => [at, new AmountColumn(each[i])]));
   }
 
   /** @throws InputError */
-  add(cells: readonly CellInput[], line: number): void {
+  add(cells: readonly string[], line: number): void {
     const converted = [...cells];
     for (const [at, column] of this.#amounts) {
-      const cell = cells[at];
-      const isExact = typeof cell === "bigint" || Number.isSafeInteger(cell);
-      if (typeof cell !== "string" && !isExact) continue;
-      const units = column.convert(String(cell), line);
+      const units = column.convert(cells[at] ?? "", line);
       if (!units.ok) return this.refuse(line, units.error);
       converted[at] = units.value;
     }
@@ -143,7 +118,7 @@ class Draft {
         "it pays the zero address, so its amount could never be claimed: correct or remove the row",
       );
     for (const [at, column] of this.#amounts)
-      column.inspect(row.value[at] ?? "", String(cells[at]), line);
+      column.inspect(row.value[at] ?? "", cells[at] ?? "", line);
     this.#list.add(row.value, line);
     advance(this.#work, "reading", this.#list.count);
   }
@@ -152,7 +127,7 @@ class Draft {
   refuse(line: number, why: string): void {
     if (this.#problems.length === PROBLEMS_SHOWN_MAX)
       throw new InputError("and more, which are shown once these are corrected");
-    this.#problems.push(`${this.#unit} ${line}: ${why}`);
+    this.#problems.push(`line ${line}: ${why}`);
   }
 
   /** @throws InputError */
@@ -166,7 +141,7 @@ class Draft {
     for (const { key, line, firstLine } of this.#list.sort())
       this.refuse(
         line,
-        `${key} is also on ${this.#unit} ${firstLine}, and a key may have only one row: remove one, or add up their amounts`,
+        `${key} is also on line ${firstLine}, and a key may have only one row: remove one, or add up their amounts`,
       );
     if (this.#problems.length === 0 && this.#list.count > 0) return ok(this.#list);
     this.#list[Symbol.dispose]();

@@ -24,7 +24,7 @@ export interface Layout {
   /** Sees each row that has names, with its other columns too, and returns its problem. */
   checkNamedRow?(row: NamedRow): string | null;
   /** Whether the last wanted cell and the next can't be one number with a decimal comma. */
-  rulesOutDecimalComma?(column: number, cell: string, next: string): boolean;
+  rulesOutDecimalComma?(cell: string, next: string): boolean;
   /** What to do with a correct row that looks split. By default, --as-written or quotes. */
   adviseOnSplit?(value: string): string;
 }

@@ -133,7 +133,7 @@ export class ShiftedCells {
     const { places } = this.#header;
     if (form !== "decimal" || at !== Math.max(...places)) return false;
     const [cell = "", next = ""] = cells.slice(at, at + 2);
-    return this.#layout.rulesOutDecimalComma?.(places.indexOf(at), cell, next) ?? false;
+    return this.#layout.rulesOutDecimalComma?.(cell, next) ?? false;
   }
 
   #adviceOn({ text, form }: Split, value: string): string {
