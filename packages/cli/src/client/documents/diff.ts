@@ -1,11 +1,12 @@
 import type { DocumentComparison, DocumentDiff, NodeClient, ProgressOptions } from "@quorate/api";
 import { nodeClientFrom } from "../../shell/clients.ts";
-import { command, flagOr, toggle } from "../../shell/command.ts";
-import { CliError, exitCodeIf } from "../../shell/failure.ts";
+import { command, flag, flagOr, toggle } from "../../shell/command.ts";
+import { CliError, exitCodeIf, usageError } from "../../shell/failure.ts";
 import { NODE, wholeNumber } from "../../shell/options.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { NAME, withProgress } from "./calls.ts";
 import { describeDocument, describeOther, renderDifference } from "./render.ts";
+import { WholeUnits } from "./whole-units.ts";
 
 /** The largest page of the route. */
 const PAGE_MAX = 10_000;
@@ -20,21 +21,28 @@ const diff = command({
       wholeNumber(1, PAGE_MAX),
     ),
     all: toggle("--all", "show every row or line that differs"),
+    decimals: flag(
+      "--decimals <numbers>",
+      "show a list's amounts as `ask --decimals` reads them, such as 1.5, and not in base units",
+      (text) => text.split(",").map(wholeNumber(0, 77)),
+    ),
     node: NODE,
   },
   examples: [
-    "quorate diff payout-7",
+    "quorate diff payout-7 --decimals 18",
     "quorate diff payout-7 --all --json | jq '.others[].difference'",
   ],
   notes: `The node fetches the file behind each other trustee's value, and verifies it against that value.
 "here" is this trustee's file, and "there" the other. Each needs \`ask\` with --document or --list.
 Exit code 0: no other value is known. 1: one differs, or the files can't be compared.`,
-  run: async ({ name, limit, all, node }, out) => {
+  run: async ({ name, limit, all, decimals, node }, out) => {
+    if (decimals !== undefined && out.json)
+      throw usageError("--json has the amounts in base units: leave out --decimals");
     const client = nodeClientFrom(node);
     const options = withProgress(out);
     const first = await client.diff(name, { limit: all ? PAGE_MAX : limit }, options);
     const pages = (other: DocumentComparison) => laterPages(client, name, other, options);
-    if (!out.json) await print(first, all ? pages : null, out);
+    if (!out.json) await print(first, all ? pages : null, new WholeUnits(first.here, decimals), out);
     else if (!all) out.answer(first, null);
     else {
       const others: DocumentComparison[] = [];
@@ -51,16 +59,17 @@ export const COMMANDS = { diff };
 async function print(
   { here, others }: DocumentDiff,
   pagesAfter: ((other: DocumentComparison) => AsyncIterable<DocumentComparison>) | null,
+  units: WholeUnits,
   out: Output,
 ): Promise<void> {
   const style = out.dataStyle;
-  out.data(`${style.bold("here")}: ${here.valueHex}, ${describeDocument(here)}`);
+  out.data(`${style.bold("here")}: ${here.valueHex}, ${describeDocument(units.ofDocument(here))}`);
   if (others.length === 0) out.data("no trustee is known to have another value");
-  for (const other of others) {
+  for (const other of others.map((one) => units.ofComparison(one))) {
     out.data(`\n${style.bold(describeOther(other))}\n${renderDifference(other, true, style)}`);
     if (pagesAfter === null && other.next !== null) out.data("and more: --all shows them");
     for await (const page of pagesAfter?.(other) ?? []) {
-      out.data(renderDifference(page, false, style));
+      out.data(renderDifference(units.ofComparison(page), false, style));
       await out.flush?.();
       if (out.isClosed?.()) return;
     }
