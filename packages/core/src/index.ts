@@ -284,13 +284,14 @@ export {
   holdersOf,
   isAlarming,
   isOpenQuestion,
+  needsDecision,
   QUESTION_STATES,
   type Question,
   type QuestionState,
   stateOf,
 } from "./question/question.ts";
 export { type Stance, type Standing, standingsOf } from "./question/standings.ts";
-export { WAIT_KINDS, type Wait, type WaitKind, waitFor } from "./question/wait.ts";
+export { stalledBy, WAIT_KINDS, type Wait, type WaitKind, waitFor } from "./question/wait.ts";
 export { RecentCache } from "./recent-cache.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";

@@ -58,6 +58,10 @@ test.for([
     const others = Promise.all(right.map((client) => client.ask("list", "42", { signal })));
     await expect(fourth.ask("list", "43", { signal })).rejects.toMatchObject({ code: "DISPUTED" });
     await soon(() => first.question("list")).toMatchObject({ waitsFor: { kind: "hold" } });
+    const { nodeId } = await fourth.status();
+    expect((await first.pending()).pending).toContainEqual(
+      expect.objectContaining({ question: "list", dissenters: [nodeId] }),
+    );
     expect(await fourth.ask("list", "42", { replaces: "43", signal })).toMatchObject(answered);
     expect(await others).toMatchObject([answered, answered, answered]);
     const { trustees, aborts } = await first.status();

@@ -61,6 +61,7 @@ describe.each([
     ["the first record is the result, whichever attempt has it", "plain votes"],
     ["questions get their results beside the recipe of 0.6.0", "recipes"],
     ["votes on every attempt use up none, and fill no store", "malicious trustee"],
+    ["a question names the supporter that its attempt excludes", "excluded supporter"],
     ["double votes on every attempt use up none", "double votes on every attempt"],
   ])("%s", async ([, scene]) => {
     expect((await runScene(scene, { mode, seed: 1 })).broken).toEqual([]);

@@ -183,7 +183,7 @@ export const QUESTION_ROUTES = {
     path: "/v1/pending",
     summary: "The questions and ids that await this trustee, without the others' values",
     description:
-      "A question is listed until this trustee gives a value, or it has a result. A decided id is listed until its deadline: without a vote by then, the trustee counts as absent. An attempt that timed out is listed for two days, until this trustee asks its question or the next attempt opens.",
+      "A question is listed until this trustee gives a value, or it has a result. It is listed again, with `dissenters`, while a dispute stops it at this node. A decided id is listed until its deadline: without a vote by then, the trustee counts as absent. An attempt that timed out is listed for two days, until this trustee asks its question or the next attempt opens.",
     costly: true,
     query: z.object({ after: cursor(/^[0-9]{16}:.{1,128}$/), limit: limit(100, 1_000) }),
     answer: pendingPage,

@@ -24,7 +24,7 @@ test("each wait has its own words, which name its trustees or its end", () => {
   const words = new Map(kinds.map((kind) => [kind, describeQuestion(waitingFor(kind))]));
   expect(new Set(words.values()).size).toBe(kinds.length);
   const without = (text: string) => kinds.filter((kind) => !words.get(kind).includes(text));
-  expect(without("bob")).toEqual(["settling", "pause", "ownNode", "charter", "abort", "chain"]);
+  expect(without("bob")).toEqual(["settling", "pause", "ownNode", "abort", "chain"]);
   for (const kind of ["settling", "pause", "votes", "timeout", "abort"] as const)
     expect(words.get(kind)).toContain(UNTIL);
 });

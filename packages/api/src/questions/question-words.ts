@@ -73,7 +73,9 @@ function describeWait(
     case "ownNode":
       return "it waits for this node's vote, which it can't sign or get recorded now";
     case "charter":
-      return "a round of votes was opened under a charter that has ended, and it waits up to a day for that round to be dropped";
+      return names === ""
+        ? "a round of votes was opened under a charter that has ended, and it waits up to a day for that round to be dropped"
+        : `a round of votes was open during the ban of ${names}, whose votes do not count in it. It waits for more values, or up to a day for that round to be dropped`;
     case "votes":
       return `it waits for the votes of ${names || "the other trustees"}${time(", until")}`;
     case "timeout":

@@ -49,7 +49,7 @@ export const questionWait = z.object({
       "chain",
     ])
     .describe(
-      "values: more of `trustees` must give a value. hold: `trustees` have another value, so this node does not vote until they correct it or this trustee confirms its own. agreement: no value has enough trustees, and `trustees` have other values. correction: `trustees` agree on another value, and are enough for a result. connection: this node can't reach `trustees`. ban: `trustees` are needed, and banned. oldRelease: `trustees` run 0.7.0, and must give a value for `attempt`. settling: the node waits for any dissent. pause: the next attempt has yet to begin. readiness: `trustees` agree, but are not ready to vote. ownNode: this node can't sign. charter: the attempt was opened under a charter that has ended, and is dropped within a day. votes: the votes of `trustees` are due. timeout: `trustees` voted for an earlier value, so the attempt must time out. abort: an abort is not final yet. chain: the result is not final yet.",
+      "values: more of `trustees` must give a value. hold: `trustees` have another value, so this node does not vote until they correct it or this trustee confirms its own. agreement: no value has enough trustees, and `trustees` have other values. correction: `trustees` agree on another value, and are enough for a result. connection: this node can't reach `trustees`. ban: `trustees` are needed, and banned. oldRelease: `trustees` run 0.7.0, and must give a value for `attempt`. settling: the node waits for any dissent. pause: the next attempt has yet to begin. readiness: `trustees` agree, but are not ready to vote. ownNode: this node can't sign. charter: the attempt was opened under an earlier charter, and is dropped within a day. Until then it takes no vote, or none from `trustees`, which were banned. votes: the votes of `trustees` are due. timeout: `trustees` voted for an earlier value, so the attempt must time out. abort: an abort is not final yet. chain: the result is not final yet.",
     ),
   trustees: z.array(text),
   until: time.nullable().describe("Null if the wait has no known end."),
@@ -179,8 +179,8 @@ export const questionSummary = z.object({
 export type QuestionSummary = Json<typeof questionSummary>;
 
 export const pendingEntry = z.object({
-  txId: txId.describe("The id. For a question without any vote, its first attempt."),
-  isQuestion: mark("other trustees' backends have asked `question`, so this is no plain id"),
+  txId: txId.describe("The id. For a question without any vote, or in a dispute, its first attempt."),
+  isQuestion: mark("a backend has asked `question`, so this is no plain id"),
   question: questionName
     .nullable()
     .describe(
@@ -195,8 +195,14 @@ export const pendingEntry = z.object({
   voters: z
     .array(text)
     .describe("The trustees that have voted or given a value. Their values are left out."),
+  dissenters: z
+    .array(text)
+    .optional()
+    .describe(
+      "Only if this trustee has given a value, and must correct or confirm it: the trustees whose values differ.",
+    ),
 });
-/** A question or an id for which other trustees have a value, and this one has none. */
+/** A question or an id that lacks this trustee's value, or its decision in a dispute. */
 export type PendingEntry = Json<typeof pendingEntry>;
 
 export const pendingPage = z.object({

@@ -5,6 +5,7 @@ import { command, flag } from "../shell/command.ts";
 import { COMMAND } from "../shell/command-name.ts";
 import { NODE, wholeNumber } from "../shell/options.ts";
 import { table } from "../shell/table.ts";
+import type { Style } from "../shell/terminal.ts";
 import { paintStatus } from "./render/transaction.ts";
 import { readPatiently } from "./voting/look-up.ts";
 
@@ -25,6 +26,7 @@ const pending = command({
   },
   examples: ["quorate pending", "quorate pending --json | jq -r '.pending[] | .question // .txId'"],
   notes: `It lists the questions and plain ids for which other trustees have a value, and this one has none.
+It also lists the disputed questions for which this trustee must correct or confirm its value.
 A decided id is listed until its deadline: without a vote by then, the trustee counts as absent.
 The others' values are left out, because each trustee must work out its own.
 Answer a question with: quorate ask NAME VALUE`,
@@ -34,7 +36,7 @@ Answer a question with: quorate ask NAME VALUE`,
     const { nodeId, total, complete, pending: shown } = found;
     const rows = shown.map((tx) => [
       tx.isQuestion ? (tx.question ?? tx.txId) : tx.txId,
-      tx.isQuestion && tx.openedAt === null ? "question" : paintStatus(tx.status, out.dataStyle),
+      statusOf(tx, out.dataStyle),
       timeLeft(tx),
       tx.voters.join(", "),
     ]);
@@ -49,13 +51,16 @@ Answer a question with: quorate ask NAME VALUE`,
     if (shown.length < total) out.note(`and ${total - shown.length} more`);
     // `ask NAME:1` would open another question, and wait for it without a limit.
     const attempt = shown.find(({ question, isQuestion }) => question !== null && !isQuestion);
-    const asked = shown.find(({ isQuestion }) => isQuestion);
+    const asked = shown.find(({ isQuestion, dissenters }) => isQuestion && !dissenters);
+    const disputed = shown.find(({ dissenters }) => dissenters);
     if (attempt !== undefined && !out.json)
       out.note(
         `If ${attempt.txId} is an attempt of a question, answer with: ${COMMAND} ask ${attempt.question} VALUE`,
       );
     else if (asked !== undefined && !out.json)
       out.note(`Answer a question with: ${COMMAND} ask ${asked.question} VALUE`);
+    if (disputed !== undefined && !out.json)
+      out.note(`See what a dispute needs with: ${COMMAND} status ${disputed.question}`);
     const status = await readPatiently(() => client.status());
     if (status.trustees.some((trustee) => trustee.nodeId === nodeId && trustee.banned))
       out.warn(`${nodeId} is banned, and can't vote`);
@@ -80,6 +85,11 @@ async function listPending(
     if (next === null || found.length >= limit) return { nodeId, total, complete, pending: found };
     after = next;
   }
+}
+
+function statusOf({ isQuestion, openedAt, status, dissenters }: PendingEntry, style: Style): string {
+  if (dissenters !== undefined) return style.warn(`disputed by ${dissenters.join(", ")}`);
+  return isQuestion && openedAt === null ? "question" : paintStatus(status, style);
 }
 
 function timeLeft({ status, deadlineAt }: PendingEntry): string {

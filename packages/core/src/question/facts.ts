@@ -29,6 +29,8 @@ export interface AttemptFacts {
   readonly charter: Charter;
   /** Whether the tally has the attempt under another charter, which has ended. */
   readonly isStranded: boolean;
+  /** The trustees that its record excludes (rule 7). They are not verified, so only show them. */
+  readonly excluded: readonly NodeId[];
   /** Whether the tally has aborted the attempt. Only `isAbortFinal` rules out a result. */
   readonly isAborted: boolean;
   readonly isAbortFinal: boolean;

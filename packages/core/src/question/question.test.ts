@@ -86,6 +86,7 @@ function factsOf(question: Question, scene: Scene): QuestionFacts {
     attempt: {
       charter,
       isStranded: false,
+      excluded: [],
       isAborted: false,
       isAbortFinal: false,
       endsAtMs: null,

@@ -1,3 +1,4 @@
+import type { Charter } from "../charter/charter.ts";
 import type { NodeId, QuestionName, Value } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 
@@ -101,6 +102,12 @@ export function holdersOf(question: Question): readonly NodeId[] {
   const { dissent, isReady, earlyVote, value, result } = question;
   if (isReady || earlyVote === value || result !== null) return [];
   return dissent.filter(({ holds }) => holds).map(({ nodeId }) => nodeId);
+}
+
+/** Whether the question can't go on at this node until a trustee corrects or confirms its value. */
+export function needsDecision(question: Question, { trustees, threshold }: Charter): boolean {
+  const isOutOfReach = trustees.length - question.dissent.length < threshold;
+  return isOpenQuestion(question) && (isOutOfReach || holdersOf(question).length > 0);
 }
 
 /** Applies a change, and notes the time if it changes the state or raises an alarm. */

@@ -1,4 +1,5 @@
 import type { NodeId } from "../ids.ts";
+import { votersForClock } from "../tally/clock.ts";
 import type { QuestionFacts } from "./facts.ts";
 import type { Question } from "./question.ts";
 import { isSupporter, leadingValue, namesOf, type Standing } from "./standings.ts";
@@ -26,7 +27,10 @@ export const WAIT_KINDS = [
   "readiness",
   /** This node can't sign its vote yet. It may be catching up, or overloaded. */
   "ownNode",
-  /** The attempt was opened under a charter that has ended, and the tally has yet to drop it. */
+  /**
+   * The attempt was opened under an earlier charter, and the tally has yet to drop it. It takes no
+   * vote, or none from `trustees`, which were banned under that charter.
+   */
   "charter",
   /** The votes of `trustees` are due. The attempt times out at `untilMs`. */
   "votes",
@@ -54,6 +58,21 @@ export function waitFor(
   untilMs: number | null = null,
 ): Wait {
   return { kind, trustees: namesOf(standings), untilMs };
+}
+
+/**
+ * The supporters whose exclusion (rule 7) stalls the attempt: the others are too few even to start its
+ * deadline. With one such supporter, that needs t ≤ (N + 1) / 2, as in 2 of 3.
+ */
+export function stalledBy(
+  { attempt: { excluded, charter, claim } }: QuestionFacts,
+  standings: readonly Standing[],
+): readonly Standing[] {
+  const isExcluded = ({ trustee }: Standing): boolean => excluded.includes(trustee.nodeId);
+  const voters = standings.filter((one) => isSupporter(one) || one.vote !== null);
+  const counted = voters.filter((one) => !isExcluded(one));
+  if (claim !== null || counted.length >= votersForClock(charter)) return [];
+  return standings.filter((one) => isExcluded(one) && isSupporter(one));
 }
 
 /** Returns why this trustee's value lacks the support of t trustees, or null if it has it. */

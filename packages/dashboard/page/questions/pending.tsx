@@ -47,7 +47,7 @@ function PendingTable({ rows, status }: { rows: readonly PendingEntry[]; status:
       columns={{
         Id: ({ txId, question, openedAt }) => (openedAt === null && question !== null ? <QuestionLink name={question} /> : <IdLink txId={txId} />),
         Status: (entry) =>
-          entry.status === "ABORTED_BYZANTINE" ? <><Badge tone="warn">timed out</Badge> <small>ask {entry.question}</small></> : <Status code={entry.status} />,
+          entry.dissenters ? <><Badge tone="warn">disputed</Badge> <small>by {someNames(entry.dissenters)}</small></> : entry.status === "ABORTED_BYZANTINE" ? <><Badge tone="warn">timed out</Badge> <small>ask {entry.question}</small></> : <Status code={entry.status} />,
         "Has a value": ({ voters }) => someNames(voters),
         Awaited: ({ voters }) => someNames(trustees.filter((nodeId) => !voters.includes(nodeId))),
         Deadline: ({ deadlineAt }) => (deadlineAt === null ? "none yet" : clockTime(deadlineAt)),

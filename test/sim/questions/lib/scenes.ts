@@ -21,7 +21,7 @@ import {
   type WorldOptions,
 } from "./world.ts";
 
-// Fixed scripts for four trustees and a threshold of three. Each reaches a rule that a storm seldom
+// Fixed scripts, most for four trustees and a threshold of three. Each reaches a rule that a storm seldom
 // does, and expects more than the laws can. The seed draws the latencies, and who has which part.
 
 /** Long enough for a node that wrongly retries to do so. */
@@ -312,6 +312,26 @@ const COMMON_SCENES = {
     await untilState(world, "result", [a, c], names, "answered");
   },
 
+  /** Of three trustees, one is banned while an attempt is lone. After its ban, it can't complete it. */
+  async "excluded supporter"(world: World, [a, b, c]: Four) {
+    const [joined, dropped] = (await begin(world)).map((name) => [name]);
+    const names = [...joined, ...dropped];
+    const other = [world.laws.newName("other")];
+    vote([a], names, 1, RIGHT);
+    await world.pass(DEADLINE_MS);
+    vote([a, b], other, 1, RIGHT);
+    vote([c], other, 1, WRONG);
+    await world.until("ends", () => (a.service?.view.bans.has(c.peerId) ? null : "no ban"));
+    await world.changeCharter();
+    ask([a, c], names, RIGHT);
+    await world.pass(RETRY_MS);
+    await untilWait(world, [a, c], names, "charter");
+    ask([b], joined, RIGHT);
+    await untilState(world, "result", [a, b, c], joined, "answered");
+    await world.changeCharter();
+    await untilState(world, "result", [a, c], dropped, "answered");
+  },
+
   /** A faulty trustee votes on every attempt, and on names that no backend has asked. */
   async "malicious trustee"(world: World, [a, b, c, d]: Four) {
     d.isHonest = false;
@@ -382,12 +402,15 @@ const ETCD_SCENES = {
 /** The scenes of each ordering mode. */
 export const SCENES = { etcd: { ...COMMON_SCENES, ...ETCD_SCENES }, bft: COMMON_SCENES };
 
+/** The scenes that need another size than 3 of 4. */
+const SIZES = { "excluded supporter": { trustees: 3, threshold: 2 } };
+
 export function runScene(
   scene: string,
   options: Pick<WorldOptions, "mode" | "seed" | "version" | "say">,
 ): Promise<Run> {
   const script = SCENES[options.mode][scene];
-  return inWorld(options, async (world) => {
+  return inWorld({ ...options, ...SIZES[scene] }, async (world) => {
     await script(world, world.random.shuffled(world.seats));
     await world.until("wait", () => whyUntrue(world));
     await world.laws.checkProgress();

@@ -26,10 +26,18 @@ export function waitsIn(world: World): readonly Waiting[] {
 
 /** Call once messages have had time to arrive. @returns the first wait that is not true, or null */
 export function whyUntrue(world: World): string | null {
-  const untrue = waitsIn(world).find((one) => !isTrue(world, one));
+  const untrue = waitsIn(world).find((one) => !isTrue(world, one) || !isListedRightly(one));
   if (untrue === undefined) return null;
   const { seat, view, wait } = untrue;
-  return `${view.name}:${view.attempt} at ${seat.name} waits for ${wait.kind} ${wait.trustees.join()}`;
+  const listed = isListedRightly(untrue) ? "" : ", and `pending` says otherwise";
+  return `${view.name}:${view.attempt} at ${seat.name} waits for ${wait.kind} ${wait.trustees.join()}${listed}`;
+}
+
+/** `pending` lists each question that this trustee must confirm or correct, and only disputed ones. */
+function isListedRightly({ seat, view, wait }: Waiting): boolean {
+  const { questions } = seat.service!.questions.pending(null, 1_000);
+  const isListed = questions.some(({ name }) => name === view.name);
+  return isListed ? view.state === "disputed" : !["hold", "correction"].includes(wait.kind);
 }
 
 function isTrue(world: World, { seat, view: { name, value }, wait }: Waiting): boolean {

@@ -1,10 +1,13 @@
 import type { NodeId, PreVote, QuestionName } from "@quorate/core";
 
-/** A page of the names for which other trustees have a value, and this trustee has none. */
+/** A page of the names that await this trustee. */
 export interface PendingQuestions {
   readonly questions: readonly {
     readonly name: QuestionName;
+    /** Those that have a value. */
     readonly trustees: readonly NodeId[];
+    /** Only if this trustee has a value too, and must correct or confirm it. */
+    readonly dissenters?: readonly NodeId[];
   }[];
   /** It counts all pages. */
   readonly total: number;
@@ -39,6 +42,7 @@ export interface PreVotes {
   /** Whether this node has all the changes that the trustee has recently announced. */
   isOnline(nodeId: NodeId): boolean;
   isConnected(nodeId: NodeId): boolean;
+  /** The names for which other trustees have a value, and this trustee has none. */
   pending(after: QuestionName | null, limit: number): PendingQuestions;
 }
 

@@ -91,19 +91,20 @@ export class NameUses {
    * Returns why a new question must be refused, or null. It is synchronous, so that no vote is
    * accepted between this check and the question's write.
    * @param isAsked whether this trustee has asked a name, also earlier in the same batch
-   * @param verdict from `judge`, if the name had a later id
+   * @param verdicts from `judge`. Null if `laterIdsOf` has found none in this very tick
    */
   refusalOf(
     request: QuestionRequest,
     isAsked: (name: QuestionName) => boolean,
-    verdict: Verdict | undefined,
+    verdicts: ReadonlyMap<QuestionName, Verdict> | null,
   ): NameRefusal | null {
     const { name } = request;
     const use = this.#useAsId(name, isAsked);
     if (use !== null) return { kind: "NAME_USED", use };
-    const later = this.#laterIdOf(name);
+    const later = verdicts === null ? null : this.#laterIdOf(name);
     if (later === null) return null;
 
+    const verdict = verdicts?.get(name);
     const { attempt } = later;
     const txId = attemptId(name, attempt);
     // The vote or the record may have arrived while the tally was read.

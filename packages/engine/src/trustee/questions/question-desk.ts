@@ -6,12 +6,14 @@ import {
   atTime,
   confirmQuestion,
   isOpenQuestion,
+  needsDecision,
   type Outlier,
   type Question,
   type QuestionFacts,
   type QuestionName,
   type QuestionRequest,
   type QuestionState,
+  standingsOf,
   type TxId,
   withdrawQuestion,
   withRecord,
@@ -45,6 +47,9 @@ interface Compared {
   readonly facts: QuestionFacts;
 }
 
+const byName = (a: Pick<Question, "name">, b: Pick<Question, "name">): number =>
+  a.name < b.name ? -1 : 1;
+
 /** Answers the backend's requests, by the rules of `core`. */
 export class QuestionDesk implements Questions {
   readonly #openMax: number;
@@ -74,7 +79,7 @@ export class QuestionDesk implements Questions {
     const answers = requests.map((request): Asked => {
       const { name } = request;
       const stored = find(name);
-      const refusal = stored ? null : nameUses.refusalOf(request, isAsked, verdicts?.get(name));
+      const refusal = stored ? null : nameUses.refusalOf(request, isAsked, verdicts);
       if (refusal !== null) return refusal;
       const asked = this.#apply(stored, request, moment);
       if (!asked.ok) return asked.error;
@@ -145,12 +150,30 @@ export class QuestionDesk implements Questions {
       after = stored[limit - 1]?.name ?? null;
     } while (after !== null && views.size < limit);
     this.#withLostResults(page.after).forEach(add);
-    return [...views.values()].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, limit);
+    return [...views.values()].sort(byName).slice(0, limit);
   }
 
   pending(after: QuestionName | null, limit: number): PendingQuestions {
-    this.#deps.book.requireRunning();
-    return this.#deps.preVotes.pending(after, limit);
+    const { book, facts, preVotes } = this.#deps;
+    book.requireRunning();
+    const moment = facts.now();
+    const unasked = preVotes.pending(after, limit);
+    const disputes = Iterator.from(book.openQuestions())
+      .filter((one) => one.dissent.length > 0 && needsDecision(one, moment.charter))
+      .toArray();
+    const later = disputes.filter(({ name }) => name > (after ?? "")).sort(byName);
+    const entries = later.slice(0, limit).map((question) => ({
+      name: question.name,
+      trustees: standingsOf(question, facts.cached(question, moment))
+        .filter(({ value }) => value !== null)
+        .map(({ trustee }) => trustee.nodeId),
+      dissenters: question.dissent.map(({ nodeId }) => nodeId),
+    }));
+    return {
+      questions: [...unasked.questions, ...entries].sort(byName).slice(0, limit),
+      total: unasked.total + disputes.length,
+      isComplete: unasked.isComplete && book.isLoaded,
+    };
   }
 
   isPending(name: QuestionName): boolean {

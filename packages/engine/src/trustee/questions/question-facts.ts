@@ -3,6 +3,7 @@ import {
   attemptId,
   attemptIn,
   emptySnapshot,
+  excludedBy,
   type NodeId,
   type Question,
   type QuestionFacts,
@@ -115,6 +116,7 @@ export class FactsReader {
     return {
       charter,
       isStranded: record !== null && record.epoch !== charter.epoch,
+      excluded: excludedBy(record, charter),
       isAborted,
       isAbortFinal: isAbortFinal(txId, outcomes),
       endsAtMs: endsAtMs ?? null,

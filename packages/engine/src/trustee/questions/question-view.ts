@@ -10,6 +10,7 @@ import {
   type Question,
   type QuestionFacts,
   type Standing,
+  stalledBy,
   standingsOf,
   stateOf,
   type Wait,
@@ -62,6 +63,9 @@ export function withoutOthersValues(view: QuestionView, self: NodeId): QuestionV
 function waitOf(question: Question, facts: QuestionFacts, settledMs: number): Wait {
   const step = nextStep(question, facts, settledMs);
   if (step.kind === "store") return waitOf(step.question, facts, settledMs);
+  const isVoting = step.kind === "vote" || ["votes", "chain"].includes(step.wait.kind);
+  const excluded = isVoting ? stalledBy(facts, standingsOf(question, facts)) : [];
+  if (excluded.length > 0) return waitFor("charter", excluded);
   if (step.kind === "wait") {
     // Just after a confirmation, the trustees that are still held matter more than the settle window.
     const isHeld = ({ value, heldBy }: PreVote): boolean =>

@@ -148,9 +148,10 @@ export interface Questions {
   /** The trustees whose dissent holds no new question. This trustee may be one of them. */
   outliers(): readonly Outlier[];
   /**
-   * The names without a record that await this trustee's value, in the order of their character codes.
+   * The names without a record that await this trustee's value, or its decision in a dispute, in the
+   * order of their character codes.
    */
   pending(after: QuestionName | null, limit: number): PendingQuestions;
-  /** Whether `pending` lists the name. */
+  /** Whether `pending` lists the name for lack of this trustee's value. */
   isPending(name: QuestionName): boolean;
 }

@@ -12,7 +12,7 @@ import {
   type TxStatus,
 } from "@quorate/core";
 import type { Clock } from "@quorate/core/ports";
-import type { TallyView, TrusteeNode } from "@quorate/engine";
+import type { Questions, TallyView, TrusteeNode } from "@quorate/engine";
 import { type OpsServer, serve } from "@quorate/platform/http";
 import { knownIn } from "../views.ts";
 import { unavailable } from "./question-refusals.ts";
@@ -22,6 +22,8 @@ export interface PendingContext {
   readonly nodeId: NodeId;
   readonly clock: Clock;
 }
+
+type PendingName = ReturnType<Questions["pending"]>["questions"][number];
 
 interface Awaiting {
   readonly txId: TxId;
@@ -35,7 +37,7 @@ const BY_NAME = "9000000000000000:";
 
 /**
  * Adds `GET /v1/pending`. It lists the ids that have votes, and then the questions that have only
- * pre-votes. Both are in the node's memory, and their number does not grow with the cluster's age.
+ * pre-votes or that a dispute stops. Both are in the node's memory, and their number does not grow with the cluster's age.
  */
 export function addPendingRoute(app: OpsServer["app"], context: PendingContext): void {
   const list = (after: string, limit: number) => {
@@ -56,7 +58,7 @@ export function addPendingRoute(app: OpsServer["app"], context: PendingContext):
     const names = questions.pending(nameInCursor(after), limit + 1 + withId.size);
     const laterNames = names.questions
       .filter(({ name }) => !withId.has(name))
-      .map(({ name, trustees }) => ({ cursor: BY_NAME + name, entry: nameJson(name, trustees) }));
+      .map((one) => ({ cursor: BY_NAME + one.name, entry: nameJson(one) }));
     const later = [...laterIds, ...laterNames];
     const page = later.slice(0, limit);
     return {
@@ -123,7 +125,7 @@ function pendingNameOf(txId: TxId, { node }: PendingContext): QuestionName | nul
   return name !== undefined && node.questions.isPending(name) ? name : null;
 }
 
-function nameJson(name: QuestionName, trustees: readonly NodeId[]): PendingEntry {
+function nameJson({ name, trustees, dissenters }: PendingName): PendingEntry {
   return {
     txId: attemptId(name, 1),
     isQuestion: true,
@@ -133,6 +135,7 @@ function nameJson(name: QuestionName, trustees: readonly NodeId[]): PendingEntry
     openedAt: null,
     deadlineAt: null,
     voters: trustees.toSorted(),
+    ...(dissenters && { dissenters: dissenters.toSorted() }),
   };
 }
 
