@@ -1,7 +1,7 @@
 // Describes a question in plain words, for the command line, the client's errors and the web page.
 
-import { valueInFull } from "./value-text.ts";
 import type { QuestionTrustee, QuestionView, QuestionWait } from "./question.ts";
+import { valueInFull } from "./value-text.ts";
 
 /** Formats a time of the API for the reader. */
 type TimeText = (time: string) => string;

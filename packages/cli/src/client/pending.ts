@@ -87,7 +87,10 @@ async function listPending(
   }
 }
 
-function statusOf({ isQuestion, openedAt, status, dissenters }: PendingEntry, style: Style): string {
+function statusOf(
+  { isQuestion, openedAt, status, dissenters }: PendingEntry,
+  style: Style,
+): string {
   if (dissenters !== undefined) return style.warn(`disputed by ${dissenters.join(", ")}`);
   return isQuestion && openedAt === null ? "question" : paintStatus(status, style);
 }

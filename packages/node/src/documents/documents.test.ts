@@ -204,8 +204,7 @@ test("a result's document stays, an open question's too, and the others go after
   await a.client.storeDocument("unasked", "5");
   const keptOn = async (day: number, sweeps = 2): Promise<string[]> => {
     time.aheadMs = day * 86_400_000;
-    for (let at = 0; at < sweeps; at++)
-      await a.runJobs();
+    for (let at = 0; at < sweeps; at++) await a.runJobs();
     const { documents } = await a.client.documents();
     return documents.map(({ name, role }) => `${name} ${role}`).toSorted();
   };

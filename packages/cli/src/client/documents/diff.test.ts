@@ -2,7 +2,10 @@ import { expect, test } from "vitest";
 import { failure, quorate, serve } from "../../testing/fixtures.ts";
 
 const [A, B] = ["a", "b"].map((digit) => `0x${digit.repeat(40)}`);
-const identity = (digit: number) => ({ value: `${digit}`, valueHex: `0x${`${digit}`.padStart(64, "0")}` });
+const identity = (digit: number) => ({
+  value: `${digit}`,
+  valueHex: `0x${`${digit}`.padStart(64, "0")}`,
+});
 const listWith = (totals: string[]) => ({
   kind: "list",
   algorithm: null,
@@ -25,7 +28,11 @@ const DIFF = {
         kind: "list",
         counts: { changed: 1, onlyHere: 0, onlyThere: 1 },
         rows: [
-          { key: A, here: [A, "1500000000000000000", "0"], there: [A, "15000000000000000000", "-5"] },
+          {
+            key: A,
+            here: [A, "1500000000000000000", "0"],
+            there: [A, "15000000000000000000", "-5"],
+          },
           { key: B, here: null, there: [B, "1", "0"] },
         ],
       },
@@ -40,7 +47,9 @@ async function diff(...words: string[]) {
 
 test("--decimals shows totals and amounts in whole units, with every digit", async () => {
   const { stdout, stderr } = await diff("--decimals", "18,2");
-  expect(stdout, stderr).toMatch(/^here: .*totals 4, 0\n\neve: .*totals 17.500000000000000001, -0.05\n/);
+  expect(stdout, stderr).toMatch(
+    /^here: .*totals 4, 0\n\neve: .*totals 17.500000000000000001, -0.05\n/,
+  );
   expect(stdout).toContain(`${A}  1.5,0   15,-0.05\n${B}  no row  0.000000000000000001,0`);
   expect((await diff()).stdout).toContain("1500000000000000000,0  15000000000000000000,-5");
 });

@@ -42,7 +42,8 @@ Exit code 0: no other value is known. 1: one differs, or the files can't be comp
     const options = withProgress(out);
     const first = await client.diff(name, { limit: all ? PAGE_MAX : limit }, options);
     const pages = (other: DocumentComparison) => laterPages(client, name, other, options);
-    if (!out.json) await print(first, all ? pages : null, new WholeUnits(first.here, decimals), out);
+    if (!out.json)
+      await print(first, all ? pages : null, new WholeUnits(first.here, decimals), out);
     else if (!all) out.answer(first, null);
     else {
       const others: DocumentComparison[] = [];

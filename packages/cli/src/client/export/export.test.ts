@@ -155,7 +155,9 @@ test("no cell is a number, a date or a formula to a spreadsheet", () => {
 test("vote --file reads exported JSON Lines", async () => {
   const lines = await done("export", "--node", await serveNode(), "--format=jsonl");
   const read = await readVotes([Buffer.from(lines)], { valueBits: 64 });
-  expect(read.value.votes.slice()).toMatchObject(IDS.map((txId, i) => ({ txId, value: BigInt(i) })));
+  expect(read.value.votes.slice()).toMatchObject(
+    IDS.map((txId, i) => ({ txId, value: BigInt(i) })),
+  );
 });
 
 test("a wrong cursor or a missing ledger gives an error and no rows", async () => {

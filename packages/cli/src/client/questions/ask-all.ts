@@ -2,12 +2,12 @@ import type { NodeClient } from "@quorate/api";
 import { dissentersOf, isWaiting } from "@quorate/api/internal";
 import { COMMAND } from "../../shell/command-name.ts";
 import { CliError, describeError, exitCodeIf } from "../../shell/failure.ts";
-import { largeJson } from "./large-json.ts";
 import { exitCodeAfter, interruptible } from "../../shell/signals.ts";
 import type { Output } from "../../shell/terminal.ts";
 import { firstAnswering } from "../voting/look-up.ts";
 import { progressOf } from "../voting/progress.ts";
 import { AskRun } from "./ask-run.ts";
+import { largeJson } from "./large-json.ts";
 import { summaryOf, valueLines } from "./render.ts";
 import type { Rows } from "./rows.ts";
 

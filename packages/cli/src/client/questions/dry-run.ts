@@ -3,13 +3,13 @@ import { dissentersOf } from "@quorate/api/internal";
 import { formatValue } from "@quorate/core";
 import { requireConsent } from "../../shell/consent.ts";
 import { exitCodeIf } from "../../shell/failure.ts";
-import { largeJson, printLines } from "./large-json.ts";
 import type { Output } from "../../shell/terminal.ts";
 import type { Conflict } from "../voting/conflicts.ts";
 import { readPatiently } from "../voting/look-up.ts";
 import { progressOf, Remarks } from "../voting/progress.ts";
 import { failureOf } from "./ask-run.ts";
 import { BATCH_ROWS, giveRows, type RowAnswer } from "./give-rows.ts";
+import { largeJson, printLines } from "./large-json.ts";
 import { PackedBatches } from "./packed-batches.ts";
 import type { Row, Rows } from "./rows.ts";
 
@@ -31,7 +31,7 @@ export async function dryRun(comparison: Comparison, out: Output): Promise<numbe
     if (out.json) all.put(batch++, conflicts);
   }
   const votes = comparison.rows.length;
-  const rows = comparison.rows.inFileOrder().map(({ txId, value, line }) => ({ name: txId, value, line }));
+  const rows = rowsByLine(comparison.rows);
   if (out.json) await largeJson(out).answer({ dryRun: true, votes, rows, conflicts: all.values() });
   else {
     const lines = rows.map(
@@ -95,4 +95,8 @@ function describeDissent(question: Exclude<RowAnswer, ApiError>): string | null 
   if (state !== "disputed") return null;
   const others = dissentersOf(question).map(({ nodeId }) => nodeId);
   return `${name} would be disputed: ${formatValue(value)} differs from the value of ${others.join(", ")}`;
+}
+
+function* rowsByLine(rows: Rows) {
+  for (const { txId, value, line } of rows.inFileOrder()) yield { name: txId, value, line };
 }

@@ -24,7 +24,11 @@ export interface Rows {
 }
 
 export function oneRow(row: Row): Rows {
-  return { length: 1, slice: (from, to) => [row].slice(from, to), inFileOrder: () => [row].values() };
+  return {
+    length: 1,
+    slice: (from, to) => [row].slice(from, to),
+    inFileOrder: () => [row].values(),
+  };
 }
 
 /** Reads and checks a whole file of questions. */

@@ -1,9 +1,9 @@
 import {
   advanceQuestion,
   askQuestion,
+  atTime,
   attemptId,
   attemptOf,
-  atTime,
   confirmQuestion,
   isOpenQuestion,
   needsDecision,

@@ -116,7 +116,8 @@ export class FactsReader {
     return {
       charter,
       isStranded: record !== null && record.epoch !== charter.epoch,
-      excluded: excludedBy(record, charter),
+      // In etcd mode only the sifted record may have an exclusion, and in BFT mode only the stored one.
+      excluded: [...excludedBy(snapshot.record, charter), ...excludedBy(record, charter)],
       isAborted,
       isAbortFinal: isAbortFinal(txId, outcomes),
       endsAtMs: endsAtMs ?? null,

@@ -7,7 +7,9 @@ const readFile = (content, options = {}) =>
 
 async function read(content, options = {}) {
   const file = await readFile(content, options);
-  return String(file.error ?? file.value.votes.slice().map(({ txId, value }) => `${txId}=${value}`));
+  return String(
+    file.error ?? file.value.votes.slice().map(({ txId, value }) => `${txId}=${value}`),
+  );
 }
 
 it.each([

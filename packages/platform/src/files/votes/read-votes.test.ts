@@ -1,14 +1,15 @@
 import { Readable } from "node:stream";
 import { expect, it } from "vitest";
+import { streamInput } from "../rows/stream.ts";
 import { hashFile } from "./hash-file.ts";
 import { readVotes } from "./read-votes.ts";
-import { streamInput } from "../rows/stream.ts";
 
 /** Byte by byte, as a slow pipe may deliver it. */
 const trickle = (content) =>
   Readable.from(Array.from(Buffer.from(content), (byte) => Buffer.of(byte)));
 const read = (content, options = {}) => readVotes(trickle(content), { valueBits: 64, ...options });
-const pairsOf = (file) => file.error ?? file.value.votes.slice().map(({ txId, value }) => [txId, value]);
+const pairsOf = (file) =>
+  file.error ?? file.value.votes.slice().map(({ txId, value }) => [txId, value]);
 
 const ODD = 9007199254740993n;
 const CLEAN = `id,value\na,1\nb,${ODD}\n`;
