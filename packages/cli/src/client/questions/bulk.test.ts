@@ -26,7 +26,6 @@ const TRUSTEE = {
 const WAITING = {
   state: "waiting",
   attempt: 1,
-  nextAttempt: null,
   awaited: [],
   retryAt: null,
   result: null,
