@@ -231,7 +231,6 @@ export {
 export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export {
-  type CellInput,
   compareKeys,
   type ListRow,
   numberMistakeIn,

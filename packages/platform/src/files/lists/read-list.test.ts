@@ -1,4 +1,4 @@
-import { LIST_LIMITS, type ListType, unwrap } from "@quorate/core";
+import { LIST_LIMITS, type ListType } from "@quorate/core";
 import { getAddress } from "viem";
 import { describe, expect, it } from "vitest";
 import { ListBuilder } from "./list-builder.ts";
