@@ -20,7 +20,7 @@ import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
 import { scaling } from "./lib/bench/scaling.ts";
 import { committee } from "./lib/committee/committee.ts";
-import { DESIGN_LOADS } from "./lib/committee/loads.ts";
+import { LOADS } from "./lib/committee/loads.ts";
 import { idleBridge } from "./lib/cost/idle-bridge.ts";
 import { trickle } from "./lib/cost/trickle.ts";
 import { waitingQuestions } from "./lib/cost/waiting-questions.ts";
@@ -150,17 +150,17 @@ const program = new Command("bench")
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; scaling: 1; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that; one-node: 1000)",
+    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; scaling: 1; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that; one-node: 400; committee: by the load)",
     wholeNumberFrom(1),
   )
   .option(
     "--seconds <s>",
-    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8; questions: 6; one-node: 2)",
+    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8; questions: 6; one-node: 4; committee: 10)",
     wholeNumberFrom(1),
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4; waiting-questions: 20; one-node: 2)",
+    "seconds before it that do not count (default: 15 to 90; order: 8; questions: 4; waiting-questions: 20; one-node: 2; committee: until the first id is confirmed)",
     wholeNumberFrom(0),
   )
   .option(
@@ -196,8 +196,18 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--load <name>",
-      "committee: only this load test of the design; --nodes and --rate alone give a load of your own",
-    ).choices(DESIGN_LOADS.map(({ name }) => name)),
+      "committee: only this load; without it, --nodes or --rate change the smallest load with that many trustees",
+    ).choices(LOADS.map(({ name }) => name)),
+  )
+  .option(
+    "--absent <n>",
+    "committee: trustees whose node never starts (default: 1)",
+    wholeNumberFrom(0),
+  )
+  .option(
+    "--drain <s>",
+    "committee: how long to wait for the last ids after the measurement (default: 8)",
+    wholeNumberFrom(0),
   )
   .option(
     "--slowdown <factor>",
@@ -216,16 +226,19 @@ const program = new Command("bench")
   )
   .option(
     "--release <version>",
-    "overload, trickle, idle-bridge: only this release, built from git history",
+    "overload, trickle, idle-bridge, committee: only this release, built from git history",
   )
   .option("--plain", "overload: clients do not ask for parking")
-  .option("--questions", "overload: clients give values for questions in place of votes")
+  .option("--questions", "overload, committee: clients give values for questions in place of votes")
   .option(
     "--times <n,n>",
     "overload: the loads, as multiples of the capacity (default: 0.5,1,2,3,5)",
     (text) => text.split(",").map((one) => wholeNumberFrom(1)(one)),
   )
-  .option("--no-delay", "whole: without the cluster whose links are delayed")
+  .option(
+    "--no-delay",
+    "whole: without the cluster whose links are delayed; committee: without delay",
+  )
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
   .option("--json", "one JSON document on standard output; a part that did not run is null")

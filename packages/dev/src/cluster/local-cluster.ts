@@ -80,6 +80,8 @@ export interface AppPlace {
   readonly settings?: readonly (Settings | undefined)[];
   /** A wrapper for the app's command, such as `ip netns exec …` to run it in another network. */
   readonly command?: readonly string[];
+  /** Whether the process runs at low CPU priority. By default the nodes of a large cluster do. */
+  readonly yields?: boolean | undefined;
   /** Variables to add to the process's environment at every start. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -400,9 +402,9 @@ export function managedApp(
   let current: LoggedProcess | null = null;
   let wanted = false;
   const launch = async (own: StartOptions["env"]): Promise<LoggedProcess> => {
-    const { command, env } = placeOf?.(name) ?? {};
+    const isCrowded = app === "@quorate/node" && trustees > CROWDED;
+    const { command, env, yields = isCrowded } = placeOf?.(name) ?? {};
     const run = { program: programOf(app), command, env: { ...env, ...own } };
-    const yields = app === "@quorate/node" && trustees > CROWDED;
     const started = await startApp({ ...run, yields, name, configFile, logFile });
     current = started;
     wanted = true;

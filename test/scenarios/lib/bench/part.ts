@@ -22,6 +22,8 @@ export interface BenchOptions {
   readonly times?: readonly number[];
   readonly startsOnly?: boolean;
   readonly load?: string;
+  readonly absent?: number;
+  readonly drain?: number;
   readonly slowdown?: number;
   readonly window?: number;
 }

@@ -14,35 +14,51 @@ export async function delayedPlaces(
   servers: LocalServers,
   { nodes, delayMs }: { readonly nodes: number; readonly delayMs: number },
 ): Promise<readonly AppPlace[]> {
-  const relayTo = async (target: number): Promise<number> => {
-    const [port, sockets] = [await freePort(), new Set<Socket>()];
-    const server = createServer({ noDelay: true }, (near) => {
-      const far = connect({ host: HOST, port: target, noDelay: true });
-      forward(near, far, delayMs);
-      forward(far, near, delayMs);
-      sockets.add(near.on("close", () => sockets.delete(near)));
-    });
-    await once(server.listen(port, HOST), "listening");
-    context.atEnd(async () => {
-      server.close();
-      for (const socket of sockets) socket.destroy();
-    });
-    return port;
-  };
   const hosts: string[] = [];
   for (const url of servers.order === "etcd" ? servers.etcd.endpoints : [])
-    hosts.push(`http://${HOST}:${await relayTo(Number(new URL(url).port))}`);
+    hosts.push(await delayedUrl(context, () => url, delayMs));
   const places: AppPlace[] = [];
   while (places.length < nodes) {
     const [own, api] = [await freePort(), { host: HOST, port: await freePort() }];
     const [listen, reachable] = [
       `/ip4/${HOST}/tcp/${own}`,
-      `/ip4/${HOST}/tcp/${await relayTo(own)}`,
+      `/ip4/${HOST}/tcp/${await relayTo(context, () => own, delayMs)}`,
     ];
     const settings = hosts.length === 0 ? [] : [{ etcd: { hosts } }];
     places.push({ addresses: { listen, reachable, api }, settings });
   }
   return places;
+}
+
+/** The URL of a relay to an HTTP server, whose own URL is needed only once a client connects. */
+export async function delayedUrl(
+  context: ScenarioContext,
+  urlOf: () => string,
+  delayMs: number,
+): Promise<string> {
+  return `http://${HOST}:${await relayTo(context, () => Number(new URL(urlOf()).port), delayMs)}`;
+}
+
+/** @returns the relay's port */
+async function relayTo(
+  context: ScenarioContext,
+  targetOf: () => number,
+  delayMs: number,
+): Promise<number> {
+  const port = await freePort();
+  const sockets = new Set<Socket>();
+  const server = createServer({ noDelay: true }, (near) => {
+    const far = connect({ host: HOST, port: targetOf(), noDelay: true });
+    forward(near, far, delayMs);
+    forward(far, near, delayMs);
+    sockets.add(near.on("close", () => sockets.delete(near)));
+  });
+  await once(server.listen(port, HOST), "listening");
+  context.atEnd(async () => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  return port;
 }
 
 /** Timers of one length fire in order. The end of a connection is late too. */

@@ -37,11 +37,14 @@ export type Found = Readonly<Awaited<ReturnType<typeof find>>>;
 
 export const RECORDED = toEventSelector("Recorded(bytes32,uint64)");
 export const DUPLICATE = toEventSelector("Duplicate(bytes32,uint64,uint64)");
-/** The 256-bit recorder's events are judged as the same two. */
 const WIDE_TOPICS = new Map<string | undefined, string>([
   [toEventSelector("Recorded(bytes32,uint256)"), RECORDED],
   [toEventSelector("Duplicate(bytes32,uint256,uint256)"), DUPLICATE],
 ]);
+
+/** An event's selector. The 256-bit recorder's events count as `RECORDED` and `DUPLICATE`. */
+export const topicOf = (selector: string | undefined): string | undefined =>
+  WIDE_TOPICS.get(selector) ?? selector;
 
 /** The tally's keys below each path, by what follows the path. All are of one revision. */
 export async function readTally<Name extends string>(
@@ -127,7 +130,7 @@ export async function readLogs(
   if (!Array.isArray(logs)) throw new Error("the chain tells no events");
   return logs.flatMap((log: RpcLog): LogFound[] => {
     const [selector, key] = log.topics;
-    const topic = WIDE_TOPICS.get(selector) ?? selector;
+    const topic = topicOf(selector);
     const known = topic === RECORDED || topic === DUPLICATE;
     if (!known || key === undefined) return [];
     return [{ topic, key, value: BigInt(log.data.slice(0, 66)), tx: log.transactionHash }];

@@ -5,13 +5,16 @@ export interface Sample {
   readonly value: number;
 }
 
-type HasUrl = { readonly url: string };
+type HasUrl = { readonly url: string; readonly timeoutMs?: number };
 
 const TIMEOUT_MS = 10_000;
 
 /** All that an app's `/metrics` shows; nothing when it does not answer. */
-export async function samplesOf({ url }: HasUrl): Promise<readonly Sample[]> {
-  const text = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(TIMEOUT_MS) })
+export async function samplesOf({
+  url,
+  timeoutMs = TIMEOUT_MS,
+}: HasUrl): Promise<readonly Sample[]> {
+  const text = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(timeoutMs) })
     .then((response) => response.text())
     .catch(() => "");
   return text.split("\n").flatMap((line) => {

@@ -51,7 +51,8 @@ export async function voteTwice(
 
 /** The trustees that every running node has banned, and those that any has. */
 export async function readBans({ nodes, slowdown }: DilatedCluster) {
-  const lists = await Promise.all(nodes.map((node) => bansAt(node, slowdown)));
+  const running = nodes.filter((node) => node.running);
+  const lists = await Promise.all(running.map((node) => bansAt(node, slowdown)));
   const names = lists.map(({ bans }) => new Set<string>(bans.map(({ nodeId }) => nodeId)));
   return {
     byAll: names.reduce((all, one) => all.intersection(one)),

@@ -1,34 +1,46 @@
+import { hash } from "node:crypto";
 import type { LocalApp } from "@quorate/dev/cluster";
+import { recordKey } from "../check/judge.ts";
 import { chunksOf } from "../cluster/trustees.ts";
 import { keepAliveAgent, post, requestTo } from "../load/post.ts";
 import type { DilatedCluster } from "./dilated-cluster.ts";
 
 export interface Offered {
+  /** A question's name, or else the id. */
+  readonly name: string;
+  /** A question's id is that of its first attempt. */
   readonly txId: string;
+  /** The id's key in the contract. */
+  readonly key: string;
+  /** A hash, in decimal. */
   readonly value: string;
   readonly dueMs: number;
-  /** How many nodes have answered that their vote is recorded. */
+  /** How many nodes have answered that their vote is recorded, or that the question is stored. */
   recorded: number;
-  /** When t of them had. */
+  /** When t nodes had recorded their votes, or one node showed the question's decision. */
   consensusMs: number;
 }
 
 /** A client gathers its votes for this long, and sends them together. */
 const GATHER_MS = 100;
-const BATCH_MAX = 250;
+export const BATCH_MAX = 250;
 const RETRY_MS = 1_000;
+const DECIDED = ["THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"];
 
-/** One client for each node. All vote alike, on time, however far the cluster is behind. */
+/** One client for each node. All give the same values, on time, however far the cluster is behind. */
 export class Clients {
   readonly offered: Offered[] = [];
-  /** Votes that had to be sent again. */
+  /** Values that had to be sent again. */
   refusals = 0;
   readonly #dilated: DilatedCluster;
+  readonly #asks: boolean;
   readonly #agent = keepAliveAgent();
   #isStopped = false;
 
-  constructor(dilated: DilatedCluster) {
+  /** @param options.questions gives values for questions, in place of plain votes */
+  constructor(dilated: DilatedCluster, { questions = false } = {}) {
     this.#dilated = dilated;
+    this.#asks = questions;
   }
 
   /** Offers `rate` ids a second, until the time is over or `mustEnd`. @returns those ids */
@@ -45,21 +57,27 @@ export class Clients {
       await this.#dilated.sleep(dueMs - this.#dilated.nowMs());
       const length = first + Math.floor((rate * elapsedMs) / 1_000) - this.offered.length;
       const due = this.add(length, dueMs);
-      for (const batch of chunksOf(due, BATCH_MAX))
+      for (const batch of chunksOf(due, BATCH_MAX)) {
         for (const node of this.#dilated.nodes) this.send(node, batch).catch(() => {});
+        if (this.#asks) this.#awaitDecision(batch).catch(() => {});
+      }
     }
     return this.offered.slice(first);
   }
 
-  /** Sends one request. @returns the outcome of each vote, or none if the request failed */
-  async vote(
-    node: LocalApp,
-    votes: readonly { readonly txId: string; readonly value: string }[],
-  ): Promise<readonly string[]> {
-    const text = JSON.stringify({ votes: votes.map(({ txId, value }) => ({ txId, value })) });
-    const { status, body } = await post(requestTo(node, "/v1/votes/batch", this.#agent), text);
-    if (status < 200 || status >= 300) return [];
-    return JSON.parse(body).results.map(({ outcome }: { outcome: string }) => outcome);
+  /** Sends one request. @returns for each vote, whether it is recorded */
+  async vote(node: LocalApp, ids: readonly Pick<Offered, "txId" | "value">[]): Promise<boolean[]> {
+    const votes = ids.map(({ txId, value }) => ({ txId, value }));
+    const { results = [] } = await this.#request(node, "/v1/votes/batch", { votes });
+    return results.map(({ outcome }: { outcome?: string }) => outcome === "RECORDED");
+  }
+
+  /** Whether the last node calls the id's result final. */
+  async isConfirmed({ name }: Offered): Promise<boolean> {
+    const node = this.#dilated.nodes.at(-1);
+    if (this.#asks)
+      return (await this.#request(node, `/v1/questions/${name}`)).state === "answered";
+    return (await this.#request(node, `/v1/transactions/${name}`)).status === "CONFIRMED";
   }
 
   stop(): void {
@@ -70,23 +88,50 @@ export class Clients {
   /** Makes so many new ids. */
   add(length: number, dueMs: number): readonly Offered[] {
     return Array.from({ length }, () => {
-      const value = String(this.offered.length + 1);
-      const id = { txId: `id-${value}`, value, dueMs, recorded: 0, consensusMs: Infinity };
+      const name = `id-${this.offered.length + 1}`;
+      const txId = this.#asks ? `${name}:1` : name;
+      const key = recordKey(this.#dilated.cluster.clusterId, txId);
+      const value = String(BigInt(`0x${hash("sha256", name)}`));
+      const id = { name, txId, key, value, dueMs, recorded: 0, consensusMs: Infinity };
       this.offered.push(id);
       return id;
     });
   }
 
-  /** Repeats votes until the node has recorded them all. */
+  /** Repeats values until the node has recorded them all. */
   async send(node: LocalApp, batch: readonly Offered[]): Promise<void> {
     for (let open = batch; !this.#isStopped; await this.#dilated.sleep(RETRY_MS)) {
-      const outcomes = await this.vote(node, open);
-      for (const id of open.filter((_, i) => outcomes[i] === "RECORDED"))
-        if (++id.recorded === this.#dilated.cluster.threshold)
+      const isRecorded = await (this.#asks ? this.#ask(node, open) : this.vote(node, open));
+      for (const id of open.filter((_, i) => isRecorded[i]))
+        if (++id.recorded === this.#dilated.cluster.threshold && !this.#asks)
           id.consensusMs = this.#dilated.nowMs();
-      open = open.filter((_, i) => outcomes[i] !== "RECORDED");
+      open = open.filter((_, i) => !isRecorded[i]);
       if (open.length === 0) return;
       this.refusals += open.length;
     }
+  }
+
+  /** Sends one request. @returns for each question, whether it is stored */
+  async #ask(node: LocalApp, ids: readonly Offered[]): Promise<boolean[]> {
+    const questions = ids.map(({ name, value }) => ({ name, value }));
+    const { results = [] } = await this.#request(node, "/v1/questions", { questions });
+    return results.map(({ state }: { state?: string }) => state !== undefined);
+  }
+
+  /** A request's last question stands for all of them, because waiting for each would load the node. */
+  async #awaitDecision(batch: readonly Offered[]): Promise<void> {
+    const path = `/v1/transactions/${batch.at(-1).txId}?wait=${DECIDED.join()}`;
+    while (!DECIDED.includes((await this.#request(this.#dilated.nodes.at(-1), path)).status)) {
+      if (this.#isStopped) return;
+      await this.#dilated.sleep(GATHER_MS);
+    }
+    for (const id of batch) id.consensusMs = this.#dilated.nowMs();
+  }
+
+  /** Posts the body, or reads if there is none. @returns the answer, or an empty object after a failure */
+  async #request(node: LocalApp, path: string, sent?: object) {
+    const options = { ...requestTo(node, path, this.#agent), method: sent ? "POST" : "GET" };
+    const { status, body } = await post(options, sent ? JSON.stringify(sent) : "");
+    return status >= 200 && status < 300 ? JSON.parse(body) : {};
   }
 }

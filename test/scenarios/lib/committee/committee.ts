@@ -1,14 +1,17 @@
 import { availableParallelism, freemem } from "node:os";
-import { type BenchOptions, type Part, table } from "../bench/part.ts";
+import { buildCurrent, buildRelease, releaseOf } from "../../../upgrade/lib/releases.ts";
+import { type BenchOptions, type Part, table, thresholdOf } from "../bench/part.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { faultsOf, missedCriteria, whyInvalid } from "./criteria.ts";
 import { type DilatedCluster, startDilated } from "./dilated-cluster.ts";
-import { type CommitteeLoad, chooseSlowdown, DESIGN_LOADS, TEN_NODES } from "./loads.ts";
+import { type CommitteeLoad, chooseSlowdown, LOADS, type Order, runningOf } from "./loads.ts";
 import { type LoadResult, runLoad } from "./run-load.ts";
 
 interface Run extends CommitteeLoad, LoadResult {
-  readonly order: "etcd" | "trustees";
+  readonly release: string;
   readonly slowdown: number;
+  /** Set if all nodes but the first had a smaller semi-space than the deployed one. */
+  readonly othersSemiSpaceMiB: number | undefined;
   readonly missed: readonly string[];
   readonly invalid: string | null;
 }
@@ -16,51 +19,58 @@ interface Run extends CommitteeLoad, LoadResult {
 /** A run stops without a result when the machine has less memory available than this. */
 const FREE_BYTES_MIN = 2 ** 30;
 const MEMORY_POLL_MS = 250;
+/** What a busy node takes from the machine, without the pages that all nodes share. */
+const NODE_BYTES = 300 * 2 ** 20;
+/** It saves a node at least 32 MiB, and costs it a little more CPU. */
+const SMALL_SEMI_SPACE_MIB = 16;
 
 export const committee: Part = {
   name: "committee",
-  question: "Which of the design's loads would a cluster carry with a machine for each member?",
+  question: "Which loads would a cluster carry with a machine for each member?",
   minutesMax: 360,
   measure: async (context, options) => {
     const runs: Run[] = [];
     const problems: string[] = [];
     const verdicts: string[] = [];
-    const orders = options.order ? [options.order] : (["etcd", "trustees"] as const);
-    for (const load of loadsOf(options))
-      for (const order of orders) {
-        const slowdown = options.slowdown ?? chooseSlowdown(load, availableParallelism());
-        context.say(`${titleOf({ ...load, order })}: starting, ${slowdown} times slower`);
-        const { profile, window } = options;
-        const running = load.nodes - load.byzantine;
-        const shape = { ...load, order, running, slowdown, profile, window };
-        const dilated = await startDilated(context, shape);
-        const result = await withinMemory(play(context, dilated, load)).finally(() =>
-          dilated.stop(),
-        );
-        if (result === null) {
-          verdicts.push(
-            `${titleOf({ ...load, order })}: stopped at the limit of this machine's memory`,
-          );
-          continue;
-        }
-        const judged = { missed: missedCriteria(result), invalid: whyInvalid(result) };
-        const run = { ...load, order, slowdown, ...result, ...judged };
-        const deaths = dilated.cluster.deaths.map(({ name }) => `${name} died`);
-        problems.push(...[...faultsOf(result), ...deaths].map((one) => `${titleOf(run)}: ${one}`));
-        context.say(verdictOf(run));
-        verdicts.push(verdictOf(run));
-        runs.push(run);
+    const loads = loadsOf(options);
+    const release =
+      options.release === undefined
+        ? await buildCurrent()
+        : await buildRelease(releaseOf(options.release), context.say);
+    for (const load of loads) {
+      const say = (text: string): void => context.say(`${titleOf(load)}: ${text}`);
+      const { profile, window, slowdown = chooseSlowdown(load, availableParallelism()) } = options;
+      const running = runningOf(load);
+      const fits = running * NODE_BYTES < freemem();
+      const emulation = { slowdown, othersSemiSpaceMiB: fits ? undefined : SMALL_SEMI_SPACE_MIB };
+      say(`starting, ${slowdown} times slower`);
+      const shape = { ...load, ...emulation, release, running, profile, window };
+      const dilated = await startDilated(context, shape);
+      const result = await withinMemory(play(dilated, load, say)).finally(() => dilated.stop());
+      if (result === null) {
+        verdicts.push(`${titleOf(load)}: stopped at the limit of this machine's memory`);
+        continue;
       }
-    const lines = [...table(runs.map(rowOf)), "", ...verdicts];
+      const judged = { missed: missedCriteria(result), invalid: whyInvalid(result) };
+      const run = { ...load, release: release.version, ...emulation, ...result, ...judged };
+      const deaths = dilated.cluster.deaths.map(({ name }) => `${name} died`);
+      problems.push(...[...faultsOf(result), ...deaths].map((one) => `${titleOf(run)}: ${one}`));
+      // A later run may take half an hour, or fail.
+      context.say([verdictOf(run), ...table([rowOf(run)])].join("\n"));
+      verdicts.push(verdictOf(run));
+      runs.push(run);
+    }
+    const conditions = `Release ${release.version}, with the heap of the deployed memory limit. Values are hashes.`;
+    const lines = [...table(runs.map(rowOf)), "", ...verdicts, conditions];
     return { figures: { committee: runs }, lines, problems };
   },
 };
 
-async function play({ say }: ScenarioContext, dilated: DilatedCluster, load: CommitteeLoad) {
+async function play(dilated: DilatedCluster, load: CommitteeLoad, say: ScenarioContext["say"]) {
   await dilated.untilReady();
   dilated.govern();
-  say(`ready; the load takes at least ${(load.warm + load.seconds) * dilated.slowdown} s`);
-  return await runLoad(dilated, load);
+  say(`ready; after the warm-up, the measurement takes ${load.seconds * dilated.slowdown} s`);
+  return await runLoad(dilated, load, say);
 }
 
 /** The run's result, or null as soon as the machine's memory is about to run out. */
@@ -72,43 +82,80 @@ async function withinMemory(run: Promise<LoadResult>): Promise<LoadResult | null
   return await Promise.race([run, full.promise]);
 }
 
-function loadsOf({ nodes, rate, load, warm, seconds }: BenchOptions): readonly CommitteeLoad[] {
-  const isOwn = load === undefined && (nodes !== undefined || rate !== undefined);
-  const loads = isOwn
-    ? [{ name: "custom", ...TEN_NODES }]
-    : DESIGN_LOADS.filter(({ name }) => load === undefined || name === load);
-  const given = Object.entries({ nodes, rate, warm, seconds }).filter(([, n]) => n !== undefined);
-  return loads.map((one) => ({ ...one, ...Object.fromEntries(given) }));
+/** The loads that the options choose, in each ordering mode, with the figures that they replace. */
+function loadsOf(options: BenchOptions): readonly CommitteeLoad[] {
+  const { nodes, rate, absent, warm, seconds, drain, questions = false } = options;
+  const orders: readonly Order[] = options.order ? [options.order] : ["etcd", "trustees"];
+  const delayMs = options.delay === false ? 0 : undefined;
+  const given = Object.entries({ nodes, rate, absent, delayMs, warm, seconds, drain });
+  const replaced = Object.fromEntries(given.filter(([, figure]) => figure !== undefined));
+  const loads = chosenBy(options).flatMap(({ rates, ...load }) =>
+    orders.map((order) => ({ ...load, order, questions, rate: rates[order], ...replaced })),
+  );
+  for (const load of loads)
+    if (runningOf(load) < thresholdOf(load.nodes))
+      throw new Error(
+        `${titleOf(load)}: too few nodes would run. Lower --absent, or raise --nodes`,
+      );
+  return loads;
 }
 
-const modeOf = (order: Run["order"]): string => (order === "etcd" ? "etcd" : "BFT");
+function chosenBy({ load, nodes, rate }: BenchOptions): readonly (typeof LOADS)[number][] {
+  if (load !== undefined) return LOADS.filter(({ name }) => name === load);
+  if (nodes === undefined && rate === undefined) return LOADS;
+  const fitting = LOADS.find((one) => one.nodes >= (nodes ?? 0));
+  if (fitting === undefined) throw new Error(`no cluster has ${nodes} trustees. Lower --nodes`);
+  return [fitting];
+}
 
-const titleOf = ({ name, order }: Pick<Run, "name" | "order">): string =>
-  `${name}, ${modeOf(order)} mode`;
+const modeOf = (order: Order): string => (order === "etcd" ? "etcd" : "BFT");
+
+const kindOf = ({ byzantine, questions }: CommitteeLoad): string =>
+  `${questions ? "questions" : "votes"}${byzantine > 0 ? `, ${byzantine} Byzantine` : ""}`;
+
+const titleOf = (load: CommitteeLoad): string =>
+  `${load.nodes} trustees, ${kindOf(load)}, ${modeOf(load.order)} mode`;
 
 function verdictOf(run: Run): string {
   if (run.measuredSeconds < run.seconds)
     return `${titleOf(run)}: stopped at the limit of this machine's memory, after ${run.measuredSeconds} measured seconds`;
   const verdict = run.missed.length === 0 ? "all criteria met" : `missed: ${run.missed.join("; ")}`;
-  return `${titleOf(run)}: ${verdict}${run.invalid === null ? "" : `. INVALID: ${run.invalid}`}`;
+  const sentences = [`${titleOf(run)}: ${verdict}`];
+  if (run.othersSemiSpaceMiB !== undefined)
+    sentences.push(
+      `To fit into this machine, all nodes but the first had a semi-space of at most ${run.othersSemiSpaceMiB} MiB`,
+    );
+  if (run.invalid !== null) sentences.push(`INVALID: ${run.invalid}`);
+  return sentences.join(". ");
 }
 
-const rowOf = (run: Run) => ({
-  load: run.name,
-  mode: modeOf(run.order),
-  nodes: run.nodes,
-  "ids/s offered": run.rate,
-  "on the chain": run.rate * run.carried.chain,
-  confirmed: run.rate * run.carried.confirmations,
-  "p99 to consensus, ms": run.consensusP99Ms,
-  "p99 to a block, ms": run.blockP99Ms,
-  unfinished: run.unfinished,
-  "slowest abort, ms": Math.max(...run.abortsMs),
-  "history's share": run.carried.history ?? Number.NaN,
-  "node's thread": run.node.mainThread,
-  "submitter's thread": run.submitter.mainThread,
-  "other thread": Math.max(run.node.otherThread, run.submitter.otherThread),
-  "peak MiB": Math.max(run.node.mib, run.submitter.mib),
-  slowdown: run.slowdown,
-  machine: run.machineBusy,
-});
+function rowOf(run: Run) {
+  const { submitter: submitterMiB = Number.NaN, ...nodesMiB } = run.peaksMiB;
+  const peaks = Object.values(nodesMiB);
+  return {
+    load: kindOf(run),
+    mode: modeOf(run.order),
+    trustees: run.nodes,
+    absent: run.absent,
+    "delay, ms": run.delayMs,
+    "ids/s offered": run.rate,
+    "on the chain": run.rate * run.carried.chain,
+    confirmed: run.rate * run.carried.confirmations,
+    "p99 to consensus, ms": run.consensusP99Ms,
+    "p99 to a block, ms": run.blockP99Ms,
+    refusals: run.refusals,
+    unfinished: run.unfinished,
+    "slowest abort, ms": Math.max(...run.abortsMs),
+    "history's share": run.carried.history ?? Number.NaN,
+    "node's thread": run.node.mainThread,
+    "submitter's thread": run.submitter.mainThread,
+    "other thread": Math.max(run.node.otherThread, run.submitter.otherThread),
+    "nodes' peak MiB": `${Math.min(...peaks)} to ${Math.max(...peaks)}`,
+    "submitter's": submitterMiB,
+    "etcd's cores": run.etcd?.cores ?? Number.NaN,
+    "MB/s from etcd": (run.etcd?.sentBytes ?? Number.NaN) / 1e6,
+    "to etcd": (run.etcd?.receivedBytes ?? Number.NaN) / 1e6,
+    slowdown: run.slowdown,
+    machine: run.machineBusy,
+  };
+}

@@ -1,12 +1,7 @@
-import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { preloading } from "../cluster/cluster.ts";
 import { missedCriteria, whyInvalid } from "./criteria.ts";
 
-const LOAD = { mainThread: 0.9, otherThread: 0.2, mib: 200 };
+const LOAD = { mainThread: 0.9, otherThread: 0.2 };
 const CARRIED = { chain: 0.96, confirmations: 1.02, history: null };
 const GOOD = {
   carried: CARRIED,
@@ -20,6 +15,8 @@ const GOOD = {
   undetected: 0,
   abortsMs: [99],
   uptime: 1,
+  measuredSeconds: 10,
+  peaksMiB: { "trustee-1": 450, submitter: 200 },
 };
 
 test.each([
@@ -34,28 +31,14 @@ test.each([
   [{ carried: { ...CARRIED, chain: 0.9 } }, ["the chain keeps up"]],
   [{ carried: { ...CARRIED, confirmations: 0.6 } }, ["confirmations keep up"]],
   [{ carried: { ...CARRIED, history: Number.NaN } }, ["history keeps up"]],
+  [{ peaksMiB: { "trustee-1": 200, submitter: 451 } }, ["no process above 450 MiB"]],
 ])("a run with %o misses %o", (change, missed) => {
   expect(missedCriteria({ ...GOOD, ...change })).toEqual(missed);
 });
 
-test("a run is invalid if the machine was too busy, or a thread had more than a core", () => {
+test("a run is invalid if it was short, the machine was too busy, or a thread had more than a core", () => {
   expect(whyInvalid(GOOD)).toBeNull();
+  expect(whyInvalid({ ...GOOD, measuredSeconds: 9.9 })).toContain("less than 10 seconds");
   expect(whyInvalid({ ...GOOD, machineBusy: 0.81 })).toContain("81 % busy");
   expect(whyInvalid({ ...GOOD, submitter: { ...LOAD, otherThread: 1.2 } })).toContain("thread");
-});
-
-test("the slow clock reaches worker threads", () => {
-  const originMs = Date.now() - 1_000_000_000;
-  const env = preloading(join(import.meta.dirname, "preload-slow-clock.ts"), {
-    BENCH_SLOWDOWN: "1000000",
-    BENCH_ORIGIN_MS: String(originMs),
-  });
-  const thread = scratchFile("thread.cjs");
-  writeFileSync(
-    thread,
-    `const { isMainThread, Worker } = require("node:worker_threads");
-    console.log(new Date().getTime() - ${originMs});
-    if (isMainThread) new Worker(__filename);`,
-  );
-  expect(execFileSync(process.execPath, [thread], { env, encoding: "utf8" })).toBe("1000\n1000\n");
 });

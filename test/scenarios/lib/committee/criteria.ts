@@ -1,10 +1,12 @@
-import { MACHINE_BUSY_MAX } from "./loads.ts";
+import { MACHINE_BUSY_MAX, SECONDS_MIN } from "./loads.ts";
 import type { LoadResult } from "./run-load.ts";
 
 /** A stage keeps up if it carries this share of its load. The rest is the error of the measurement. */
 const CARRIED_MIN = 0.95;
+/** It leaves room below the deployed limit of 512 MiB. */
+const PEAK_MIB_MAX = 450;
 
-/** The design's six success criteria, and three that show a steady state. */
+/** The design's six success criteria, three that show a steady state, and one for memory. */
 const CRITERIA: Readonly<Record<string, (result: LoadResult) => boolean>> = {
   "consensus within 2 s": ({ consensusP99Ms }) => consensusP99Ms < 2_000,
   "every Byzantine node detected": ({ undetected }) => undetected === 0,
@@ -15,6 +17,8 @@ const CRITERIA: Readonly<Record<string, (result: LoadResult) => boolean>> = {
   "the chain keeps up": ({ carried }) => carried.chain >= CARRIED_MIN,
   "confirmations keep up": ({ carried }) => carried.confirmations >= CARRIED_MIN,
   "history keeps up": ({ carried }) => carried.history === null || carried.history >= CARRIED_MIN,
+  [`no process above ${PEAK_MIB_MAX} MiB`]: ({ peaksMiB }) =>
+    Object.values(peaksMiB).every((mib) => mib <= PEAK_MIB_MAX),
 };
 
 export const missedCriteria = (result: LoadResult): readonly string[] =>
@@ -24,7 +28,9 @@ export const missedCriteria = (result: LoadResult): readonly string[] =>
 const THREAD_MAX = 1.05;
 
 /** Why the times of a run do not show what a machine for each member would do. Null if they do. */
-export function whyInvalid({ machineBusy, node, submitter }: LoadResult): string | null {
+export function whyInvalid(result: LoadResult): string | null {
+  const { measuredSeconds, machineBusy, node, submitter } = result;
+  if (measuredSeconds < SECONDS_MIN) return `it measured less than ${SECONDS_MIN} seconds`;
   if (machineBusy > MACHINE_BUSY_MAX)
     return `the machine was ${Math.round(100 * machineBusy)} % busy: stop other work, or raise --slowdown`;
   const shares = [node, submitter].flatMap((load) => [load.mainThread, load.otherThread]);

@@ -1,7 +1,7 @@
 import { cpus } from "node:os";
 import type { LocalApp } from "@quorate/dev/cluster";
-import { sum } from "../bench/usage.ts";
-import { peakOf } from "../cluster/peak-memory.ts";
+import { cpuMsOf, sum } from "../bench/usage.ts";
+import { samplesOf } from "../cluster/metrics.ts";
 import type { DilatedCluster } from "./dilated-cluster.ts";
 import { threadTimesOf } from "./threads.ts";
 
@@ -9,13 +9,21 @@ import { threadTimesOf } from "./threads.ts";
 export interface Load {
   readonly mainThread: number;
   readonly otherThread: number;
-  /** The most resident memory since its start. */
-  readonly mib: number;
+}
+
+/** What the etcd server needs, for each dilated second. It is not held to any number of cores. */
+export interface EtcdLoad {
+  readonly cores: number;
+  /** The gRPC messages to and from its clients. */
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
 }
 
 export interface Usage {
   readonly node: Load;
   readonly submitter: Load;
+  /** Null in BFT mode. */
+  readonly etcd: EtcdLoad | null;
   /** The share of the real machine's cores that was in use. */
   readonly machineBusy: number;
 }
@@ -28,15 +36,36 @@ function machineTimes(): { readonly idle: number; readonly all: number } {
   };
 }
 
-/** Starts to measure CPU time and memory. @returns ends the measurement */
-export function startMeter(dilated: DilatedCluster): () => Usage {
+/** Starts to measure the real machine. @returns the share of its cores that has been in use since */
+export function startMachineMeter(): () => number {
+  const before = machineTimes();
+  return () => {
+    const now = machineTimes();
+    return 1 - (now.idle - before.idle) / (now.all - before.all);
+  };
+}
+
+/** What etcd has used since its start. */
+async function etcdTotals({ cluster: { servers } }: DilatedCluster) {
+  if (servers.order !== "etcd") return null;
+  const [member] = servers.etcd.members;
+  const cpuMs = cpuMsOf(member);
+  const samples = await samplesOf({ url: member.clientUrl });
+  const bytesOf = (way: string): number =>
+    samples.find(({ name }) => name === `etcd_network_client_grpc_${way}_bytes_total`)?.value ??
+    Number.NaN;
+  return { cpuMs, sentBytes: bytesOf("sent"), receivedBytes: bytesOf("received") };
+}
+
+/** Starts to measure CPU time, and etcd's bytes. @returns ends the measurement */
+export async function startMeter(dilated: DilatedCluster): Promise<() => Promise<Usage>> {
+  const etcdBefore = await etcdTotals(dilated);
   const timesOf = ({ pid }: LocalApp) => threadTimesOf(pid ?? 0);
   const before = new Map(dilated.apps.map((app) => [app, timesOf(app)]));
-  const machineBefore = machineTimes();
+  const machineBusy = startMachineMeter();
   const startMs = dilated.nowMs();
-  return () => {
+  return async () => {
     const lengthMs = dilated.nowMs() - startMs;
-    const machine = machineTimes();
     const loadOf = (apps: readonly LocalApp[]): Load => {
       const threads = apps.flatMap((app) =>
         Array.from(timesOf(app), ([tid, usedMs]) => ({
@@ -46,13 +75,25 @@ export function startMeter(dilated: DilatedCluster): () => Usage {
       );
       const busiest = (isMain: boolean): number =>
         Math.max(...threads.filter((one) => one.isMain === isMain).map(({ share }) => share));
-      const mib = Math.max(...apps.map(({ pid }) => peakOf(pid)));
-      return { mainThread: busiest(true), otherThread: busiest(false), mib };
+      return { mainThread: busiest(true), otherThread: busiest(false) };
     };
-    return {
+    const usage = {
       node: loadOf(dilated.nodes),
       submitter: loadOf(dilated.cluster.submitters),
-      machineBusy: 1 - (machine.idle - machineBefore.idle) / (machine.all - machineBefore.all),
+      machineBusy: machineBusy(),
+    };
+    const etcd = await etcdTotals(dilated);
+    if (etcd === null || etcdBefore === null) return { ...usage, etcd: null };
+    const eachMs = (total: keyof typeof etcd): number =>
+      (etcd[total] - etcdBefore[total]) / lengthMs;
+    return {
+      ...usage,
+      etcd: {
+        // etcd's own timers are not slowed, so its idle work would count that many times.
+        cores: eachMs("cpuMs") - dilated.etcdIdleShare * (dilated.slowdown - 1),
+        sentBytes: 1_000 * eachMs("sentBytes"),
+        receivedBytes: 1_000 * eachMs("receivedBytes"),
+      },
     };
   };
 }

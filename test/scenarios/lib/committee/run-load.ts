@@ -1,5 +1,6 @@
 import { freemem } from "node:os";
-import { recordKey } from "../check/judge.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import { quantile } from "../load/quantile.ts";
 import { Records } from "../whole/records.ts";
 import { Backlogs, type Carried } from "./backlogs.ts";
@@ -7,17 +8,18 @@ import { readBans, voteTwice } from "./byzantine.ts";
 import { Clients, type Offered } from "./clients.ts";
 import { type DilatedCluster, isReady } from "./dilated-cluster.ts";
 import type { CommitteeLoad } from "./loads.ts";
-import { startMeter, type Usage } from "./meter.ts";
+import { startMachineMeter, startMeter, type Usage } from "./meter.ts";
 
 /** What one load has shown, in dilated time. A time is Infinity if the event never came. */
 export interface LoadResult extends Usage {
+  readonly warmSeconds: number;
   /** Less than the load asks for if the machine's memory ran low. */
   readonly measuredSeconds: number;
   readonly carried: Carried;
   readonly consensusP99Ms: number;
   readonly blockP99Ms: number;
   readonly refusals: number;
-  /** Ids without a record, or without a recorded vote of each honest trustee, when the run ended. */
+  /** Ids without a record, or without a recorded vote of each running node, when the run ended. */
   readonly unfinished: number;
   readonly wrongValues: number;
   readonly duplicates: number;
@@ -26,8 +28,11 @@ export interface LoadResult extends Usage {
   readonly abortsMs: readonly number[];
   /** The share of checks, one a second, at which t nodes and the submitter were ready. */
   readonly uptime: number;
+  /** The most resident memory of each node and the submitter, by its name. */
+  readonly peaksMiB: Readonly<Record<string, number>>;
 }
 
+const WARM_SECONDS_MAX = 15;
 const CHAIN_POLL_MS = 100;
 const HISTORY_POLL_MS = 500;
 const UPTIME_POLL_MS = 1_000;
@@ -37,35 +42,44 @@ const FREE_BYTES_LOW = 1.5 * 2 ** 30;
 const isMemoryLow = (): boolean => freemem() < FREE_BYTES_LOW;
 
 /** Warms a cluster up, measures a load, and waits for its last ids. */
-export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Promise<LoadResult> {
+export async function runLoad(
+  dilated: DilatedCluster,
+  load: CommitteeLoad,
+  say: (text: string) => void,
+): Promise<LoadResult> {
   const { cluster, nodes, slowdown } = dilated;
-  const clients = new Clients(dilated);
+  const clients = new Clients(dilated, load);
+  const endWatch = watchPeakMemory(cluster);
   const records = new Records(cluster.places.rpcUrl, cluster.recorder.address);
-  const evil = cluster.nodes.slice(nodes.length).map(({ name }) => name);
-  const keys = new Map<Offered, string>();
-  const keyOf = (id: Offered): string =>
-    keys.get(id) ?? keys.set(id, recordKey(cluster.clusterId, id.txId)).get(id)!;
-  const blockMsOf = (id: Offered): number => (records.seenMs.get(keyOf(id)) ?? Infinity) / slowdown;
+  const evil = cluster.nodes.slice(nodes.length + load.absent).map(({ name }) => name);
+  const blockMsOf = (id: Offered): number => (records.seenMs.get(id.key) ?? Infinity) / slowdown;
   const isOpen = (id: Offered): boolean => id.recorded < nodes.length || blockMsOf(id) === Infinity;
   const backlogs = new Backlogs(dilated, clients, records);
   const endReading = repeat(dilated, CHAIN_POLL_MS, () => backlogs.sampleResults());
   const endHistory = repeat(dilated, HISTORY_POLL_MS, () => backlogs.sampleHistory());
   try {
-    await clients.offer(load.rate, load.warm);
+    const machineBusy = startMachineMeter();
+    const isWarm = (): boolean => load.warm === null && backlogs.hasConfirmed;
+    const warming = await clients.offer(load.rate, load.warm ?? WARM_SECONDS_MAX, isWarm);
+    const warmSeconds = warming.length / load.rate;
+    const percent = Math.round(100 * machineBusy());
+    say(
+      `measuring, after a warm-up of ${warmSeconds} s in which the machine was ${percent} % busy`,
+    );
     const checks: boolean[] = [];
     const endChecks = repeat(dilated, UPTIME_POLL_MS, async () => checks.push(await isUp(dilated)));
     const refusalsBefore = clients.refusals;
     dilated.toggleProfiles();
     backlogs.take();
-    const endMeter = startMeter(dilated);
+    const endMeter = await startMeter(dilated);
     const aborts = Promise.all(evil.map((name) => voteTwice(dilated, clients, name)));
     aborts.catch(() => {});
     const measured = await clients.offer(load.rate, load.seconds, isMemoryLow);
     const measuredSeconds = measured.length / load.rate;
     const endMs = dilated.nowMs();
-    const usage = endMeter();
     const refusals = clients.refusals - refusalsBefore;
     const carried = backlogs.take();
+    const usage = await endMeter();
     dilated.toggleProfiles();
     await endChecks();
 
@@ -82,9 +96,10 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
         0.99,
       );
     const isWrong = (id: Offered): boolean =>
-      BigInt(records.values.get(keyOf(id)) ?? id.value) !== BigInt(id.value);
+      BigInt(records.values.get(id.key) ?? id.value) !== BigInt(id.value);
     return {
       ...usage,
+      warmSeconds,
       measuredSeconds,
       carried,
       consensusP99Ms: p99Of(({ consensusMs }) => consensusMs),
@@ -97,8 +112,10 @@ export async function runLoad(dilated: DilatedCluster, load: CommitteeLoad): Pro
       honestBanned: bans.byAny.difference(new Set(evil)).size,
       abortsMs,
       uptime: checks.filter(Boolean).length / checks.length,
+      peaksMiB: Object.fromEntries(endWatch().map(({ name, peakMiB }) => [name, peakMiB])),
     };
   } finally {
+    endWatch();
     clients.stop();
     await Promise.all([endReading(), endHistory()]);
   }
@@ -118,13 +135,17 @@ function repeat(
   pauseMs: number,
   task: () => Promise<unknown>,
 ): () => Promise<void> {
-  let isOver = false;
+  const over = new AbortController();
+  const { signal } = over;
   const loop = (async () => {
-    for (; !isOver; await dilated.sleep(pauseMs)) await task();
+    while (!signal.aborted) {
+      await task();
+      await sleep(pauseMs * dilated.slowdown, undefined, { signal }).catch(() => {});
+    }
   })();
   loop.catch(() => {});
   return () => {
-    isOver = true;
+    over.abort();
     return loop;
   };
 }

@@ -1,4 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { sum } from "../bench/usage.ts";
 
 export const scheduleFileOf = (pid: number, tid: number): string =>
   `/proc/${pid}/task/${tid}/schedstat`;
@@ -16,4 +18,14 @@ export function threadTimesOf(pid: number): ReadonlyMap<number, number> {
     // The process or one of its threads has ended.
   }
   return times;
+}
+
+const SHARE_MS = 2_000;
+
+/** The share of a real core that a process uses in the next two seconds. */
+export async function shareUsedBy(pid: number): Promise<number> {
+  const usedMs = (): number => sum([...threadTimesOf(pid).values()]);
+  const beforeMs = usedMs();
+  await sleep(SHARE_MS);
+  return (usedMs() - beforeMs) / SHARE_MS;
 }

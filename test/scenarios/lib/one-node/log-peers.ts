@@ -1,26 +1,24 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { framePartsOf, type TxId, toBase64, utf8, type VerifiedVote } from "@quorate/core";
+import { type TxId, toBase64, utf8, type VerifiedVote } from "@quorate/core";
 import { keccak256, toHex } from "viem";
 import {
   type Block,
   hashOf,
   signedText,
 } from "../../../../packages/bft-mode/src/consensus/messages.ts";
+import { TIMES } from "../../../../packages/bft-mode/src/consensus/state.ts";
 import { leaderOf } from "../../../../packages/bft-mode/src/consensus/transition.ts";
+import { fitPayload } from "../../../../packages/bft-mode/src/ordering/mempool/fit-payload.ts";
 import { applyBlock } from "../../../../packages/bft-mode/src/ordering/replicated/apply-block.ts";
 import { NO_MARKS } from "../../../../packages/bft-mode/src/ordering/replicated/clocks.ts";
-import {
-  formatPayload,
-  PAYLOAD_MAX,
-} from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { PAYLOAD_MAX } from "../../../../packages/bft-mode/src/ordering/replicated/payload.ts";
+import { confirmationBy } from "../../../sim/bft-mode/lib/signed-reports.ts";
 import { openState } from "../bench/made-log.ts";
 import type { DilatedCluster } from "../committee/dilated-cluster.ts";
 import { within } from "../within.ts";
 import { keepOrdering, type Peers, type PeersOrdering, trusting } from "./peers.ts";
 
-/** The least time between two blocks that are not full, as among real nodes. */
-const PACE_MS = 100;
 const ANSWER_MS_MAX = 120_000;
 /** In real time. A node that is still busy with the last block may have dropped a proposal. */
 const RESEND_MS = 1_000;
@@ -28,7 +26,7 @@ const NONCE = "0".repeat(32);
 
 /**
  * The peers propose blocks in their turns, and sign every block in its first round. They confirm
- * each result without a chain. One copy of the state tells them what a valid block holds.
+ * each result without a chain. All trustees vote alike, so no timer has to end. One copy of the state tells them what a valid block holds.
  */
 export async function orderInLog(dilated: DilatedCluster, peers: Peers): Promise<PeersOrdering> {
   const { cluster } = dilated;
@@ -45,20 +43,38 @@ export async function orderInLog(dilated: DilatedCluster, peers: Peers): Promise
   let waiting: readonly VerifiedVote[] = [];
   const unconfirmed = new Set<TxId>();
 
-  const blockBy = (proposer: string): Block => {
-    const confirmed = [...unconfirmed]
-      .filter((txId) => tally.awaitsWordOf(proposer, txId))
-      .slice(0, PAYLOAD_MAX.confirmed);
+  /** These peers' signed confirmations of the results that the log has claimed. */
+  const confirmationsBy = (signers: typeof lanes) => {
+    const confirmed = unconfirmed
+      .values()
+      .filter((txId) => tally.peek(txId).snapshot.status === "SUBMITTED")
+      .take(PAYLOAD_MAX.confirmed)
+      .toArray();
+    if (confirmed.length === 0) return [];
     const delivery = { txHash: keccak256(toHex(1)), blockNumber: "1", count: confirmed.length };
-    const payload = formatPayload({
+    return signers.map((lane) => confirmationBy(lane, tally, confirmed, [delivery]));
+  };
+  /** Every trustee sends its reports to the next two leaders. */
+  const reportToNode = (height: number): void => {
+    const leaders = [1, 2].map((round) => leaderOf(tally.committee, height, round));
+    if (!leaders.includes(cluster.nodes[0].peerId)) return;
+    for (const [i, confirmation] of confirmationsBy(lanes).entries())
+      lanes[i].tell({ kind: "reports", timers: null, confirmation });
+  };
+  const blockBy = (proposer: string): Block => {
+    const entries = {
       timeMs: dilated.wallMs(),
       state: tally.head.stateHash,
-      parts: framePartsOf(waiting.slice(0, PAYLOAD_MAX.votes), trusting).map((part) => ({ part })),
       evidence: [],
-      marks: NO_MARKS,
-      confirmed,
-      deliveries: confirmed.length > 0 ? [delivery] : undefined,
+      confirmed: [],
+      signed: { timers: [], confirmations: confirmationsBy(lanes.slice(0, tally.witnesses)) },
       charter: null,
+    };
+    const payload = fitPayload(entries, {
+      pending: waiting.values().map((vote) => ({ vote, sinceMs: 0 })),
+      marksBefore: () => NO_MARKS,
+      limits: PAYLOAD_MAX,
+      verify: trusting,
     });
     const rejoins = node.head?.standing === "rejoining" ? [node.head.nonce] : [];
     return { height: tally.head.height + 1, parent: tally.head.hash, proposer, rejoins, payload };
@@ -90,6 +106,7 @@ export async function orderInLog(dilated: DilatedCluster, peers: Peers): Promise
   const order = async (): Promise<Block> => {
     const height = tally.head.height + 1;
     const leader = lanes.find(({ peerId }) => peerId === leaderOf(tally.committee, height, 1));
+    reportToNode(height);
     if (leader === undefined)
       await until(
         () => node.proposed.has(height),
@@ -107,9 +124,12 @@ export async function orderInLog(dilated: DilatedCluster, peers: Peers): Promise
     signAll("COMMIT", block);
     return block;
   };
+  const paceMs = Math.max(TIMES.pace, peers.frameMs);
+  let steppedMs = 0;
   const step = async (): Promise<void> => {
-    const isFull = waiting.length >= PAYLOAD_MAX.votes || unconfirmed.size >= PAYLOAD_MAX.confirmed;
-    if (!isFull) await dilated.sleep(PACE_MS);
+    const isFull = waiting.length >= PAYLOAD_MAX.votes;
+    if (!isFull) await dilated.sleep(steppedMs + paceMs - dilated.nowMs());
+    steppedMs = dilated.nowMs();
     const cast = peers.takeVotes();
     for (const { vote } of cast) unconfirmed.add(vote.txId);
     waiting = [...waiting, ...cast].filter((vote) => tally.standingOf(vote) === "NEW");
@@ -133,9 +153,14 @@ async function connect(clusterId: string, peers: Peers, onPacket: (packet) => vo
   await peers.join();
   return await Promise.all(
     peers.all.map(async (one) => {
-      const [tell, send] = await Promise.all([one.peer.speak(notes), one.peer.speak(consensus)]);
-      tell(utf8(JSON.stringify({ kind: "hello", presence: peers.presenceOf(one), proposals: [] })));
-      return { ...one, send: (packet: object) => send(utf8(JSON.stringify(packet))) };
+      const [tell, send] = await Promise.all(
+        [notes, consensus].map(async (protocol) => {
+          const speak = await one.peer.speak(protocol);
+          return (message: object) => speak(utf8(JSON.stringify(message)));
+        }),
+      );
+      tell({ kind: "hello", presence: peers.presenceOf(one), proposals: [] });
+      return { ...one, tell, send };
     }),
   );
 }

@@ -1,17 +1,15 @@
 import { join } from "node:path";
 import { type BenchOptions, type Part, table } from "../bench/part.ts";
-import { Clients } from "../committee/clients.ts";
+import { chunksOf } from "../cluster/trustees.ts";
+import { BATCH_MAX, Clients } from "../committee/clients.ts";
 import { startDilated } from "../committee/dilated-cluster.ts";
+import type { Order } from "../committee/loads.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { orderInEtcd } from "./etcd-peers.ts";
 import { orderInLog } from "./log-peers.ts";
 import { Peers } from "./peers.ts";
 import { readThreads, type ThreadCost } from "./steps.ts";
 
-type Order = "etcd" | "trustees";
-
-/** Each trustee sends one frame in this time. */
-const FRAME_MS = 100;
 /** On a slow machine the offers wait, so that the node never has more frames open than this. */
 const OPEN_FRAMES_MAX = 5;
 /** Cheaper steps are left out of the table. */
@@ -37,25 +35,28 @@ export const oneNode: Part = {
 };
 
 async function measure(context: ScenarioContext, order: Order, options: BenchOptions) {
-  const { nodes = 50, rate = 1_000, warm = 2, seconds = 2, slowdown = 6 } = options;
+  const { nodes = 50, rate = 400, warm = 2, seconds = 4, slowdown = 6 } = options;
   const { profile = join(context.directory, "profiles") } = options;
   await using started = new AsyncDisposableStack();
-  const shape = { order, nodes, running: 1, slowdown, profile, bySource: true };
+  const shape = { order, nodes, running: 1, slowdown, profile, delayMs: 0, release: null };
   const dilated = started.adopt(await startDilated(context, shape), (one) => one.stop());
   const peers = started.use(await Peers.open(dilated));
   const ordering = started.use(await (order === "etcd" ? orderInEtcd : orderInLog)(dilated, peers));
   const clients = started.adopt(new Clients(dilated), (one) => one.stop());
   await Promise.race([dilated.untilReady(), ordering.failed]);
 
-  const perFrame = Math.ceil((rate * FRAME_MS) / 1_000);
-  const answers: Promise<void>[] = [];
+  const { frameMs } = peers;
+  const perFrame = Math.ceil((rate * frameMs) / 1_000);
+  const answers: Promise<unknown>[] = [];
   const offer = async (forSeconds: number): Promise<number> => {
-    const frames = (1_000 * forSeconds) / FRAME_MS;
+    const frames = Math.ceil((1_000 * forSeconds) / frameMs);
     for (let i = 0; i < frames; i++) {
-      const paced = dilated.sleep(FRAME_MS);
+      const paced = dilated.sleep(frameMs);
       const ids = clients.add(perFrame, dilated.nowMs());
-      answers.push(clients.send(dilated.nodes[0], ids).catch(() => {}));
-      await peers.vote(ids);
+      const batches = chunksOf(ids, BATCH_MAX);
+      const sending = batches.map((batch) => clients.send(dilated.nodes[0], batch));
+      answers.push(Promise.allSettled(sending));
+      for (const batch of batches) await peers.vote(batch);
       await Promise.race([Promise.all([paced, answers.at(-OPEN_FRAMES_MAX)]), ordering.failed]);
     }
     return frames * perFrame * nodes;

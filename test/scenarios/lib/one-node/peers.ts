@@ -49,6 +49,13 @@ export class Peers implements AsyncDisposable {
     return new Peers(dilated, topic, all);
   }
 
+  /** The time between a busy node's frames, as `VotePublisher.intervalMs` has it by default. */
+  get frameMs(): number {
+    const trustees = this.all.length + 1;
+    const times = 2 ** Math.ceil(Math.log2((trustees * (trustees - 1)) / 20));
+    return 50 * Math.min(8, Math.max(1, times));
+  }
+
   async join(): Promise<void> {
     const { address } = this.#dilated.nodes[0];
     for (const { nodeId, peer } of this.all) {

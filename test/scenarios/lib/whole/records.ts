@@ -1,4 +1,4 @@
-import { DUPLICATE, RECORDED } from "../check/find.ts";
+import { DUPLICATE, RECORDED, topicOf } from "../check/find.ts";
 import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 
 /** Counts a contract's records by its events. Each block is read once. */
@@ -29,8 +29,9 @@ export class Records {
     const range = { fromBlock: quantity(this.#nextBlock), toBlock: quantity(head) };
     const filter = { ...range, address: this.#address };
     for (const { topics, data } of await jsonRpc(this.#rpcUrl, "eth_getLogs", [filter])) {
-      if (topics[0] === DUPLICATE) this.duplicates++;
-      if (topics[0] !== RECORDED) continue;
+      const topic = topicOf(topics[0]);
+      if (topic === DUPLICATE) this.duplicates++;
+      if (topic !== RECORDED) continue;
       this.count++;
       this.values.set(topics[1], data);
       this.seenMs.set(topics[1], performance.now());

@@ -1,10 +1,12 @@
 // Loaded into each thread of a node or submitter before the product. Its clocks and timers then run
 // BENCH_SLOWDOWN times slower, so the machine seems that many times faster.
+// It is JavaScript, because stripping types would add 33 MiB to each process.
 
 import http from "node:http";
 import http2 from "node:http2";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
+import perfHooks from "node:perf_hooks";
 import timers from "node:timers";
 import timerPromises from "node:timers/promises";
 
@@ -13,11 +15,11 @@ const slowdown = Number(process.env["BENCH_SLOWDOWN"]);
 const originMs = Number(process.env["BENCH_ORIGIN_MS"]);
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-const realMsOf = (ms = 0): number => Math.min(TIMER_MS_MAX, Math.ceil(ms * slowdown));
+const realMsOf = (ms = 0) => Math.min(TIMER_MS_MAX, Math.ceil(ms * slowdown));
 
-function slowClocks(): void {
+function slowClocks() {
   const realNow = Date.now;
-  const slowNow = (): number => originMs + Math.floor((realNow() - originMs) / slowdown);
+  const slowNow = () => originMs + Math.floor((realNow() - originMs) / slowdown);
   Date.now = slowNow;
   globalThis.Date = new Proxy(Date, {
     construct: (target, args, newTarget) =>
@@ -28,7 +30,7 @@ function slowClocks(): void {
 }
 
 /** Wraps a function whose argument at `index` is a delay. The wrapper keeps its other properties. */
-function slowed<F extends (...args: never[]) => unknown>(start: F, index: number): F {
+function slowed(start, index) {
   return new Proxy(start, {
     apply: (target, self, args) => {
       args[index] = realMsOf(args[index]);
@@ -37,7 +39,7 @@ function slowed<F extends (...args: never[]) => unknown>(start: F, index: number
   });
 }
 
-function slowTimers(): void {
+function slowTimers() {
   const callbacks = {
     setTimeout: slowed(timers.setTimeout, 1),
     setInterval: slowed(timers.setInterval, 1),
@@ -49,15 +51,19 @@ function slowTimers(): void {
     setInterval: slowed(timerPromises.setInterval, 0),
   });
   AbortSignal.timeout = slowed(AbortSignal.timeout.bind(AbortSignal), 0);
+  // Its timer is native, and would wake the main thread that many times as often.
+  const { monitorEventLoopDelay } = perfHooks;
+  perfHooks.monitorEventLoopDelay = ({ resolution = 10 } = {}) =>
+    monitorEventLoopDelay({ resolution: realMsOf(resolution) });
 }
 
 /** Node's sockets and HTTP servers use timers of their own. */
-function slowSocketTimeouts(): void {
-  const socket: { setTimeout: (ms: number) => unknown } = net.Socket.prototype;
+function slowSocketTimeouts() {
+  const socket = net.Socket.prototype;
   socket.setTimeout = slowed(socket.setTimeout, 0);
-  const server: { listen: () => unknown } = http.Server.prototype;
+  const server = http.Server.prototype;
   server.listen = new Proxy(server.listen, {
-    apply: (listen, self: http.Server, args) => {
+    apply: (listen, self, args) => {
       self.requestTimeout = realMsOf(self.requestTimeout);
       self.headersTimeout = realMsOf(self.headersTimeout);
       return Reflect.apply(listen, self, args);
@@ -65,16 +71,34 @@ function slowSocketTimeouts(): void {
   });
 }
 
-/** etcd keeps real time, and would cancel a call as soon as the deadline in its header has passed. */
-function slowGrpcDeadlines(): void {
+/** A lease's request has gRPC's header of five bytes, the tag of the TTL, and its seconds as a varint. */
+function withSlowTtl(message) {
+  const end = 1 + message.findIndex((byte, i) => i > 5 && byte < 128);
+  const seconds = message.subarray(6, end).reduceRight((sum, byte) => 128 * sum + (byte % 128), 0);
+  const varint = [];
+  let rest = seconds * slowdown;
+  for (; rest >= 128; rest = Math.floor(rest / 128)) varint.push(128 + (rest % 128));
+  const slow = Buffer.from([...message.subarray(0, 6), ...varint, rest, ...message.subarray(end)]);
+  slow.writeUInt32BE(slow.length - 5, 1);
+  return slow;
+}
+
+/** etcd keeps real time, so it must be given longer deadlines for calls, and longer leases. */
+function slowEtcdTimes() {
   const { connect } = http2;
-  http2.connect = (...args: Parameters<typeof connect>) => {
+  http2.connect = (...args) => {
     const session = connect(...args);
     const request = session.request.bind(session);
-    session.request = (headers: http2.OutgoingHttpHeaders = {}, options) => {
+    session.request = (headers = {}, options) => {
       const [, ms] = /^(\d+)m$/.exec(String(headers["grpc-timeout"])) ?? [];
       const timeout = ms && { "grpc-timeout": `${Math.ceil(realMsOf(Number(ms)) / 1_000)}S` };
-      return request({ ...headers, ...timeout }, options);
+      const stream = request({ ...headers, ...timeout }, options);
+      if (headers[":path"] === "/etcdserverpb.Lease/LeaseGrant")
+        stream.write = new Proxy(stream.write, {
+          apply: (write, self, [message, ...rest]) =>
+            Reflect.apply(write, self, [withSlowTtl(message), ...rest]),
+        });
+      return stream;
     };
     return session;
   };
@@ -83,5 +107,5 @@ function slowGrpcDeadlines(): void {
 slowClocks();
 slowTimers();
 slowSocketTimeouts();
-slowGrpcDeadlines();
+slowEtcdTimes();
 syncBuiltinESMExports();
