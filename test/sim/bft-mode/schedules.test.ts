@@ -62,8 +62,11 @@ schedule("the last founder rejoins through its configured peers", {}, async (wor
   expect([founder.tally.charter.epoch, founder.now.log.mayVote]).toEqual([2, true]);
 });
 
-/** The third seat misses the first one's vote. The two that have it answer polls, and get no block through. */
-async function missVote(world, value, earlierVoters) {
+/**
+ * The third seat misses the first one's vote. The two that have it get no block through.
+ * @param lost the kinds of their messages that are lost
+ */
+async function missVote(world, value, earlierVoters, lost = ["proposal"]) {
   const [voter, hearer, deaf, liar] = world.seats;
   const endLies = makeLiar(world, liar, ["hurry"]);
   await world.start();
@@ -71,7 +74,7 @@ async function missVote(world, value, earlierVoters) {
   for (let ms = 0; ms < 5_000 && txAt(deaf).votes.size < earlierVoters.length; ms += 10)
     await world.clock.advance(10);
   const heal = world.network.delay((from, to, kind) => {
-    const isLost = kind === "gossip" ? to === deaf : kind === "proposal";
+    const isLost = kind === "gossip" ? to === deaf : lost.includes(kind);
     return isLost && (from === voter || from === hearer) ? Infinity : 0;
   });
   world.cast(voter, "a", value);
@@ -91,17 +94,37 @@ schedule("a proposer that missed a vote does not end the deadline", {}, async (w
   expect(await missVote(world, 7, [1, 2])).toEqual({ kind: "SUBMIT", value: 7n });
 });
 
-// The two that have the vote withhold their reports, so the id waits until they get a block through.
+// The two that have the vote withhold their reports, and forward it to the leaders.
 const SIGNED = { rules: { version: 3 } };
 
 schedule("a leader that omits dissent lacks the reports for a claim", SIGNED, async (world) => {
-  expect(await missVote(world, 8, [1, 2, 3])).toBeNull();
-  expect(txAt(world.seats[2]).decision).toEqual(ABORTED);
+  expect(await missVote(world, 8, [1, 2, 3])).toEqual(ABORTED);
 });
 
 schedule("a leader that omits a vote lacks the reports for a timeout", SIGNED, async (world) => {
-  expect(await missVote(world, 7, [1, 2])).toBeNull();
-  expect(txAt(world.seats[2]).decision).toEqual({ kind: "SUBMIT", value: 7n });
+  expect(await missVote(world, 7, [1, 2])).toEqual({ kind: "SUBMIT", value: 7n });
+});
+
+schedule("an id waits while a vote on it reaches no leader", SIGNED, async (world) => {
+  expect(await missVote(world, 8, [1, 2, 3], ["proposal", "waiting"])).toBeNull();
+});
+
+schedule("a lost report is sent again", SIGNED, async (world, seats) => {
+  const [cutOff, ...others] = seats;
+  await world.start();
+  others[0].crash();
+  // This trustee gets no block through, so its report must travel in another leader's.
+  let isLosing = true;
+  world.network.delay((from, _, kind) => {
+    const isLost = kind === "proposal" || (kind === "reports" && isLosing);
+    return from === cutOff && isLost ? Infinity : 0;
+  });
+  for (const seat of [cutOff, ...others.slice(1)]) world.cast(seat, "a", 7);
+  await world.clock.advance(8_000);
+  expect(txAt(cutOff).status).toBe("THRESHOLD_REACHED");
+  isLosing = false;
+  await world.clock.advance(12_000);
+  expect(txAt(cutOff).claim).toBe(7n);
 });
 
 schedule("a trustee that never reports holds no timer back", SIGNED, async (world, seats) => {
@@ -133,7 +156,9 @@ const SCHEDULED = Object.entries(MISTAKES).filter(([, one]) => !one.overload);
 for (const [name, { law, plant, rulesVersion = 1 }] of SCHEDULED)
   test(`the laws notice the mistake ${name}`, async () => {
     const options = { mistake: plant, rules: { version: rulesVersion } };
-    const { laws } = await inWorld(options, (world) => missVote(world, 7, [1, 2]));
+    // A forwarded vote would make up for a mistake in the signed reports.
+    const lost = rulesVersion >= 3 ? ["proposal", "waiting"] : undefined;
+    const { laws } = await inWorld(options, (world) => missVote(world, 7, [1, 2], lost));
     expect(laws.broken[0]?.split(":")[0]).toBe(law);
   });
 

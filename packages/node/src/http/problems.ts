@@ -80,8 +80,8 @@ const ETCD_WORDS: Words = {
   remedies: {},
 };
 /**
- * The wording of problems in BFT mode. There, a result is released for delivery only after blocks
- * from f + 1 unbanned proposers, so results that are never released indicate a lost quorum.
+ * The wording of problems in BFT mode. There, a result is released for delivery only after the
+ * reports of enough trustees, so results that are never released indicate a lost quorum.
  */
 const LOG_WORDS: Words = {
   tally: "the log",

@@ -78,11 +78,11 @@ function drawEvidence(random, tally) {
 function drawReports(random, tally, drawMarks) {
   const some = (share) =>
     NODES.filter(({ peerId }) => tally.charter.byPeerId.has(peerId) && random.next() < share);
-  const claimed = () =>
-    TX_IDS.filter((txId) => tally.claimOf(txId) !== null && random.next() < 0.5);
+  const claimed = ({ peerId }) =>
+    TX_IDS.filter((txId) => tally.awaitsWordOf(peerId, txId) && random.next() < 0.5);
   return newIn(tally, {
     timers: some(0.6).map((node) => timerReportBy(node, tally, drawMarks())),
-    confirmations: some(0.2).map((node) => confirmationBy(node, tally, claimed())),
+    confirmations: some(0.2).map((node) => confirmationBy(node, tally, claimed(node))),
   });
 }
 

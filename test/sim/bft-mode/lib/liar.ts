@@ -158,7 +158,7 @@ export function makeLiar(world, seat, lies) {
     });
     onWire.push((mempool) => {
       after(mempool, "offer", (_, one) => heard.set(`${one.vote.txId} ${one.peerId}`, one));
-      after(mempool, "addReports", (_, { timers }) => {
+      after(mempool, "addReports", (_, { timers = [] }) => {
         for (const one of timers) reports.set(one.signer, one);
       });
       const payload = mempool.payload.bind(mempool);

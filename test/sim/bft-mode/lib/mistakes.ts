@@ -43,7 +43,8 @@ export const MISTAKES = {
     rulesVersion: 3,
     plant: ({ onWire, process }) =>
       onWire.push((mempool) => {
-        mempool.reportableMarks = () => mempool.timers.endedAt(process.clock.monotonicMs());
+        mempool.timerReports.signableMarks = () =>
+          mempool.timers.endedAt(process.clock.monotonicMs());
       }),
   },
   "peers-not-polled": {
@@ -59,7 +60,7 @@ export const MISTAKES = {
           for (const clock of ["settle", "deadline"])
             if (ended[clock] > cleared[clock]) {
               cleared[clock] = ended[clock];
-              mempool.clear(clock, ended[clock]);
+              mempool.timerReports.clear(clock, ended[clock]);
             }
           return dueAfter(nowMs);
         };

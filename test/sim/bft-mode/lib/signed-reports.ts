@@ -23,8 +23,6 @@ export function newIn(tally, { timers, confirmations }) {
     timers: timers.filter(({ signer, marks }) =>
       CLOCKS.some((clock) => marks[clock] > tally.marksOf(signer)[clock]),
     ),
-    confirmations: confirmations.filter(({ signer, confirmed }) =>
-      confirmed.some((txId) => tally.awaitsWordOf(signer, txId)),
-    ),
+    confirmations: confirmations.filter((one) => tally.awaitsAll(one)),
   };
 }

@@ -207,7 +207,7 @@ export class ClockPoll {
     const height = needsPoll ? covered : ended;
     if (height === this.#cleared[clock]) return;
     this.#cleared[clock] = height;
-    mempool.clear(clock, height);
+    mempool.timerReports.clear(clock, height);
   }
 
   /** The height up to which a peer has replied. */

@@ -4,8 +4,8 @@ import type { LocalLog } from "../peers/local-log.ts";
 
 /**
  * How long a report may be deferred in the hope that votes cause blocks anyway, in ms. It is due
- * once no vote has been ordered for `quiet`, and at the latest after `longest`. It may then take
- * another f + 1 blocks. A large committee waits `perBlock` for each of those blocks if that is
+ * once no vote has been ordered for `quiet`, and at the latest after `longest`. Before rules version 3
+ * it may then take f + 1 blocks. A large committee waits `perBlock` for each of those if that is
  * longer, so that one id a second causes most blocks that its reports need.
  */
 const WAIT_MS = { quiet: 3_000, longest: 8_000, perBlock: 1_000 } as const;

@@ -21,13 +21,7 @@ import {
 import { countWrites, News } from "@quorate/core/runtime";
 import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
 import type { Executed } from "../replicated/block-execution.ts";
-import {
-  CLOCKS,
-  type Clock,
-  DECIDING_CLOCKS,
-  laterMarks,
-  type Marks,
-} from "../replicated/clocks.ts";
+import { CLOCKS } from "../replicated/clocks.ts";
 import {
   PAYLOAD_MAX,
   type Payload,
@@ -40,11 +34,12 @@ import type { ReplicatedTally } from "../replicated/tally.ts";
 import { TALLY_MAX, type VoteStanding } from "../replicated/tally-state.ts";
 import type { StateStore } from "../storage/state-store.ts";
 import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
-import { DeferredReports, mayDecide } from "./deferred-reports.ts";
+import { DeferredReports } from "./deferred-reports.ts";
 import { fitPayload, type Pending } from "./fit-payload.ts";
 import { type Notes, OwnReports } from "./own-reports.ts";
 import { QuotaVotes } from "./quota-votes.ts";
 import { ReportPool } from "./report-pool.ts";
+import { TimerReports } from "./timer-reports.ts";
 
 export interface MempoolDependencies extends RecorderHooks {
   readonly self: PeerId;
@@ -73,12 +68,10 @@ const DRAIN_MS = 3_000;
  */
 const BACKLOG_BLOCKS = 2;
 /**
- * How long a signed report waits for the other trustees' reports before it asks for a block, in ms.
- * The leader proposes as soon as it has enough of them, so one block mostly suffices. Nodes end a
- * timer at nearly the same time, but they poll the chain at different times.
+ * How long a signed confirmation waits for those of the other trustees before it asks for a block, in
+ * ms. Nodes poll the chain at different times.
  */
-const PEERS_WAIT_MS = { timers: 300, confirmations: 1_500 } as const;
-const ALL_IDS = 2 ** 31;
+const PEERS_WAIT_MS = 1_500;
 
 interface Waiting extends Pending {
   /** Copies of the vote's fields, because each new vote searches its id's waiting votes by them. */
@@ -122,13 +115,7 @@ export class Mempool implements VoteRecorder {
   #via: readonly SignedCharter[] = [];
   /** When the consensus log's settle windows, deadlines and days end on this node's clock. */
   readonly timers: ClockTimers;
-  /**
-   * When `clear` was called for each timer. This node reports a timer only after, or together with,
-   * the votes that it had received by then.
-   */
-  readonly #cleared: ClockTimers;
-  /** Since when this node has had a signed report of timers that the log lacks. */
-  #timersSignedMs: number | null = null;
+  readonly timerReports: TimerReports;
   readonly #deferred: DeferredReports;
   readonly #beyondQuota = new QuotaVotes();
   readonly #executed = new News();
@@ -144,8 +131,14 @@ export class Mempool implements VoteRecorder {
     this.reports = new OwnReports(dependencies);
     this.pool = new ReportPool(dependencies.self, dependencies.store);
     this.timers = new ClockTimers(dependencies.clock);
-    this.#cleared = new ClockTimers(dependencies.clock);
     this.#deferred = new DeferredReports(dependencies.clock, tally);
+    this.timerReports = new TimerReports({
+      ...this.#deps,
+      timers: this.timers,
+      deferred: this.#deferred,
+      pool: this.pool,
+      oldestVoteMs: (txId) => this.#oldestMs(txId === undefined ? this.#waiting : this.#on(txId)),
+    });
     const nowMs = dependencies.clock.monotonicMs();
     for (const [height, leftMs] of dependencies.dayTimers ?? [])
       if (height <= tally.head.height) this.timers.endAt("day", height, nowMs + leftMs);
@@ -329,7 +322,7 @@ export class Mempool implements VoteRecorder {
     for (const txId of txIds) this.#reviewId(txId);
     // No later block needs the timers' state from before the oldest pending vote arrived.
     const oldestMs = Math.min(clock.monotonicMs(), this.#oldestMs());
-    for (const timers of [this.timers, this.#cleared]) timers.forgetBefore(oldestMs);
+    for (const timers of [this.timers, this.timerReports]) timers.forgetBefore(oldestMs);
     metrics.pendingVotes.set({}, this.#waiting.size);
     this.#executed.tell();
   }
@@ -369,13 +362,11 @@ export class Mempool implements VoteRecorder {
   }
 
   #dropOrdered(): void {
-    const { tally, self } = this.#deps;
+    const { tally } = this.#deps;
     for (const one of this.#offences) if (tally.isKnown(one.violation)) this.#offences.delete(one);
-    const reported = Math.max(tally.marksOf(self).deadline, tally.agreedMark("deadline"));
-    this.#deferred.dropDeadlines(reported);
     this.#dropAttested();
     this.pool.review();
-    if (this.pool.own.timers === null) this.#timersSignedMs = null;
+    this.timerReports.refresh();
     this.toReport.tell();
   }
 
@@ -383,7 +374,7 @@ export class Mempool implements VoteRecorder {
   dueAfter(nowMs: number): number {
     const reportsDueMs = [
       this.#confirmationsDueMs,
-      this.#timersDueMs,
+      this.timerReports.dueMs,
       this.#deferred.deadlinesDueMs,
     ];
     return Math.min(this.timers.dueAfter(nowMs), ...reportsDueMs.filter((dueMs) => dueMs > nowMs));
@@ -399,7 +390,7 @@ export class Mempool implements VoteRecorder {
     const isFull = this.#confirmed.size >= this.#limits.confirmed;
     const awaitsPeers = this.#signsReports && !this.pool.mayConfirm;
     const dueMs = isFull ? sinceMs : this.#deferred.dueMs(sinceMs);
-    return dueMs + (awaitsPeers ? PEERS_WAIT_MS.confirmations : 0);
+    return dueMs + (awaitsPeers ? PEERS_WAIT_MS : 0);
   }
 
   get #signsReports(): boolean {
@@ -410,71 +401,46 @@ export class Mempool implements VoteRecorder {
     return payloadLimitsOf(this.#deps.tally.charter.rules);
   }
 
-  /**
-   * Records that the timers started up to this height have ended. Before rules version 3, enough
-   * peers must also have sent their pending votes.
-   */
-  clear(clock: Clock, height: number): void {
-    const before = this.#cleared.endedBefore(Infinity)[clock];
-    if (height <= before) return;
-    if (clock === "deadline")
-      this.#deferred.addDeadlines(height, mayDecide(this.#deps, before, height));
-    this.#cleared.endAt(clock, height, this.#deps.clock.monotonicMs());
-    this.#deps.onWork();
-  }
-
-  /**
-   * For each kind of timer, the block height up to which those timers have ended, as reported in a
-   * block that includes all votes received before `atMs`. These heights never decrease.
-   */
-  #marksBefore(atMs: number): Marks {
-    const { tally, self, clock } = this.#deps;
-    const { day } = this.timers.endedAt(Math.min(atMs, clock.monotonicMs()));
-    return laterMarks({ ...this.#cleared.endedBefore(atMs), day }, tally.marksOf(self));
-  }
-
-  /**
-   * The marks that this node may sign. A leader could put a signed report into a block without this
-   * node's votes, so they stop below the first timer whose id awaits a vote that arrived in time.
-   */
-  reportableMarks(): Marks {
-    const { tally, state } = this.#deps;
-    const ended = this.#marksBefore(Infinity);
-    const marks = { ...this.#marksBefore(this.#oldestMs()) };
-    for (const clock of DECIDING_CLOCKS) {
-      const startOf = (txId: TxId): number => tally.tx(txId).clocks[clock] ?? 0;
-      const awaitsVote = (txId: TxId): boolean => {
-        const oldest = this.#proposable(this.#byId.get(txId) ?? []).next().value;
-        return oldest !== undefined && startOf(txId) > this.#marksBefore(oldest.sinceMs)[clock];
-      };
-      const first = state.running(clock, marks[clock], ended[clock], ALL_IDS).find(awaitsVote);
-      marks[clock] = first === undefined ? ended[clock] : startOf(first) - 1;
-    }
-    return marks;
-  }
-
   /** The oldest results that this node must report, with their chain transactions. */
   nextConfirmations(): Reports {
     return this.reports.confirming([...this.#confirmed.keys().take(this.#limits.confirmed)]);
   }
 
   /** Takes signed reports for this node's next block. The caller has verified them. */
-  addReports(reports: SignedReports): void {
+  addReports(reports: Partial<SignedReports>): void {
     this.pool.add(reports);
-    if (this.pool.own.timers !== null) this.#timersSignedMs ??= this.#deps.clock.monotonicMs();
+    this.timerReports.refresh();
     this.#deps.onWork();
   }
 
+  /**
+   * The votes that have missed a block although it had room, oldest first. Its leader may never have
+   * received them.
+   */
+  overlookedVotes(limit: number): VerifiedVote[] {
+    if (this.#waiting.size >= this.#limits.votes) return [];
+    const missedMs = this.#deps.clock.monotonicMs() - BACKLOG_BLOCKS * this.#deps.pace.intervalMs;
+    const oldest = this.#proposable().take(limit);
+    return Array.from(
+      oldest.filter(({ sinceMs }) => sinceMs <= missedMs),
+      ({ vote }) => vote,
+    );
+  }
+
   proposableOn(txId: TxId): VerifiedVote[] {
-    return Array.from(this.#proposable(this.#byId.get(txId) ?? []), ({ vote }) => vote);
+    return Array.from(this.#proposable(this.#on(txId)), ({ vote }) => vote);
+  }
+
+  #on(txId: TxId): readonly Waiting[] {
+    return this.#byId.get(txId) ?? [];
   }
 
   #proposable(among: Iterable<Waiting> = this.#waiting): IteratorObject<Waiting, undefined> {
     return Iterator.from(among).filter(({ vote }) => this.#deps.tally.standingOf(vote) === "NEW");
   }
 
-  #oldestMs(): number {
-    return this.#proposable().next().value?.sinceMs ?? Infinity;
+  #oldestMs(among: Iterable<Waiting> = this.#waiting): number {
+    return this.#proposable(among).next().value?.sinceMs ?? Infinity;
   }
 
   hasWork(): boolean {
@@ -487,24 +453,7 @@ export class Mempool implements VoteRecorder {
     if (this.#confirmationsDueMs <= this.#deps.clock.monotonicMs()) return true;
     const attested = tally.head.said.get(self)?.charter;
     if (this.#charter !== null && this.#charter.charter.fingerprint !== attested) return true;
-    return CLOCKS.some((clock) => this.#needsBlockFor(clock));
-  }
-
-  /** Whether a timer of this kind is ready to end, or this node's report of one is due. */
-  #needsBlockFor(clock: Clock): boolean {
-    const { tally, state, self } = this.#deps;
-    const nowMs = this.#deps.clock.monotonicMs();
-    if (state.running(clock, 0, tally.agreedMark(clock), 1).length > 0) return true;
-    if (clock === "deadline" && this.#deferred.deadlinesDueMs > nowMs) return false;
-    const marks = this.#signsReports ? this.pool.own.timers?.marks : this.#marksBefore(Infinity);
-    const unreported = state.running(clock, tally.marksOf(self)[clock], marks?.[clock] ?? 0, 1);
-    if (unreported.length === 0) return false;
-    return !this.#signsReports || this.#timersDueMs <= nowMs || this.pool.endsTimer(clock);
-  }
-
-  /** When this node's signed report of timers needs a block, even without the others' reports. */
-  get #timersDueMs(): number {
-    return (this.#timersSignedMs ?? Infinity) + PEERS_WAIT_MS.timers;
+    return CLOCKS.some((clock) => this.timerReports.needsBlock(clock));
   }
 
   /** Whether a charter or an expiry waits, which needs a block from each of a quorum of proposers. */
@@ -567,7 +516,7 @@ export class Mempool implements VoteRecorder {
     };
     return fitPayload(rest, {
       pending: this.#proposable(),
-      marksBefore: (atMs) => this.#marksBefore(atMs),
+      marksBefore: (atMs) => this.timerReports.marksBefore(atMs),
       limits: this.#limits,
       verify,
     });

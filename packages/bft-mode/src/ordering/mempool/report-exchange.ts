@@ -1,15 +1,14 @@
-import { type PeerId, toBase64, type Verify } from "@quorate/core";
+import { fieldsOfPart, framePartsOf, type PeerId, toBase64, type Verify } from "@quorate/core";
 import type { Clock, VoteSigner } from "@quorate/core/ports";
 import type { Options } from "@quorate/core/runtime";
 import { leaderOf } from "../../consensus/transition.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { LocalLog } from "../peers/local-log.ts";
-import type { NoteOf, Tell } from "../peers/notes.ts";
+import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "../peers/notes.ts";
 import { CLOCKS, DECIDING_CLOCKS } from "../replicated/clocks.ts";
 import {
   areGenuine,
   confirmationBytes,
-  NO_REPORTS,
   signsReports,
   timerReportBytes,
 } from "../replicated/signed-reports.ts";
@@ -48,6 +47,8 @@ interface Sent {
 export class ReportExchange {
   readonly #deps: ReportExchangeDependencies;
   readonly #sent = new Map<PeerId, Sent>();
+  /** The log's height when this node last forwarded votes. */
+  #forwardedAt = 0;
 
   constructor(dependencies: ReportExchangeDependencies) {
     this.#deps = dependencies;
@@ -56,8 +57,9 @@ export class ReportExchange {
   async run(options: Options): Promise<void> {
     const { clock, mempool } = this.#deps;
     while (!options.signal.aborted) {
-      this.review();
+      // Read the time first, or a timer that ends during the review would never wake this loop.
       const nowMs = clock.monotonicMs();
+      this.review();
       const waitMs = Math.ceil(mempool.timers.dueAfter(nowMs) - nowMs);
       const wake = (): void => mempool.toReport.tell();
       const cancel = waitMs < Infinity ? clock.schedule(waitMs, wake) : null;
@@ -77,13 +79,14 @@ export class ReportExchange {
   /** @returns the estimated CPU cost, in ms */
   onReports(from: PeerId, { timers, confirmation }: NoteOf<"reports">): number {
     const { store, verify, mempool } = this.#deps;
-    const each = [
-      { ...NO_REPORTS, timers: timers?.signer === from ? [timers] : [] },
-      { ...NO_REPORTS, confirmations: confirmation?.signer === from ? [confirmation] : [] },
-    ];
+    if (!this.#isOn) return COST_MS.note;
+    const isAwaited = confirmation?.signer === from && store.tally.awaitsAll(confirmation);
+    const reports = {
+      timers: timers?.signer === from ? [timers] : [],
+      confirmations: isAwaited ? [confirmation] : [],
+    };
     // This node may lack a block or a charter, so a report that does not verify proves no fault.
-    for (const reports of this.#isOn ? each : [])
-      if (areGenuine(reports, store.tally, verify)) mempool.addReports(reports);
+    if (areGenuine(reports, store.tally, verify)) mempool.addReports(reports);
     return COST_MS.note + (confirmation?.confirmed.length ?? 0) * COST_MS.confirmedId;
   }
 
@@ -99,13 +102,29 @@ export class ReportExchange {
     // A restart begins this node's timers again. If f + 1 trustees have reported a timer, it has
     // ended for an honest one, so frequent restarts cannot keep this node's report from the quorum.
     for (const one of DECIDING_CLOCKS)
-      mempool.clear(one, Math.max(ended[one], store.tally.witnessedMark(one)));
-    const marks = mempool.reportableMarks();
+      mempool.timerReports.clear(one, Math.max(ended[one], store.tally.witnessedMark(one)));
+    const marks = mempool.timerReports.signableMarks();
+    if (DECIDING_CLOCKS.some((one) => marks[one] < ended[one])) this.#forwardVotes();
     const signed = mempool.pool.own.timers?.marks;
     if (CLOCKS.every((one) => marks[one] === signed?.[one])) return;
     if (!mempool.pool.needsMarks({ signer: self, marks })) return;
     const signature = this.#sign(timerReportBytes(marks, store.tally));
-    mempool.addReports({ ...NO_REPORTS, timers: [{ signer: self, marks, signature }] });
+    mempool.addReports({ timers: [{ signer: self, marks, signature }] });
+  }
+
+  /**
+   * Sends the next leaders the votes that may hold back this node's report. Otherwise a faulty trustee
+   * could give a vote to this node alone, and so delay all timers until this node's turn.
+   */
+  #forwardVotes(): void {
+    const { self, store, mempool, verify, tell } = this.#deps;
+    const { height } = store.tally.head;
+    const votes = height === this.#forwardedAt ? [] : mempool.overlookedVotes(WAITING_VOTES_MAX);
+    if (votes.length === 0) return;
+    this.#forwardedAt = height;
+    const parts = framePartsOf(votes, verify).map(fieldsOfPart);
+    const note = { kind: "waiting", marks: { settle: 0, deadline: 0 }, parts };
+    for (const leader of this.#nextLeaders()) if (leader !== self) tell(leader, note);
   }
 
   #signConfirmation(): void {
@@ -116,7 +135,7 @@ export class ReportExchange {
     const bytes = isSigned ? null : confirmationBytes({ confirmed, deliveries }, store.tally);
     if (bytes === null) return;
     const confirmation = { signer: self, confirmed, deliveries, signature: this.#sign(bytes) };
-    mempool.addReports({ ...NO_REPORTS, confirmations: [confirmation] });
+    mempool.addReports({ confirmations: [confirmation] });
   }
 
   #sign(bytes: Uint8Array): string {

@@ -39,9 +39,11 @@ export class ReportPool {
   }
 
   /** Keeps the reports that the log still needs. The caller has verified them. */
-  add({ timers, confirmations }: SignedReports): void {
+  add({ timers = [], confirmations = [] }: Partial<SignedReports>): void {
+    const { tally } = this.#log;
     for (const one of timers) if (this.needsMarks(one)) this.#timers.set(one.signer, one);
-    for (const one of confirmations) if (this.#needs(one)) this.#confirmations.set(one.signer, one);
+    for (const one of confirmations)
+      if (tally.awaitsAll(one)) this.#confirmations.set(one.signer, one);
   }
 
   /** Drops the reports that the log needs no more. Call it whenever the state has changed. */
@@ -52,7 +54,7 @@ export class ReportPool {
     for (const [signer, one] of this.#timers)
       if (!isValid || !this.needsMarks(one)) this.#timers.delete(signer);
     for (const [signer, one] of this.#confirmations)
-      if (!isValid || !this.#needs(one)) this.#confirmations.delete(signer);
+      if (!isValid || !this.#log.tally.awaitsAll(one)) this.#confirmations.delete(signer);
   }
 
   /** Whether the marks cover a running timer that the signer has not reported to the log yet. */
@@ -61,14 +63,6 @@ export class ReportPool {
     if (CLOCKS.some((clock) => marks[clock] > tally.head.height)) return false;
     const said = tally.marksOf(signer);
     return CLOCKS.some((clock) => state.running(clock, said[clock], marks[clock], 1).length > 0);
-  }
-
-  #needs({ signer, confirmed }: Confirmation): boolean {
-    const { tally } = this.#log;
-    return (
-      confirmed.some((txId) => tally.awaitsWordOf(signer, txId)) &&
-      confirmed.every((txId) => tally.claimOf(txId) !== null)
-    );
   }
 
   /** Whether a block with these reports would end a timer of this kind. */
@@ -98,19 +92,18 @@ export class ReportPool {
     const isOwn = ({ signer }: Confirmation): number => Number(signer === this.#self);
     const all = [...this.#confirmations.values()].sort((a, b) => isOwn(b) - isOwn(a));
     const chosen: Confirmation[] = [];
-    /** For each id of the chosen confirmations, how many of them count for it. */
-    const counts = new Map<TxId, number>();
+    /** For each id of the chosen confirmations, how many more it needs. */
+    const missing = new Map<TxId, number>();
     let chars = 0;
     for (const one of all) {
-      const awaited = one.confirmed.filter((txId) => tally.awaitsWordOf(one.signer, txId));
-      if (!awaited.some((txId) => (counts.get(txId) ?? 0) < tally.confirmationsNeeded(txId)))
-        continue;
-      const withIt = chars + charsOf(one, counts);
+      const isNeeded = (txId: TxId): boolean => (missing.get(txId) ?? 1) > 0;
+      if (!one.confirmed.some(isNeeded)) continue;
+      const withIt = chars + charsOf(one, missing);
       if (chosen.length > 0 && withIt > CONFIRMATIONS_CHARS_MAX) continue;
       chars = withIt;
       chosen.push(one);
-      for (const txId of one.confirmed) counts.getOrInsert(txId, 0);
-      for (const txId of new Set(awaited)) counts.set(txId, (counts.get(txId) ?? 0) + 1);
+      for (const txId of one.confirmed)
+        missing.set(txId, (missing.get(txId) ?? tally.confirmationsNeeded(txId)) - 1);
     }
     return chosen;
   }

@@ -7,7 +7,7 @@ export const COST_MS = {
   fault: 10,
   note: 2,
   noteByte: 0.002,
-  confirmedId: 0.005,
+  confirmedId: 0.01,
   polledId: 0.002,
   polledVote: 0.05,
   servedByte: 0.000_05,

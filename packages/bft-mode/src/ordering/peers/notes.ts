@@ -101,7 +101,7 @@ const NOTES = {
   }),
   /**
    * Before rules version 3: asks for the receiver's pending votes on the ids whose timers have ended at the sender.
-   * `waiting` is the reply.
+   * `waiting` is the reply. From version 3 on, it forwards votes that leaders have left out.
    */
   poll: fieldsOf({ marks }),
   waiting: fieldsOf({ marks, parts: listOf(readPart, WAITING_VOTES_MAX) }),

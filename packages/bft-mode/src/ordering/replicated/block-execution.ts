@@ -41,7 +41,7 @@ import { type SignedReports, signsReports } from "./signed-reports.ts";
 import { type Tx, type Violation, violationIdOf } from "./state.ts";
 import { addPlaces, encodeRow } from "./state-codec.ts";
 import type { StateTables } from "./state-tables.ts";
-import { TALLY_MAX, type TallyState } from "./tally-state.ts";
+import { endedMaxOf, type TallyState } from "./tally-state.ts";
 
 /** A tracing hook that returns a listener for an id's votes. It cannot affect the state. */
 export type OnVotes = BlockTrace["onVotes"];
@@ -332,9 +332,8 @@ export class BlockExecution {
     for (const report of confirmations) {
       const places = placesOf(report);
       for (const txId of report.confirmed) {
-        // A report is signed as a whole, so it may name results that need it no more.
-        const { snapshot, seenBy } = this.#tx(txId);
-        if (snapshot.status === "SUBMITTED" && !seenBy.includes(report.signer))
+        // Earlier reports of this block may have confirmed the result.
+        if (this.#tx(txId).snapshot.status === "SUBMITTED")
           this.#confirm(txId, report.signer, places.get(txId));
       }
     }
@@ -372,7 +371,7 @@ export class BlockExecution {
    * trustees in time is applied before the result is claimed.
    */
   #endClocks(clock: Clock): void {
-    const limit = this.#version >= 3 ? TALLY_MAX.ended : Math.min(TALLY_MAX.ended, 1_000);
+    const limit = endedMaxOf({ version: this.#version });
     for (const txId of this.#store.running(clock, 0, this.#tally.agreedMark(clock), limit)) {
       const { snapshot, clocks } = this.#tx(txId);
       if (clocks[clock] === null) continue;

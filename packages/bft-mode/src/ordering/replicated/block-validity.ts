@@ -68,10 +68,7 @@ function areNew({ timers, confirmations }: SignedReports, tally: TallyState): bo
       ({ signer, marks }) =>
         CLOCKS.every((clock) => marks[clock] <= tally.head.height) &&
         CLOCKS.some((clock) => marks[clock] > tally.marksOf(signer)[clock]),
-    ) &&
-    confirmations.every(({ signer, confirmed }) =>
-      confirmed.some((txId) => tally.awaitsWordOf(signer, txId)),
-    )
+    ) && confirmations.every((one) => tally.awaitsAll(one))
   );
 }
 

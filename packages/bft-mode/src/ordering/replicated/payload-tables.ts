@@ -14,8 +14,8 @@ import {
 import { CONFIRMED_MAX, type Confirmation, readConfirmation } from "./signed-reports.ts";
 
 // Under rules version 3 a block lists each id and value once, and its entries refer to them by
-// position. Otherwise fifty trustees' votes on 200 hashes would take 1.3 MB. The tables are in the
-// order of first use, so a payload has one encoding.
+// position. Otherwise fifty trustees' votes on 200 hashes would take 1.3 MB. An unused or repeated
+// entry makes a payload longer than its own encoding, and so invalid.
 
 /** A table whose entries are validated when they are used. A block's length bounds its size. */
 export type Table = readonly unknown[];

@@ -21,7 +21,7 @@ import type { Anchor } from "@quorate/core/ports";
 // validation and execution, so it must not read any node-local data.
 
 /**
- * Maximum reports per block. Together they take at most 45 kB, which fits beside a payload's other
+ * Maximum deliveries in one report, and receipts in one block. Together they take at most 45 kB, which fits beside a payload's other
  * fields at their largest.
  */
 export const REPORTS_MAX = { deliveries: 100, receipts: 32 } as const;

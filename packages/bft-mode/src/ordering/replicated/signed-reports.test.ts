@@ -7,7 +7,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import { nodeAt, signedCharter, txIdOf, vote, votes } from "@quorate/testkit";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { PAYLOAD_CHARS_MAX } from "../../consensus/messages.ts";
 import { clusterOf, DOMAIN, openBench } from "../testing/bench.ts";
 import { NO_MARKS } from "./clocks.ts";
@@ -141,6 +141,16 @@ test("a leader includes only f + 1 confirmations of a result", async () => {
   expect(unwrap(parsePayload(propose(3).payload, 3)).signed.confirmations).toHaveLength(3);
 });
 
+test("a leader reads each id of a backlog once, however many trustees confirm it", async () => {
+  const { nodes, at, report, propose } = await after("1111111");
+  at(0).tally.forget(TX);
+  const read = vi.spyOn(at(0).state, "withoutVotes");
+  for (const { mempool } of nodes) mempool.attest([TX]);
+  report();
+  propose(0);
+  expect(read).toHaveBeenCalledOnce();
+});
+
 describe("a report is invalid", () => {
   const terms = { validUntilSeconds: 1 };
   const ELSEWHERE = {
@@ -187,6 +197,18 @@ describe("a report is invalid", () => {
     const [timers, confirmations] = [timersOf([0]), confirmationsOf([0])];
     order({ ...timers, ...confirmations });
     expect([isValid(timers), isValid(confirmations)]).toEqual([false, false]);
+  });
+
+  test("with an id twice, or one that is confirmed already", async () => {
+    const { hear, run, order, isValid, confirmationsOf, tally } = await after("1111111");
+    hear(cast("1111111", "new"));
+    run();
+    order(confirmationsOf([1, 2, 3]));
+    const verdicts = [["new"], ["new", "new"], ["new", "tx"], []].map((confirmed) => {
+      const fields = { confirmed, deliveries: [] };
+      return isValid({ confirmations: [signedBy(0, fields, confirmationBytes(fields, tally))] });
+    });
+    expect(verdicts).toEqual([true, false, false, false]);
   });
 
   test("in the block that restarts the log", async () => {

@@ -77,7 +77,8 @@ export interface ReportContext {
 
 /**
  * A restart may drop the blocks that a report relies on, and another committee has other quorums.
- * So a report is valid only in one cluster, under one charter, and in one segment.
+ * So a report is valid only under one charter. Its cluster and segment follow from that, and are named
+ * too.
  */
 function signedBytes(kind: string, { charter, segment }: ReportContext, body: string): Uint8Array {
   const domain = `${charter.clusterId} ${charter.fingerprint} ${segment}`;

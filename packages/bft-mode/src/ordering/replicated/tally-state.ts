@@ -10,6 +10,7 @@ import {
   provenOffence,
   type Recover,
   type RefusedByRules,
+  type Rules,
   type SigningDomain,
   type TxId,
   type TxSnapshot,
@@ -25,7 +26,12 @@ import { lastRestartIn } from "./charter-change.ts";
 import { type Clock, type Marks, NO_MARKS } from "./clocks.ts";
 import { awaitsExpiry } from "./expiry.ts";
 import type { HeardVotes } from "./heard-votes.ts";
-import { type ReportContext, signsReports } from "./signed-reports.ts";
+import {
+  CONFIRMED_MAX,
+  type Confirmation,
+  type ReportContext,
+  signsReports,
+} from "./signed-reports.ts";
 import type { Head, Tx, Violation } from "./state.ts";
 import type { StateTables } from "./state-tables.ts";
 
@@ -45,7 +51,7 @@ export type VoteStanding = "NEW" | "EARLY" | "RECORDED" | "QUOTA" | RefusedByRul
 export const TALLY_MAX = {
   /**
    * Maximum ids per kind of timer that one block expires: as many as a full block of three trustees
-   * starts. The next block handles the rest. Before rules version 3 it is 1,000.
+   * starts. The next block handles the rest.
    */
   ended: 4_000,
   /**
@@ -65,6 +71,11 @@ export const TALLY_MAX = {
   cachedVotes: 400_000,
 } as const;
 
+/** Blocks are smaller before rules version 3, and end fewer timers. */
+export function endedMaxOf(rules: Pick<Rules, "version">): number {
+  return signsReports(rules) ? TALLY_MAX.ended : Math.min(TALLY_MAX.ended, 1_000);
+}
+
 /** The tally after the last executed block, with queries on it. */
 export class TallyState implements ReportContext {
   readonly head: Head;
@@ -76,6 +87,8 @@ export class TallyState implements ReportContext {
     maxSize: TALLY_MAX.cachedVotes,
     sizeCalculation: ({ snapshot }) => Math.max(1, snapshot.votes.size),
   });
+  /** Stored ids without their votes. In a backlog, all trustees' confirmations name the same ones. */
+  readonly #peeked = new LRUCache<TxId, Tx>({ max: 2 * CONFIRMED_MAX });
 
   constructor(first: Charter, store: StateTables, dependencies: TallyDependencies) {
     this.#store = store;
@@ -112,11 +125,15 @@ export class TallyState implements ReportContext {
   }
 
   /**
-   * Like `tx`, for a caller that needs no votes or violations. It does not load a stored id into
-   * the cache.
+   * Like `tx`, for a caller that needs no votes or violations. It does not load the votes of a
+   * stored id.
    */
   peek(txId: TxId): Tx {
-    return this.#txs.get(txId) ?? this.#store.withoutVotes(txId) ?? this.tx(txId);
+    const known = this.#txs.get(txId) ?? this.#peeked.get(txId);
+    if (known !== undefined) return known;
+    const stored = this.#store.withoutVotes(txId);
+    this.#peeked.set(txId, stored);
+    return stored ?? this.tx(txId);
   }
 
   /** Replaces the global state, such as the height, charters and bans, with a snapshot's. */
@@ -128,11 +145,13 @@ export class TallyState implements ReportContext {
   /** Updates the cache after a block has written the id to the store. */
   remember(tx: Tx): void {
     this.#txs.set(tx.snapshot.txId, tx);
+    this.#peeked.delete(tx.snapshot.txId);
   }
 
   /** Evicts the id from the cache, so that the next read comes from the store. */
   forget(txId: TxId): void {
     this.#txs.delete(txId);
+    this.#peeked.delete(txId);
   }
 
   /** Predicts how `decide` would treat the vote in the current state. */
@@ -188,6 +207,15 @@ export class TallyState implements ReportContext {
   awaitsWordOf(trustee: PeerId, txId: TxId): boolean {
     const { snapshot, seenBy } = this.peek(txId);
     return snapshot.status === "SUBMITTED" && !seenBy.includes(trustee);
+  }
+
+  /**
+   * Whether the log awaits the signer's report of each of these results. Otherwise a faulty trustee
+   * could have every node read a thousand old ids for each new one.
+   */
+  awaitsAll({ signer, confirmed }: Pick<Confirmation, "signer" | "confirmed">): boolean {
+    const areDistinct = confirmed.length > 0 && new Set(confirmed).size === confirmed.length;
+    return areDistinct && confirmed.every((txId) => this.awaitsWordOf(signer, txId));
   }
 
   /** How many more trustees must report an unconfirmed result in the contract. */

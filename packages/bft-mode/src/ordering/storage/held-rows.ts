@@ -12,8 +12,8 @@ interface HeldRow {
 }
 
 /**
- * Maximum buffered rows: about 2 MB, and 100 ms of writing. Even a saturated log changes fewer ids
- * between two commits.
+ * Maximum buffered rows: about 2 MB, and 100 ms of writing. A log at 1,000 ids a second changes fewer
+ * ids between two commits.
  */
 const HELD_MAX = 4_000;
 

@@ -76,7 +76,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     const start = mempool.timers.start.bind(mempool.timers);
     mempool.timers.start = (name, height, ms) => {
       start(name, height, ms);
-      clock.schedule(ms, () => mempool.clear(name, height));
+      if (name !== "day") clock.schedule(ms, () => mempool.timerReports.clear(name, height));
     };
     for (const name of ["settle", "deadline"] as const)
       mempool.timers.start(name, tally.head.height, tally.charter.rules[`${name}Ms`]);
@@ -90,6 +90,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
       // Any node may lead next, so all get the reports.
       tell: (_, sent) => {
         const note = readNote(JSON.parse(JSON.stringify(sent)));
+        if (note?.kind === "waiting") return;
         if (note?.kind !== "reports") expect.fail("the reports are unreadable");
         for (const node of nodes) if (node.self !== self) node.exchange.onReports(self, note);
       },
