@@ -122,7 +122,7 @@ export const QUESTION_FAULTS: Omit<Fault, "part">[] = [
     module: "core/src/question/next-step.ts",
     text: "isReady && trustee.isOnline &&",
     instead: "isReady &&",
-    test: [SIMULATOR, "no node votes while a ready trustee is offline"],
+    test: [RULES, "when a node votes"],
   },
   {
     name: "unanimous-too-early",
@@ -170,7 +170,7 @@ export const QUESTION_FAULTS: Omit<Fault, "part">[] = [
     module: "core/src/question/early-vote.ts",
     text: "return corrected.length >=",
     instead: "return false && corrected.length >=",
-    test: [SIMULATOR, "in fair weather no trustee is banned"],
+    test: [RULES, "on a retry it is protected only if"],
   },
   {
     name: "every-attempt-given-up",
