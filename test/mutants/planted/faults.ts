@@ -365,7 +365,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "bft-mode/src/ordering/replicated/signed-reports.ts",
       text: " ${charter.fingerprint}",
       instead: "",
-      test: [SIGNED_REPORTS, "a report is invalid"],
+      test: [SIGNED_REPORTS, "of another charter"],
     },
     {
       name: "report-names-no-segment",
@@ -373,7 +373,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "bft-mode/src/ordering/replicated/signed-reports.ts",
       text: " ${segment}",
       instead: "",
-      test: [SIGNED_REPORTS, "a report is invalid"],
+      test: [SIGNED_REPORTS, "of another segment"],
     },
     {
       name: "report-names-no-timer",

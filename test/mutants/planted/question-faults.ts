@@ -122,7 +122,7 @@ export const QUESTION_FAULTS: Omit<Fault, "part">[] = [
     module: "core/src/question/next-step.ts",
     text: "isReady && trustee.isOnline &&",
     instead: "isReady &&",
-    test: [RULES, "when a node votes"],
+    test: [RULES, "connection t-3"],
   },
   {
     name: "unanimous-too-early",
