@@ -63,7 +63,7 @@ const HEADLINES: Readonly<Record<AlertName | "ObserverLagging", string>> = {
   DiskNearlyFull: "A disk is nearly full",
   DocumentsUnavailable: "Some documents can't be stored or fetched",
   GuardChangeAnnounced: "A guard's owner has announced a change",
-  LedgerDegraded: "New entries of the ledger are not certified",
+  LedgerDegraded: "New entries of the ledger are not certified or not anchored",
   NetworkPartitionSuspected: "This node reaches too few trustees",
   NodeBehind: "This node is catching up",
   NodeOverloaded: "This node is overloaded",

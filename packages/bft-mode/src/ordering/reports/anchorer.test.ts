@@ -9,7 +9,7 @@ const root = unwrap(parseBytes32(`0x${"11".repeat(32)}`));
 const anchorOf = (size: number) => ({ size, root });
 
 /** A trustee whose ledger has 100 entries, and knows an anchor of the first ten. */
-function startAnchorer() {
+function startAnchorer(send = null) {
   const clock = new SimClock();
   const logger = memoryLogger();
   const { set, nodes } = testCluster({ trustees: 2, threshold: 2 });
@@ -26,7 +26,7 @@ function startAnchorer() {
         return world.inContract;
       },
       certifier: self.certifier,
-      send: null,
+      send,
       anchorMs: 60 * MINUTE,
     },
     {
@@ -35,10 +35,11 @@ function startAnchorer() {
       clock,
       logger,
       domain: { chainId: 1, contract: `0x${"22".repeat(20)}` },
+      turnMs: 0,
       tell: () => {},
-      store: { tally: { charter: set } },
+      store: { tally: { charter: set, committee: [self.peerId] } },
       ledger: () => ({
-        anchored: { size: 10, timeMs: 0 },
+        anchored: { size: 10, timeMs: -60 * MINUTE },
         certifiedAnchor: async () => anchorOf(100),
         compare: async () => "included",
         hurry: () => {},
@@ -53,8 +54,19 @@ function startAnchorer() {
     anchorer.onAsk(peer.peerId, anchorOf(size));
     await clock.advance(5_000);
   };
-  return { clock, world, ask };
+  return { clock, world, ask, anchorer };
 }
+
+test("an outage of the chain is reported only while it lasts", async () => {
+  const { clock, world, anchorer } = startAnchorer(async () => 1n);
+  world.isChainAway = true;
+  await clock.advance(5_000);
+  expect(anchorer.problem).toMatch(/can't be anchored.*connection refused/);
+  world.inContract = anchorOf(100);
+  world.isChainAway = false;
+  await clock.advance(5_000);
+  expect(anchorer.problem).toBeNull();
+});
 
 describe("an idle trustee reports an anchor within a minute", () => {
   test("that it has signed", async () => {

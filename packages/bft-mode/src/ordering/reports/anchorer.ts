@@ -20,10 +20,10 @@ import {
 } from "@quorate/core/ports";
 import {
   Job,
+  NEVER_IDLE,
   type Options,
   Problems,
   runTogether,
-  NEVER_IDLE,
   type UsesIdlePace,
 } from "@quorate/core/runtime";
 import type { SignedAnchor } from "@quorate/ledger";
@@ -194,8 +194,11 @@ export class Anchorer {
     // Do not anchor an idle ledger, whose only new entry is the one for its last anchor.
     if (anchor === null || anchor.size <= anchored.size + 1)
       return this.#problems.set("anchor", null);
+    // A failed read costs no gas, so it is retried at the next tick.
+    let retryMs = 0;
     try {
       const isOnItsWay = (await this.#watch.read(anchored.size, options)) !== null;
+      retryMs = Math.min(RETRY_MS, anchorMs);
       if (!isOnItsWay) await send(await this.#collect(anchor, options), options);
       this.#problems.set("anchor", null);
     } catch (error) {
@@ -203,7 +206,7 @@ export class Anchorer {
       this.#problems.set("anchor", `the ledger can't be anchored on the chain: ${error.message}`);
     } finally {
       this.#request = null;
-      this.#sendAfterMs = clock.monotonicMs() + Math.min(RETRY_MS, anchorMs);
+      this.#sendAfterMs = clock.monotonicMs() + retryMs;
     }
   }
 

@@ -42,6 +42,9 @@ type State =
  */
 const RETRY_MS = 60_000;
 
+const describeFailure = (error: unknown): string =>
+  `the ledger can't be anchored on the chain: ${error instanceof Error ? error.message : ""}`;
+
 /** Stores a certified checkpoint in the contract (anchors it) every `anchorMs`, one at a time. */
 export class Anchoring {
   readonly #options: AnchoringOptions;
@@ -99,16 +102,27 @@ export class Anchoring {
       this.#state = { kind: "idle" };
       return;
     }
+    await this.#checkChain(options);
     try {
       if (anchor === null) throw new Error("too few trustees have signed the ledger anchor");
       this.#state = { kind: "sent", anchor, block: await sendAnchor(anchor, options) };
       this.#problem = null;
     } catch (error) {
       this.#state = { kind: "idle" };
-      this.#problem = `the ledger can't be anchored on the chain: ${error instanceof Error ? error.message : ""}`;
+      this.#problem = describeFailure(error);
       throw error;
     } finally {
       this.#pausedUntilMs = clock.monotonicMs() + Math.min(RETRY_MS, this.#options.anchorMs);
+    }
+  }
+
+  /** An outage costs no gas, so it begins no delay: the signed anchor waits for the chain. */
+  async #checkChain(options: Options): Promise<void> {
+    try {
+      await this.#deps.chain.finalizedHead(this.#options.finality, options);
+    } catch (error) {
+      this.#problem = describeFailure(error);
+      throw error;
     }
   }
 

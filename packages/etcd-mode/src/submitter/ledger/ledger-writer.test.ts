@@ -280,6 +280,21 @@ describe("every anchor", () => {
     expect(world.anchors).toHaveLength(TIMES.length + 1);
   });
 
+  test("that an outage of the chain holds up is sent when the chain is back", async () => {
+    const world = await new WriterWorld().start(ANCHOR_MS);
+    for (const time of TIMES) {
+      await world.grow(ANCHOR_MS - 20_000);
+      world.chainFault = { fail: true };
+      await world.grow(35_000);
+      expect(world.writer.check().detail).toContain("can't be anchored");
+      world.chainFault = null;
+      await world.pass(6_000);
+      expect([world.anchors.length, world.writer.check().ok]).toEqual([time, true]);
+      world.chain.mine();
+      await world.pass(5_000);
+    }
+  });
+
   test.each([
     ["the contract rejects", "out of gas"],
     ["the trustees do not sign", "too few trustees have signed"],

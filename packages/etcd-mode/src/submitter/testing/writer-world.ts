@@ -6,13 +6,14 @@ import {
   createMemoryLedgerStore,
   headIn,
   parseRequest,
-  readText,
   type Request,
+  readText,
   rollCallBytes,
   Shard,
 } from "@quorate/ledger";
 import { formatNote, parseNote } from "@quorate/ledger/tlog";
 import {
+  type ChainFault,
   MemoryChain,
   MemoryCheckpointExchange,
   memoryLogger,
@@ -32,7 +33,11 @@ type Answer = "roll call" | "checkpoint" | "anchor";
 /** A ledger's writer with a minimal projector, and trustees who sign whatever it asks for. */
 export class WriterWorld extends Tally {
   readonly files = createMemoryLedgerStore();
-  readonly chain = new MemoryChain({ cluster: this.cluster, finalizedDepth: 1 }, this);
+  chainFault: ChainFault | null = null;
+  readonly chain = new MemoryChain(
+    { cluster: this.cluster, finalizedDepth: 1, fault: () => this.chainFault },
+    this,
+  );
   readonly exchange = new MemoryCheckpointExchange(this.shared);
   readonly past = memoryPastVotes(this.shared, this.store);
   readonly requests: (Request & { readonly atMs: number })[] = [];
