@@ -119,8 +119,15 @@ describe("quorate dev", () => {
     expect(without).toMatchObject({ code: 1, stderr: expect.stringContaining(one) });
     expect(JSON.parse(without.stdout).votes).toHaveLength(2);
     expect(await done("dev", "stop", "chain")).toMatch(/chain +not ok/);
-    for (const part of ["chain", "etcd", "trustee-1", "submitter"])
-      await done("dev", "restart", part);
+    await done("dev", "stop", "etcd");
+    await expect
+      .poll(async () => (await quorate("dev", "status")).stdout, {
+        timeout: 60_000,
+        interval: 3_000,
+      })
+      .toMatch(/submitter +not ok.*is not running/);
+    // The submitter comes back with etcd.
+    for (const part of ["chain", "etcd", "trustee-1"]) await done("dev", "restart", part);
     // The contract is still there.
     expect(await done("vote", "tx-5", "5", "--all", "--wait")).toContain("CONFIRMED");
     await expect

@@ -73,7 +73,7 @@ const PART = "trustee-1, trustee-2, …, submitter, etcd or one member (etcd-1),
 
 /**
  * Defines `dev stop` and `dev restart`. Both then show the health of all parts, because stopping
- * one can affect others: the submitter exits if etcd stays offline.
+ * one can affect others: the submitter exits if etcd stays offline, and restarts with it.
  */
 const partCommand = (action: Action, about: string, examples: readonly string[]) =>
   command({

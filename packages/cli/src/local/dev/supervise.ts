@@ -96,19 +96,31 @@ export function supervise(
       const parts = partsOf(servers, cluster);
       const components = await Promise.all(parts.map(componentOf));
       const running = new Set(parts);
-      await using control = await takeOrders(async (action, name) => {
-        const named = parts.filter((part) => isNamed(part, name));
-        for (const part of named) running.delete(part);
-        await stopEach(named.map(({ own }) => own));
-        if (action === "stop") return;
+      const stopParts = async (some: readonly Part[]): Promise<void> => {
+        for (const part of some) running.delete(part);
+        await stopEach(some.map(({ own }) => own));
+      };
+      const startParts = async (some: readonly Part[]): Promise<void> => {
         // Start concurrently, because etcd members wait for each other, and so do nodes.
-        const starts = named.map(async (part) => {
+        const starts = some.map(async (part) => {
           components[parts.indexOf(part)] = await startAgain(part, signal);
           running.add(part);
         });
         await Promise.allSettled(starts);
         await update({ components });
         await Promise.all(starts);
+      };
+      await using control = await takeOrders(async (action, name) => {
+        const named = parts.filter((part) => isNamed(part, name));
+        await stopParts(named);
+        if (action === "stop") return;
+        const wasEtcdDown = !hasEtcdQuorum(parts, running);
+        await startParts(named);
+        if (!wasEtcdDown || !hasEtcdQuorum(parts, running)) return;
+        // A submitter exits once it has lost its lease, which can be just after etcd's return.
+        const submitters = [...running].filter(({ kind }) => kind === "submitter");
+        await stopParts(submitters);
+        await startParts(submitters);
       });
       const { summary } = cluster;
       await update({ phase: "ready", summary, components, controlUrl: control.url });
@@ -119,6 +131,11 @@ export function supervise(
       if (!signal.aborted) throw error;
     });
   });
+}
+
+function hasEtcdQuorum(parts: readonly Part[], running: ReadonlySet<Part>): boolean {
+  const members = parts.filter(({ kind }) => kind === "etcd");
+  return 2 * members.filter((member) => running.has(member)).length > members.length;
 }
 
 async function reportDeath(app: LocalApp, { code, signal }: ProcessExit, terminal: Terminal) {
