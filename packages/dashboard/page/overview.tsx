@@ -24,7 +24,7 @@ export function Overview({ state, address }: { state: State; address: Address })
   return (
     <>
       <QuestionsInNeed status={status} />
-      {!hasDeposits && <FirstPending status={status} />}
+      <FirstPending status={status} />
       <Proposals nodeId={status.nodeId} />
       {rows.length > 0 && <Bridges rows={rows} state={state} />}
       {!hasDeposits && <Trustees state={state} />}

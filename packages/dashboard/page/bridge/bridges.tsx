@@ -1,6 +1,6 @@
 import { type BridgeRow, describeDoubt, unpaidOf } from "@quorate/api/internal";
 import { linkToDetail } from "../shared/address.ts";
-import { Copyable } from "../shared/copyable.tsx";
+import { Abbreviated, Copyable } from "../shared/copyable.tsx";
 import { Dialog } from "../shared/dialog.tsx";
 import { Badge, Facts, Section, Table } from "../shared/parts.tsx";
 import type { State } from "../shared/state.ts";
@@ -18,7 +18,7 @@ export function Bridges({ rows, state }: { rows: readonly BridgeRow[]; state: St
         columns={{
           Bridge: (row) => (
             <>
-              <a class="name" href={linkToDetail("bridge", idOfRow(row))}>{row.name}</a>
+              <a class="name" href={linkToDetail("bridge", idOfRow(row))}><BridgeName row={row} /></a>
               {row.tracked && <small>chain {row.tracked.sourceChainId} → {row.tracked.destinationChainId}</small>}
             </>
           ),
@@ -35,6 +35,11 @@ export function Bridges({ rows, state }: { rows: readonly BridgeRow[]; state: St
       />
     </Section>
   );
+}
+
+/** A bridge without a name is called by its consumer's address, which is too long for a table. */
+export function BridgeName({ row: { name, consumer } }: { row: BridgeRow }) {
+  return name === consumer ? <Abbreviated text={name} /> : <>{name}</>;
 }
 
 function Unpaid({ row: { tracked }, nowMs }: { row: BridgeRow; nowMs: number }) {

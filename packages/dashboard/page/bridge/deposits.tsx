@@ -6,6 +6,7 @@ import { clockTime } from "../shared/format.ts";
 import { Filters, Pages, Progress } from "../shared/lists.tsx";
 import { Badge, Prose, Section, Table } from "../shared/parts.tsx";
 import { usePolled } from "../shared/use-polled.ts";
+import { BridgeName } from "./bridges.tsx";
 import { describeSearch, stageOf } from "./stages.ts";
 
 export const rowOfDeposit = (rows: readonly BridgeRow[], { bridge }: TrackedDeposit): BridgeRow | undefined =>
@@ -60,7 +61,7 @@ function DepositTable(props: { deposits: readonly TrackedDeposit[]; rows: readon
         Recipient: ({ to }) => (to === null ? "–" : <Abbreviated text={to} />),
         Bridge: (deposit) => {
           const row = rowOfDeposit(rows, deposit);
-          return row && row.name === row.consumer ? <Abbreviated text={row.name} /> : (row?.name ?? "–");
+          return row ? <BridgeName row={row} /> : "–";
         },
         "Source transaction": ({ transactionHash }) => <Abbreviated text={transactionHash} />,
         Age: ({ seenAt }) => <time dateTime={seenAt} title={clockTime(seenAt)}>{ageInWords(nowMs - Date.parse(seenAt))}</time>,

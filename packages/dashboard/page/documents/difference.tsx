@@ -60,7 +60,7 @@ export function Difference({ comparison: { rivals, rival, first, shown }, detail
       )}
       {first.answer && summary && <Summary here={first.answer.here} other={summary} label={rival.label} />}
       <DocumentProgress polled={shown} what="the difference" />
-      {page?.failure && <p class="empty bad" role="alert">The node can't compare them: {page.failure}</p>}
+      {page?.failure && <p class="empty bad" role="alert">The node can't compare them: {page.failure}. Reload the page to try again.</p>}
       {page?.difference?.kind === "list" && <RowDifference rows={page.difference.rows} label={rival.label} />}
       {page?.difference?.kind === "text" && <LineDifference difference={page.difference} label={rival.label} />}
       {(shown !== first || page?.next) && (

@@ -8,8 +8,10 @@ type Row = readonly string[] | null;
 
 export function RowCounts({ counts: { changed, onlyHere, onlyThere } }: { counts: NonNullable<ListDifference["counts"]> }) {
   const all = changed + onlyHere + onlyThere;
-  const [some, here, there] = [changed, onlyHere, onlyThere].map((count) => count.toLocaleString("en-US"));
-  return <p><b>{counted(all, "row")} {all === 1 ? "differs" : "differ"}:</b> {some} changed, {here} only in this trustee's list, and {there} only in the other.</p>;
+  const kinds = Object.entries({ changed, "only in this trustee's list": onlyHere, "only in the other list": onlyThere })
+    .filter(([, count]) => count > 0)
+    .map(([kind, count]) => `${count.toLocaleString("en-US")} ${kind}`);
+  return <p><b>{counted(all, "row")} {all === 1 ? "differs" : "differ"}:</b> {kinds.join(", ")}.</p>;
 }
 
 /** The number of rows and each column's sum, in both lists. */

@@ -7,10 +7,10 @@ import { toneOfQuestion } from "./question-words.ts";
 
 /**
  * What a question waits for, and the command that this trustee needs. The page only reads, so it has no button for it.
- * @param input how this trustee gives its value, if that is a file
+ * @param input how this trustee gives its value, if the node has compared its file
  */
 export function NextStep({ question, input }: { question: QuestionView; input: string | undefined }) {
-  const { advice, command } = nextStepOf(question, "quorate", { input: input ?? "VALUE", showsDiff: true });
+  const { advice, command } = nextStepOf(question, "quorate", { input: input ?? "VALUE", showsDiff: input !== undefined });
   const standingVote = describeStandingVote(question);
   return (
     <div class="next-step">

@@ -75,6 +75,8 @@ export const linkToDetail = (kind: Detail["kind"], name: string): string =>
  */
 export function closeDetail(): void {
   const view = linkTo({ detail: undefined });
+  // Browsers from before 2026 lack the Navigation API.
+  if (typeof navigation === "undefined") return location.replace(view);
   const opener = navigation
     .entries()
     .slice(0, navigation.currentEntry?.index)

@@ -3,6 +3,11 @@ import { useRef, useState } from "preact/hooks";
 /** How long the button says that it has copied, in ms. */
 const CONFIRM_MS = 1_500;
 
+/** A command, a hash or an address. A line breaks between its words, and not at a flag's hyphens. */
+export const Code = ({ text }: { text: string }) => (
+  <code>{text.split(/( )/).map((part, at) => (part.includes("-") ? <span key={at} class="word">{part}</span> : part))}</code>
+);
+
 /** Shows a hash, an address or a value whole, with a button that copies it. */
 export function Copyable({ text, href }: { text: string; href?: string | undefined }) {
   const element = useRef<HTMLElement>(null);
@@ -18,7 +23,7 @@ export function Copyable({ text, href }: { text: string; href?: string | undefin
     }
     setTimeout(() => setLabel("Copy"), CONFIRM_MS);
   };
-  const code = <code ref={element}>{text}</code>;
+  const code = <span ref={element}><Code text={text} /></span>;
   return (
     <span class="copyable">
       {href === undefined ? code : <a href={href} target="_blank" rel="noreferrer noopener">{code}</a>}

@@ -2,9 +2,9 @@ import { expect, it } from "vitest";
 import {
   balanceInWords,
   checkInWords,
-  findingInWords,
   leadingValueOf,
   outcomeOf,
+  splitAtValues,
   violationsOf,
   votesInWords,
 } from "./meaning.ts";
@@ -64,11 +64,9 @@ it("knows the leading value of an id without a result", () => {
   expect(leading).toEqual(["7", null, null]);
 });
 
-it("shows a finding's hashes as hashes, and leaves its id alone", () => {
-  const hash = `0x${"ab".repeat(32)}`;
-  const said = (value: string) =>
-    `a signed two votes for ${BigInt(hash)} in epoch 1: ${value} and 2.`;
-  expect(findingInWords(said(`${BigInt(hash)}`))).toBe(said(hash));
+it("finds the values in a finding, and no other number", () => {
+  const parts = ["a signed two votes for 17 in epoch 1: ", "5", " and ", "2", "."];
+  expect(splitAtValues(parts.join(""))).toEqual(parts);
 });
 
 it("does not round a small balance to zero", () => {

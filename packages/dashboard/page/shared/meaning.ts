@@ -109,11 +109,11 @@ export function leadingValueOf({ value, votes = [] }: TransactionUpdate): string
 }
 
 /**
- * Shows the hashes in an evidence's finding as hashes. The sentence itself is part of the evidence
- * file's format, and has every value in decimal.
+ * Splits an evidence's finding so that every second part is a value. The sentence is part of the
+ * evidence file's format, and has every value in decimal.
  */
-export const findingInWords = (finding: string): string =>
-  finding.replaceAll(/(?<=voted |: | and )\d+(?=[ .]|$)/g, valueInFull);
+export const splitAtValues = (finding: string): readonly string[] =>
+  finding.split(/(?<=voted |: | and )(\d+)(?=[ .]|$)/);
 
 /** Counts a transaction's votes, as in "4/5". Votes for different values are shown as "split 3:2". */
 export function votesInWords({ votes }: TransactionUpdate, totalNodes: number): string {

@@ -1,6 +1,7 @@
 import type { Check, TransactionUpdate } from "@quorate/api";
 import type { ComponentChildren, JSX, TargetedMouseEvent } from "preact";
 import { splitAtCode } from "./code-spans.ts";
+import { Code } from "./copyable.tsx";
 import { type Tone, toneOf, words } from "./format.ts";
 import { checkInWords, type Guards, outcomeOf } from "./meaning.ts";
 
@@ -31,7 +32,7 @@ export function Status({ code }: { code: string }) {
 
 /** A sentence whose commands, addresses and hashes are set in monospace. */
 export const Prose = ({ text }: { text: string }) => (
-  <>{splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
+  <>{splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : <Code key={at} text={part} />))}</>
 );
 
 export function Outcome({ tx, guards }: { tx: TransactionUpdate; guards: Guards }) {

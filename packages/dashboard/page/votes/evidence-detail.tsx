@@ -1,13 +1,14 @@
 import type { EvidenceDetail as Evidence } from "@quorate/api";
 import { segmentOf } from "../shared/api.ts";
-import { Copyable } from "../shared/copyable.tsx";
+import { Code, Copyable } from "../shared/copyable.tsx";
 import { Dialog } from "../shared/dialog.tsx";
 import { clockTime, words } from "../shared/format.ts";
 import { IdLink } from "../shared/id-link.tsx";
 import { Progress } from "../shared/lists.tsx";
-import { findingInWords } from "../shared/meaning.ts";
+import { splitAtValues } from "../shared/meaning.ts";
 import { Facts } from "../shared/parts.tsx";
 import { usePolled } from "../shared/use-polled.ts";
+import { WholeValue } from "../shared/values.tsx";
 
 export function EvidenceDetail({ id }: { id: string }) {
   const [txId = "", peerId = "", type = ""] = id.split("/");
@@ -19,7 +20,7 @@ export function EvidenceDetail({ id }: { id: string }) {
       {answer !== null && (
         <>
           {typeof answer.finding === "string" ? (
-            <p class="finding">{findingInWords(answer.finding)}</p>
+            <Finding text={answer.finding} />
           ) : (
             <p class="bad">It proves nothing: {answer.problem ?? "it can't be verified"}</p>
           )}
@@ -39,11 +40,17 @@ export function EvidenceDetail({ id }: { id: string }) {
             <pre tabIndex={0}>{JSON.stringify(answer.evidence, null, 2)}</pre>
           </details>
           <p class="note">
-            To check it without this node: <code>quorate evidence export {id}</code>, then{" "}
-            <code>quorate evidence verify</code>.
+            To check it without this node: <Code text={`quorate evidence export ${id}`} />, then <Code text="quorate evidence verify" />.
           </p>
         </>
       )}
     </Dialog>
   );
+}
+
+/** What the evidence proves, with a mark where its two values differ. */
+function Finding({ text }: { text: string }) {
+  const parts = splitAtValues(text);
+  const otherThan = (value: string): string | undefined => parts.find((part, at) => at % 2 === 1 && part !== value);
+  return <p class="finding">{parts.map((part, at) => (at % 2 === 0 ? part : <WholeValue key={at} value={part} unlike={otherThan(part)} />))}</p>;
 }

@@ -1,6 +1,7 @@
 import type { EvidenceSummary, SubmissionDetailView, TransactionView } from "@quorate/api";
 import { valueInFull } from "@quorate/api/internal";
 import { clockTime, words } from "../shared/format.ts";
+import { Prose } from "../shared/parts.tsx";
 
 interface Sources {
   readonly tx: TransactionView | null;
@@ -22,7 +23,7 @@ export function Timeline(sources: Sources) {
       <h3>Timeline</h3>
       <ol class="timeline">
         {moments.map(({ at, what }, index) => (
-          <li key={index}><time dateTime={at}>{clockTime(at)}</time> {what}</li>
+          <li key={index}><time dateTime={at}>{clockTime(at)}</time> <Prose text={what} /></li>
         ))}
       </ol>
     </>
