@@ -2,14 +2,13 @@
 import { strict as assert } from "node:assert";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { createNodeClient } from "@quorate/api";
 import { guardCalls } from "@quorate/bridge/chain";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { startCluster, startLocalServers } from "@quorate/dev/cluster";
 import { startAnvil } from "@quorate/dev/servers";
-import { ALL_VIEWS, type Harness, recordHeadlines, say } from "./harness.ts";
-import { deployBridges } from "./token-bridges.ts";
-
-const LIGHT_VIEWS = ["phone-light", "desktop-light"];
+import { type Harness, recordHeadlines, say } from "./harness.ts";
+import { compileBridges, deployBridges } from "./token-bridges.ts";
 
 export async function playBridge({
   page,
@@ -18,6 +17,8 @@ export async function playBridge({
   inspect,
   picture,
 }: Harness): Promise<void> {
+  // First, while the part that runs beside this one has no deadline to meet.
+  const contracts = compileBridges();
   const servers = await startLocalServers({
     directory: join(directory, "servers"),
     etcdMembers: 0,
@@ -37,7 +38,12 @@ export async function playBridge({
     logLevel: "warn",
   });
   undo.push(() => cluster.stop());
-  const { dollars, euros, startObserver } = await deployBridges(cluster, source, servers.anvil);
+  const { dollars, euros, startObserver } = await deployBridges(
+    cluster,
+    source,
+    servers.anvil,
+    contracts,
+  );
   const kept = async (starting) => {
     const process = await starting;
     undo.push(() => process.stop());
@@ -57,7 +63,7 @@ export async function playBridge({
   const untilWatched = async (): Promise<void> => {
     for (const name of ["dollars", "euros"]) await bridge(name).getByText("4 of 4").waitFor();
   };
-  const inspectState = (name: string, views = LIGHT_VIEWS) => inspect(name, views, "#bridges");
+  const inspectState = (name: string) => inspect(name, "#bridges");
 
   say("two bridges that pay");
   const paid = [await dollars.deposit(1_250.5), await euros.deposit(900)];
@@ -67,7 +73,26 @@ export async function playBridge({
   await bridge("dollars").getByText("480,429.5 USDC").waitFor();
   await untilWatched();
   await verdict("good", /Everything is working.*No deposit is waiting/);
-  await inspectState("healthy", ALL_VIEWS);
+  await inspectState("healthy");
+
+  say("a bridge without a name has a short address in the rows of its deposits");
+  // An observer of several routes must name them, so the name is taken from the node's answer.
+  await page.route("**/v1/status", async (route) => {
+    const json = await (await route.fetch()).json();
+    json.bridges.find(({ name }) => name === "euros").name = null;
+    await route.fulfill({ json });
+  });
+  await rowOf(paid[1]).locator("[data-label=Bridge] .hex .middle").waitFor({ state: "attached" });
+  await inspectState("unnamed");
+  await page.unrouteAll({ behavior: "wait" });
+
+  say("what awaits this trustee comes before the bridges");
+  const asker = createNodeClient(cluster.nodes[1]);
+  await asker.give("late-1", "1");
+  await page.locator("#pending").getByRole("link", { name: "late-1" }).waitFor();
+  await inspect("awaited", "#pending");
+  await asker.withdraw("late-1");
+  await page.locator("#pending").waitFor({ state: "detached" });
 
   say("a search by source hash, recipient and id, and one without a result");
   const search = page.locator("#filter");
@@ -159,7 +184,7 @@ export async function playBridge({
   await verdict("bad", /1 of 2 bridges is paused.*"dollars" was paused by trustee-3/);
   await rowOf(held).getByText("Paused").waitFor();
   await bridge("euros").getByText("4 of 4").waitFor();
-  await inspectState("paused", ALL_VIEWS);
+  await inspectState("paused");
   await rowOf(held).getByRole("link").click();
   await dialog.locator("[aria-current=step]").getByText("its delay starts again").waitFor();
   assert.equal(await dialog.locator(".steps > .done").count(), 2, "the hold is not done");

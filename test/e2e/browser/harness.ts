@@ -1,5 +1,6 @@
 // A browser, a folder and the checks that every view must pass.
 import { strict as assert } from "node:assert";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,10 +15,13 @@ const DESKTOP = { width: 1_280, height: 900 };
 const PHONE = { width: 390, height: 844 };
 const VIEWPORTS = { phone: PHONE, desktop: DESKTOP };
 /** Both widths, and both colour schemes. The last is the one that the steps run in. */
-export const ALL_VIEWS = ["phone-light", "desktop-dark", "phone-dark", "desktop-light"];
-/** With TEST_ALL_VIEWS=1 every step is inspected in all four, which takes longer. */
-const viewsOf = (usual: readonly string[] = ALL_VIEWS.slice(2)): readonly string[] =>
-  process.env["TEST_ALL_VIEWS"] === "1" ? ALL_VIEWS : usual;
+const ALL_VIEWS = ["phone-light", "desktop-dark", "phone-dark", "desktop-light"];
+const USUAL_VIEWS = ALL_VIEWS.slice(2);
+/** Runs in the page: it refreshes after 0.5 s instead of 2 s, because most steps wait for that. */
+const HURRY = `{
+  const later = setTimeout;
+  window.setTimeout = (work, ms) => later(work, ms === 2000 ? 500 : ms);
+}`;
 /** Runs in the page: numbers that are broken over lines, and text that leaves its panel. */
 const MISPLACED = `(() => {
   const found = [];
@@ -49,21 +53,20 @@ export interface Harness {
   readonly directory: string;
   /** Run at the end, the last one first. */
   readonly undo: (() => Promise<unknown>)[];
-  readonly picture: (name: string, fullPage?: boolean) => Promise<unknown>;
+  readonly picture: (name: string, fullPage?: boolean) => Promise<void>;
   /**
-   * What is shown now fits, and passes axe's checks. It leaves a picture of each view's first screen.
+   * What is shown now fits, and passes axe's checks.
    * @param onFirstScreen a selector that must be visible without scrolling
    */
-  readonly inspect: (
-    name: string,
-    views?: readonly string[],
-    onFirstScreen?: string,
-  ) => Promise<void>;
+  readonly inspect: (name: string, onFirstScreen?: string) => Promise<void>;
 }
 
 const startedMs = performance.now();
+/** The name of the part that is being played. Two run side by side. */
+export const part = new AsyncLocalStorage<string>({ defaultValue: "browser" });
 export const say = (text: string): void => {
-  process.stderr.write(`${((performance.now() - startedMs) / 1_000).toFixed(1)} s  ${text}\n`);
+  const seconds = ((performance.now() - startedMs) / 1_000).toFixed(1);
+  process.stderr.write(`${seconds} s  ${part.getStore()}: ${text}\n`);
 };
 
 /**
@@ -80,8 +83,27 @@ export async function recordHeadlines(page: Page): Promise<() => Promise<string[
   return () => page.evaluate("[...window.headlines]");
 }
 
-/** A failure is printed, and sets the exit code. */
-export async function inBrowser(play: (harness: Harness) => Promise<void>): Promise<void> {
+/** The faults that axe finds in what is shown. */
+async function accessibilityFaults(page: Page): Promise<string[]> {
+  if (await page.evaluate("window.axe === undefined")) await page.evaluate(axe.source);
+  // Only this much leaves the page, because copying axe's whole result takes longer than its checks.
+  const { faults, hasSeenText } = await page.evaluate<{ faults: string[]; hasSeenText: boolean }>(`
+    axe.run({ resultTypes: ["violations"] }).then(({ violations, passes }) => ({
+      faults: violations.flatMap(({ id, nodes }) => nodes.map((node) => [id, node.html, node.failureSummary].join(" "))),
+      hasSeenText: passes.some(({ id }) => id === "color-contrast"),
+    }))`);
+  assert.ok(hasSeenText, "axe has seen the text");
+  return faults;
+}
+
+/**
+ * A failure is printed, and sets the exit code.
+ * @param isFull inspects each step in all four views, and leaves their pictures
+ */
+export async function inBrowser(
+  play: (harness: Harness) => Promise<void>,
+  isFull: boolean,
+): Promise<void> {
   await mkdir(ARTIFACTS, { recursive: true });
   const browser = await chromium.launch(CHROMIUM);
   const directory = await mkdtemp(join(tmpdir(), "quorate-browser-"));
@@ -92,6 +114,7 @@ export async function inBrowser(play: (harness: Harness) => Promise<void>): Prom
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   // The page must not depend on WebSockets, which many proxies block.
   await page.addInitScript("delete window.WebSocket");
+  await page.addInitScript(HURRY);
   page.setDefaultTimeout(STEP_MS);
   /** The faults of each view, and what the page itself complained about, besides requests that failed. */
   const complaints: string[] = [];
@@ -101,39 +124,34 @@ export async function inBrowser(play: (harness: Harness) => Promise<void>): Prom
     if (message.type() === "error" && !text.startsWith("Failed to load resource"))
       complaints.push(text);
   });
-  const picture = (name: string, fullPage = false) =>
+  const screenshot = (name: string, fullPage = false) =>
     page.screenshot({ path: join(ARTIFACTS, `${name}.png`), fullPage });
-  const inspect = async (
-    name: string,
-    views?: readonly string[],
-    onFirstScreen?: string,
-  ): Promise<void> => {
-    await page.evaluate(axe.source);
-    for (const [device, colorScheme] of viewsOf(views).map((view) => view.split("-"))) {
+  const picture = async (name: string, fullPage?: boolean): Promise<void> => {
+    if (isFull) await screenshot(name, fullPage);
+  };
+  const inspect = async (name: string, onFirstScreen?: string): Promise<void> => {
+    for (const view of isFull ? ALL_VIEWS : USUAL_VIEWS) {
+      const [device, colorScheme] = view.split("-");
       await page.setViewportSize(VIEWPORTS[device]);
       await page.emulateMedia({ colorScheme });
-      const view = `${name}-${device}-${colorScheme}`;
-      await picture(view);
+      await picture(`${name}-${view}`);
+      const faults = await page.evaluate<string[]>(MISPLACED);
       if (onFirstScreen !== undefined) {
         const { y, height } = await page.locator(onFirstScreen).first().boundingBox();
         if (y < 0 || y + height > VIEWPORTS[device].height)
-          complaints.push(`${view}: the first screen lacks ${onFirstScreen}`);
+          faults.push(`the first screen lacks ${onFirstScreen}`);
       }
-      const { violations, passes } = await page.evaluate<axe.AxeResults>("axe.run()");
-      const faults = violations.flatMap(({ id, nodes }) =>
-        nodes.map(({ html, failureSummary }) => `${id}: ${html} ${failureSummary}`),
-      );
-      faults.push(...(await page.evaluate<string[]>(MISPLACED)));
-      complaints.push(...faults.map((fault) => `${view}: ${fault}`));
-      const hasSeenText = passes.some(({ id }) => id === "color-contrast");
-      assert.ok(hasSeenText, "axe has seen the text");
+      faults.push(...(await accessibilityFaults(page)));
+      complaints.push(...faults.map((fault) => `${name}-${view}: ${fault}`));
     }
   };
   try {
     await play({ page, directory, undo, picture, inspect });
     assert.deepEqual(complaints, [], "no view has a fault, and the page has no error");
+    say("passed");
   } catch (error) {
-    await picture("failed").catch(() => {});
+    await screenshot(`failed-${part.getStore()}`).catch(() => {});
+    say("FAILED");
     console.error(page.url(), error, complaints, await page.locator("#verdict").allTextContents());
     process.exitCode = 1;
   } finally {

@@ -25,13 +25,16 @@ const DELAY_SECONDS = 80;
 const PAID_UNIT = 10n ** 6n;
 const POLL_MS = 500;
 
+/** Compiling blocks this process for seconds. */
+export const compileBridges = () => compileWithKit(SOURCE);
+
 /** The dollars have 18 decimals on the source, and 6 where they are paid. A hold needs every guardian. */
 export async function deployBridges(
   cluster: LocalCluster,
   source: AnvilServer,
   destination: AnvilServer,
+  { Coin, TokenVault, ApprovalTokenPayout }: ReturnType<typeof compileBridges>,
 ) {
-  const { Coin, TokenVault, ApprovalTokenPayout } = compileWithKit(SOURCE);
   const [depositor, owner] = await Promise.all(
     [source, destination].map(({ rpcUrl, accounts }) => openWallet({ rpcUrl, ...accounts[8] })),
   );

@@ -7,7 +7,7 @@ import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/
 import { recorderAddressOf } from "@quorate/evm";
 import { playFinding, playPaging, turnPages } from "./finding.ts";
 import { type Harness, recordHeadlines, say } from "./harness.ts";
-import { playQuestions } from "./questions.ts";
+import { playQuestions, QUESTION } from "./questions.ts";
 import { playTokens } from "./tokens.ts";
 
 /** The longest value that a table shows whole. */
@@ -250,6 +250,17 @@ export async function playVotes(harness: Harness): Promise<void> {
   await page.locator("#submitter .facts").getByText(cluster.submitterAddress).waitFor();
   await page.evaluate("scrollTo(0, 0)");
   await inspect("7-submitter");
+
+  say("the submitter finds a question's name, a transaction that it has sent, and an id");
+  const found = page.locator("#submissions").filter({ hasText: "found at any age" });
+  for (const [text, txId] of [
+    [QUESTION, `${QUESTION}:1`],
+    [chain.txHash, "tx-live"],
+  ]) {
+    await page.locator("#filter").fill(text);
+    await found.getByRole("link", { name: txId }).waitFor();
+  }
+  await inspect("7-search");
   await page.locator("#filter").fill("tx-live");
   await page.keyboard.press("Enter");
   await dialog.getByText(chain.txHash).waitFor();

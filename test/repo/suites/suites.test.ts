@@ -2,11 +2,11 @@ import { spawnSync } from "node:child_process";
 import { basename } from "node:path";
 import { expect, test } from "vitest";
 import vitestConfig from "../../../vitest.config.ts";
-import { find, read, REPOSITORY } from "../architecture/lint.ts";
 import { LEFT_OUT, WITH_TRUSTEES } from "../../scenarios/lib/ci-scenarios.ts";
 import { findScenarios } from "../../scenarios/lib/find-scenarios.ts";
+import { find, REPOSITORY, read } from "../architecture/lint.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
-import { MEASURING, SHORTER_COMMANDS, SHORTER_SUITES, type Suite, SUITES } from "./suites.ts";
+import { MEASURING, SHORTER_COMMANDS, SHORTER_SUITES, SUITES, type Suite } from "./suites.ts";
 
 const { scripts } = JSON.parse(read("package.json"));
 const { COMMANDS } = await import("../../../scripts/lib/main.mjs");
@@ -71,8 +71,8 @@ test("test:release --full plays every scenario that checks something, and names 
 test("test:release plays every simulator and check, each under a name of its own", () => {
   const played = SUITES.map(nameOf);
   const leftOut = RUNNABLE.filter((name) => /^(sim|check) /.test(name) && !played.includes(name));
-  // CI runs all of the first, and the second only reports.
-  expect(leftOut).toEqual(["check browser", "check mutate"]);
+  // It only reports.
+  expect(leftOut).toEqual(["check mutate"]);
   expect(new Set(SUITES.map(({ name }) => name)).size).toBe(SUITES.length);
 });
 

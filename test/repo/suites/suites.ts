@@ -48,6 +48,7 @@ export const SUITES: readonly Suite[] = [
   inBackground(suite("sim-log", "trustees", "sim bft")),
   inBackground(suite("sim-blocks", "trustees", "sim bft --blocks")),
   suite("release", null, "scenarios release"),
+  suite("browser", null, "check browser --full", "chromium"),
   ...inBothOrders("outcomes"),
   ...inBothOrders("bridge"),
   suite("adapters", "trustees", "scenarios adapters"),

@@ -27,7 +27,7 @@ export async function playAmount(stage: Stage): Promise<void> {
   await page.locator(`#questions [data-question=${AMOUNT}]`).waitFor();
   await page.locator("#pending").getByRole("link", { name: "late-1" }).waitFor();
   await page.locator("#verdict h2").getByText("A question is disputed").waitFor();
-  await inspect("8-overview", undefined, "#needs tbody th");
+  await inspect("8-overview", "#needs tbody th");
   await page.setViewportSize({ width: 390, height: 844 });
   await page.locator("header.top").getByText("trustee-1").waitFor();
   await page.setViewportSize({ width: 1_280, height: 900 });

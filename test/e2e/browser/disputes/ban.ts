@@ -1,4 +1,5 @@
 // A plain vote against the others, its ban, and the proposal that ends it.
+import { strict as assert } from "node:assert";
 import { say } from "../harness.ts";
 import type { Stage } from "./stage.ts";
 
@@ -23,6 +24,8 @@ export async function playBan(stage: Stage): Promise<void> {
     .locator(".finding")
     .getByText(RegExp(`voted ${WRONG} .* voted ${RIGHT}`))
     .waitFor();
+  assert.deepEqual(await dialog.locator(".finding mark").allInnerTexts(), ["cdcd", "abab"]);
+  await inspect("10-evidence");
   await closeDialog();
 
   say("the verdict gives the command that lifts the ban, and its proposal shows who is missing");
@@ -41,4 +44,11 @@ export async function playBan(stage: Stage): Promise<void> {
   await run(2, command);
   await proposal.waitFor({ state: "detached" });
   await page.locator("[data-trustee=trustee-4]").getByText("online").waitFor();
+
+  say("the abort's warning says that it needs no action, and links to the id");
+  await page.locator("#verdict h2").getByText("Ids were aborted").waitFor();
+  await page.locator("#verdict .advice").getByText("this warning ends without action").waitFor();
+  await page.locator("#verdict > div > p").getByRole("link", { name: "plain-1" }).waitFor();
+  await page.evaluate("scrollTo(0, 0)");
+  await inspect("10-aborted");
 }

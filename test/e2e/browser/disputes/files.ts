@@ -23,6 +23,8 @@ export async function playFiles(stage: Stage): Promise<void> {
   await playList(stage);
   await playResult(stage);
   await playLongDifferences(stage);
+  await playMillionRows(stage);
+  await playDocument(stage);
 }
 
 async function giveList({ clients }: Stage, at: number, name: string, rows: readonly Row[]) {
@@ -87,7 +89,7 @@ export async function downloadList({ page, dialog }: Stage): Promise<void> {
 }
 
 async function playLongDifferences(stage: Stage): Promise<void> {
-  const { dialog, clients, inspect, visit } = stage;
+  const { dialog, inspect, visit } = stage;
   say("a difference of every row is shown a page at a time");
   await giveList(stage, 0, "all-rows", ROWS);
   await giveList(
@@ -108,9 +110,50 @@ async function playLongDifferences(stage: Stage): Promise<void> {
   await dialog.locator(`[data-row="${second[0]}"]`).waitFor();
   assert.deepEqual(await dialog.locator("[data-row] th").allInnerTexts(), second);
   await dialog.getByText("1,200 rows differ").waitFor();
+  await inspect("9-pages");
   await rivals.getByRole("link", { name: "trustee-3" }).click();
   await dialog.getByText("3 rows differ").waitFor();
+}
 
+/** The node's answers are replaced, because hashing two such lists takes minutes. */
+async function playMillionRows({ page, dialog, clients, visit }: Stage): Promise<void> {
+  say("of a million differing rows, the page asks for and holds only one page");
+  const MILLION = 1_000_000;
+  const keyOf = (at: number): string => `0x${at.toString(16).padStart(40, "0")}`;
+  const real = await clients[0].diff("all-rows");
+  const isDiff = ({ pathname }: URL): boolean => pathname.endsWith("/all-rows/diff");
+  let isComparing = true;
+  let rowsSent = 0;
+  await page.route(isDiff, (route) => {
+    const error = { code: "DOCUMENT_PENDING", message: "comparing, 40 %" };
+    const headers = { "quorate-answer": "1" };
+    if (isComparing) return route.fulfill({ status: 503, headers, json: { error } });
+    const query = new URL(route.request().url()).searchParams;
+    const first = Number(query.get("after")) + 1;
+    const keys = Array.from({ length: Number(query.get("limit") ?? MILLION) }, (_, at) =>
+      keyOf(first + at),
+    );
+    rowsSent += keys.length;
+    const rows = keys.map((key) => ({ key, here: [key, "1"], there: [key, "2"] }));
+    const counts = first === 1 ? { changed: MILLION, onlyHere: 0, onlyThere: 0 } : null;
+    const difference = { kind: "list", counts, rows };
+    const others = [{ ...real.others[0], difference, next: keys.at(-1) }];
+    return route.fulfill({ json: { ...real, others } });
+  });
+  await visit(0, "#overview?question=all-rows");
+  await dialog.getByText("The node is working: comparing, 40 %").waitFor();
+  isComparing = false;
+  await dialog.getByText("1,000,000 rows differ").waitFor();
+  for (const first of [51, 101]) {
+    await dialog.getByRole("link", { name: "Next page" }).click();
+    await dialog.locator(`[data-row="${keyOf(first)}"]`).waitFor();
+  }
+  assert.deepEqual([await dialog.locator("[data-row]").count(), rowsSent], [50, 150]);
+  await page.unroute(isDiff);
+  for (const at of [0, 1, 2]) await clients[at].withdraw("all-rows");
+}
+
+async function playDocument({ dialog, clients, inspect, visit }: Stage): Promise<void> {
   say("a document's lines stay text, and what is invisible is spelled out");
   for (const [at, text] of ["Report\npaid 5\n", `Report\npaid\u202e 5\n${MARKUP}\n`].entries())
     await clients[at].give("report", (await clients[at].storeDocument("report", text)).value);
@@ -119,5 +162,4 @@ async function playLongDifferences(stage: Stage): Promise<void> {
   await dialog.getByText(String.raw`paid\u{202e} 5`).waitFor();
   await inspect("9-document");
   for (const at of [0, 1]) await clients[at].withdraw("report");
-  for (const at of [0, 1, 2]) await clients[at].withdraw("all-rows");
 }

@@ -36,26 +36,10 @@ export async function playOutages(stage: Stage, servers: LocalServers): Promise<
   }
   assert.deepEqual(await figures(), before);
 
-  if (cluster.submitters.length > 0) await playSubmitterSearch(stage);
-
   say("a question that has its votes waits for the chain, and not for a trustee that is down");
   await Promise.all([last.stop(), servers.anvil.stop()]);
   for (const client of present) await client.give("stuck-1", "7");
   await visit(0, "#questions?only=waiting");
   await page.locator("[data-question=stuck-1]").getByText("awaits the chain").waitFor();
-}
-
-async function playSubmitterSearch({ page, cluster, clients }: Stage): Promise<void> {
-  say("the submitter finds a question's name, and a transaction that it has sent");
-  const { chain } = await clients[0].transaction(`${AMOUNT}:1`);
-  await page.goto(cluster.submitter.pageUrl);
-  for (const [text, txId] of [
-    [LIST, `${LIST}:1`],
-    [chain.txHash, `${AMOUNT}:1`],
-  ]) {
-    await page.locator("#filter").fill(text);
-    await page.waitForURL((url) => url.hash.includes(text));
-    const found = page.locator("#submissions").filter({ hasText: "found at any age" });
-    await found.getByRole("link", { name: txId }).waitFor();
-  }
+  await stage.inspect("11-chain");
 }

@@ -25,9 +25,9 @@ export function stageOf(harness: Harness, cluster: LocalCluster) {
     /** Loads a trustee's page at an address. */
     visit: async (at: number, address: string): Promise<void> => {
       await page.goto("about:blank");
-      await page.goto(nodes[at].pageUrl);
+      const token = new URL(nodes[at].pageUrl).hash.slice(1);
+      await page.goto(`${nodes[at].url}/${address}${address.includes("?") ? "&" : "?"}${token}`);
       await page.locator("#filter").waitFor();
-      await page.goto(`${nodes[at].url}/${address}`);
     },
     /** Waits until the page gives a command like this, and returns it. */
     commandLike: (like: RegExp): Promise<string> =>
