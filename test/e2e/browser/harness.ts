@@ -17,10 +17,10 @@ const VIEWPORTS = { phone: PHONE, desktop: DESKTOP };
 /** Both widths, and both colour schemes. The last is the one that the steps run in. */
 const ALL_VIEWS = ["phone-light", "desktop-dark", "phone-dark", "desktop-light"];
 const USUAL_VIEWS = ALL_VIEWS.slice(2);
-/** Runs in the page: it refreshes after 0.5 s instead of 2 s, because most steps wait for that. */
+/** Runs in the page: it refreshes after 1 s instead of 2 s, because most steps wait for that. */
 const HURRY = `{
   const later = setTimeout;
-  window.setTimeout = (work, ms) => later(work, ms === 2000 ? 500 : ms);
+  window.setTimeout = (work, ms) => later(work, ms === 2000 ? 1000 : ms);
 }`;
 /** Runs in the page: numbers that are broken over lines, and text that leaves its panel. */
 const MISPLACED = `(() => {
@@ -129,7 +129,10 @@ export async function inBrowser(
   const picture = async (name: string, fullPage?: boolean): Promise<void> => {
     if (isFull) await screenshot(name, fullPage);
   };
+  let inspections = 0;
   const inspect = async (name: string, onFirstScreen?: string): Promise<void> => {
+    // axe is the slowest check, so the usual views take turns.
+    const axeViews = isFull ? ALL_VIEWS : [USUAL_VIEWS[inspections++ % USUAL_VIEWS.length]];
     for (const view of isFull ? ALL_VIEWS : USUAL_VIEWS) {
       const [device, colorScheme] = view.split("-");
       await page.setViewportSize(VIEWPORTS[device]);
@@ -141,7 +144,7 @@ export async function inBrowser(
         if (y < 0 || y + height > VIEWPORTS[device].height)
           faults.push(`the first screen lacks ${onFirstScreen}`);
       }
-      faults.push(...(await accessibilityFaults(page)));
+      if (axeViews.includes(view)) faults.push(...(await accessibilityFaults(page)));
       complaints.push(...faults.map((fault) => `${name}-${view}: ${fault}`));
     }
   };
@@ -152,7 +155,8 @@ export async function inBrowser(
   } catch (error) {
     await screenshot(`failed-${part.getStore()}`).catch(() => {});
     say("FAILED");
-    console.error(page.url(), error, complaints, await page.locator("#verdict").allTextContents());
+    const verdict = await page.locator("#verdict").allTextContents().catch(String);
+    console.error(page.url(), error, complaints, verdict);
     process.exitCode = 1;
   } finally {
     for (const step of undo.toReversed()) await step();

@@ -29,7 +29,7 @@ export function Verdict({ status, polled }: { status: NodeStatus | null; polled:
     <Card names={names} tone={tone} icon={problem?.alert === "GuardPaused" ? "pause" : ICONS[tone]} headline={headline} detail={detail}>
       {problem && (
         <p class="advice">
-          <Prose text={problem.remedy} /> <a href={`runbooks#${problem.alert}`}>Runbook</a>
+          <span><Prose text={problem.remedy} /></span> <a href={`runbooks#${problem.alert}`}>Runbook</a>
         </p>
       )}
       {others.length > 0 && <p class="others"><b>Also:</b> <Linked text={others.slice(0, OTHERS_MAX).join(" · ")} names={namesIn(status)} />{unnamed > 0 && ` · and ${unnamed} more`}</p>}
