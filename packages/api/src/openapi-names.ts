@@ -68,6 +68,7 @@ const WAITING: z.input<typeof question> = {
     { nodeId: "eve", stance: "none", value: null, offline: true },
   ],
   attempt: 1,
+  nextAttempt: null,
   awaited: ["bob", "eve"],
   retryAt: null,
   result: null,

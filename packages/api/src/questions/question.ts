@@ -104,6 +104,11 @@ export const question = z.object({
   attempt: attempt.describe(
     "The result's attempt, or else the current one. Its id is NAME:ATTEMPT.",
   ),
+  // The client of 0.7.0 refuses an answer that lacks this field.
+  nextAttempt: attempt.nullable().meta({
+    deprecated: true,
+    description: "Null since 0.8.0, because no value has to name an attempt.",
+  }),
   dispute: z
     .enum(["dissent", "unknown"])
     .optional()
@@ -174,9 +179,7 @@ export const questionSummary = z.object({
 export type QuestionSummary = Json<typeof questionSummary>;
 
 export const pendingEntry = z.object({
-  txId: txId.describe(
-    "The id. For a question without any vote, or in a dispute, its first attempt.",
-  ),
+  txId: txId.describe("The id. For a question without any vote, or in a dispute, its first attempt."),
   isQuestion: mark("a backend has asked `question`, so this is no plain id"),
   question: questionName
     .nullable()

@@ -70,31 +70,21 @@ async function readRoutes(drill: OldCluster, app: LocalApp, routes: object): Pro
     const response = await fetch(`${app.url}${path}${query}`, { headers });
     const text = await response.text();
     const schema = response.ok ? route.answer : route.otherAnswers?.[response.status];
-    const problem = schema
-      ? schema.safeParse(JSON.parse(text, withNextAttempt)).error?.message
-      : text;
+    const problem = schema ? schema.safeParse(JSON.parse(text)).error?.message : text;
     drill.stage.expect(problem === undefined, `${path} of ${app.name} has changed: ${problem}`);
   }
-}
-
-/** An upgrade step covers the removal of this field of a question. All its others must still fit. */
-function withNextAttempt(_key: string, value: unknown): unknown {
-  return Object.hasOwn(Object(value), "askedAt") ? { ...Object(value), nextAttempt: null } : value;
 }
 
 /** Votes on a new id, and runs the commands that ask a node or a submitter. */
 export async function useOldCommandLine(drill: OldCluster, txId: string): Promise<void> {
   const { old, stage, cluster, nodes, path } = drill;
   const [node, ...others] = nodes;
-  const { run, attempt } = drill.cli(old, node);
+  const { run } = drill.cli(old, node);
   const ask = (...words: readonly string[]) => run(...words, "--node", node.url);
   await stage.vote(txId, others, "42");
   assert.match(await ask("vote", txId, "42", "--wait"), /CONFIRMED/);
   assert.match(await ask("tx", RESULT.txId), new RegExp(RESULT.value));
-  // The upgrade page names this symptom.
-  const { code, stdout, stderr } = await attempt("ask", ANSWERED, "7", "--node", node.url);
-  assert.equal(code, 1);
-  assert.match(stdout + stderr, /is not a Quorate node of this version/);
+  assert.match(await ask("ask", ANSWERED, "7"), new RegExp(ANSWERED));
   assert.match(await ask("status", "--all"), /trustee-4/);
   assert.match(await ask("bans"), new RegExp(OFFENDER));
   assert.match(await ask("receipts"), /already_voted/);

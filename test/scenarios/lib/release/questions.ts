@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { createNodeClient } from "@quorate/api";
 import type { LocalNode } from "@quorate/dev/cluster";
 import type { AdditionSteps } from "./addition.ts";
 import type { OldCluster } from "./old-cluster.ts";
@@ -10,39 +9,39 @@ export const ANSWERED = "answered-by-old";
 const CARRIED = "carried-over";
 const MIXED = "asked-while-mixed";
 
-/** Backends ask questions before, during and after the upgrade. They have upgraded their client first. */
+/** Backends with the old client ask questions before, during and after the upgrade. */
 export async function questions(drill: OldCluster): Promise<AdditionSteps> {
   const { stage, nodes } = drill;
   // The checker accepts only results that it has been told of.
   for (const name of [ANSWERED, CARRIED, MIXED]) stage.load.offer(`${name}:1`, [], VALUE);
-  await give(ANSWERED, nodes);
-  await give(CARRIED, nodes.slice(0, 2));
+  await give(drill, ANSWERED, nodes);
+  await give(drill, CARRIED, nodes.slice(0, 2));
   await expectAnswered(drill, ANSWERED, nodes);
   return {
     whileMixed: async () => {
       // Exactly t values, so that the result needs nodes of both releases.
-      await give(MIXED, nodes.slice(1));
+      await give(drill, MIXED, nodes.slice(1));
       await expectAnswered(drill, MIXED, nodes.slice(1));
     },
     afterUpgrade: async () => {
-      await give(CARRIED, nodes.slice(2, 3));
+      await give(drill, CARRIED, nodes.slice(2, 3));
       await expectAnswered(drill, CARRIED, nodes.slice(0, 3));
       await expectAnswered(drill, ANSWERED, nodes);
     },
   };
 }
 
-async function give(name: string, nodes: readonly LocalNode[]): Promise<void> {
-  await Promise.all(nodes.map((node) => createNodeClient(node).give(name, VALUE)));
+async function give(drill: OldCluster, name: string, nodes: readonly LocalNode[]): Promise<void> {
+  await Promise.all(nodes.map((node) => drill.oldApi.createNodeClient(node).give(name, VALUE)));
 }
 
 async function expectAnswered(
-  { until }: OldCluster,
+  { oldApi, until }: OldCluster,
   name: string,
   nodes: readonly LocalNode[],
 ): Promise<void> {
   for (const node of nodes) {
-    const read = () => createNodeClient(node).question(name);
+    const read = () => oldApi.createNodeClient(node).question(name);
     await until(`${name} at ${node.name}`, async () => (await read()).state === "answered");
     assert.partialDeepStrictEqual((await read()).result, { value: VALUE, attempt: 1 });
   }

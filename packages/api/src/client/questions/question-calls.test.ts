@@ -7,6 +7,7 @@ import { createNodeClient, QuestionError } from "../../index.ts";
 const WAITING = {
   state: "waiting",
   attempt: 1,
+  nextAttempt: null,
   awaited: [],
   retryAt: null,
   result: null,

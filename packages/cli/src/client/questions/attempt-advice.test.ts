@@ -26,6 +26,7 @@ const QUESTION = {
   state: "waiting",
   value: "7",
   attempt: 1,
+  nextAttempt: null,
   awaited: ["trustee-3"],
   retryAt: null,
   result: null,

@@ -26,6 +26,7 @@ const TRUSTEE = {
 const WAITING = {
   state: "waiting",
   attempt: 1,
+  nextAttempt: null,
   awaited: [],
   retryAt: null,
   result: null,

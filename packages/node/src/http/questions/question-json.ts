@@ -23,6 +23,7 @@ export function questionJson(question: Stored, nodeId: NodeId, isDryRun = false)
     trustees: trustees.map((trustee) => trusteeJson(trustee, isOpen)),
     ...(standingVote !== null && { standingVote: standingVote.toString() }),
     attempt,
+    nextAttempt: null,
     ...(state === "disputed" && { dispute: isDissentKnown ? "dissent" : "unknown" }),
     awaited: wait === null || NOT_AWAITED.has(wait.kind) ? [] : wait.trustees,
     retryAt: wait?.kind === "pause" ? until : null,
