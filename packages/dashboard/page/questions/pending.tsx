@@ -11,7 +11,7 @@ const TITLE = "Awaiting this trustee";
 const PAGE_ROWS = 50;
 const OVERVIEW_ROWS = 5;
 
-/** The view of the ids on which other trustees have voted, and this one has not. */
+/** The view of the ids and questions that lack this trustee's value, or its decision in a dispute. */
 export function Pending({ status, address }: { status: NodeStatus; address: Address }) {
   const polled = usePolled<PendingPage>(pathWith("/v1/pending", { after: address.after, limit: PAGE_ROWS }));
   const page = polled.answer;
@@ -25,15 +25,22 @@ export function Pending({ status, address }: { status: NodeStatus; address: Addr
   );
 }
 
-/** The most urgent of those ids, if there are any. */
+/** The most urgent of those that lack a value, if there are any. The overview lists disputes separately. */
 export function FirstPending({ status }: { status: NodeStatus }) {
-  const page = usePolled<PendingPage>(pathWith("/v1/pending", { limit: OVERVIEW_ROWS })).answer;
-  if (!page?.pending.length) return null;
+  const page = usePolled<PendingPage>(pathWith("/v1/pending", { limit: PAGE_ROWS })).answer;
+  const rows = page?.pending.filter(({ dissenters }) => dissenters === undefined) ?? [];
+  if (page === null || rows.length === 0) return null;
   return (
     <Section id="pending" title={TITLE} aside={<a href={hashOf({ view: "pending" })}>All {page.total}</a>}>
-      <PendingTable rows={page.pending} status={status} />
+      <PendingTable rows={rows.slice(0, OVERVIEW_ROWS)} status={status} />
     </Section>
   );
+}
+
+function PendingStatus({ entry: { dissenters, status, question } }: { entry: PendingEntry }) {
+  if (dissenters) return <><Badge tone="warn">disputed</Badge> <small>by {someNames(dissenters)}</small></>;
+  if (status === "ABORTED_BYZANTINE") return <><Badge tone="warn">timed out</Badge> <small>ask {question}</small></>;
+  return <Status code={status} />;
 }
 
 function PendingTable({ rows, status }: { rows: readonly PendingEntry[]; status: NodeStatus }) {
@@ -46,8 +53,7 @@ function PendingTable({ rows, status }: { rows: readonly PendingEntry[]; status:
       attributesOf={({ txId }) => ({ key: txId, "data-pending": txId })}
       columns={{
         Id: ({ txId, question, openedAt }) => (openedAt === null && question !== null ? <QuestionLink name={question} /> : <IdLink txId={txId} />),
-        Status: (entry) =>
-          entry.dissenters ? <><Badge tone="warn">disputed</Badge> <small>by {someNames(entry.dissenters)}</small></> : entry.status === "ABORTED_BYZANTINE" ? <><Badge tone="warn">timed out</Badge> <small>ask {entry.question}</small></> : <Status code={entry.status} />,
+        Status: (entry) => <PendingStatus entry={entry} />,
         "Has a value": ({ voters }) => someNames(voters),
         Awaited: ({ voters }) => someNames(trustees.filter((nodeId) => !voters.includes(nodeId))),
         Deadline: ({ deadlineAt }) => (deadlineAt === null ? "none yet" : clockTime(deadlineAt)),

@@ -26,6 +26,7 @@ export async function playAmount(stage: Stage): Promise<void> {
   await page.locator(`#needs [data-question=${AMOUNT}]`).waitFor();
   await page.locator(`#questions [data-question=${AMOUNT}]`).waitFor();
   await page.locator("#pending").getByRole("link", { name: "late-1" }).waitFor();
+  assert.equal(await page.locator("#pending [data-pending]").count(), 1, "no dispute is repeated");
   await page.locator("#verdict h2").getByText("A question is disputed").waitFor();
   await inspect("8-overview", "#needs tbody th");
   await page.setViewportSize({ width: 390, height: 844 });
