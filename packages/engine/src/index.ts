@@ -18,7 +18,7 @@ export type { SubmitterUses } from "./delivery/uses.ts";
 export { readChangedConfig } from "./shared/contract/changed-config.ts";
 export { drainTrustee } from "./shared/contract/drain-trustee.ts";
 export { agreedHead, readSpent } from "./shared/contract/read-spent.ts";
-export { recentBlock, RecentRecords } from "./shared/contract/recent-records.ts";
+export { RecentRecords, recentBlock } from "./shared/contract/recent-records.ts";
 export { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 export { type ExportDependencies, exportEvidence } from "./shared/evidence/export-evidence.ts";
 export { Muted } from "./shared/evidence/muted.ts";
@@ -40,8 +40,8 @@ export {
   recordOf,
   storedVotesSay,
   type VotesSay,
-  votesSay,
   type VotesSayDependencies,
+  votesSay,
 } from "./shared/evidence/votes-say.ts";
 export { Sources } from "./shared/ledger/sources.ts";
 export {
@@ -63,16 +63,15 @@ export { forgetOldest, growingLru } from "./shared/util/lru.ts";
 export { MovingAverage } from "./shared/util/moving-average.ts";
 export { overriding } from "./shared/util/port-overrides.ts";
 export { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
-export { TrusteeNode } from "./trustee-node.ts";
 export { finalityChecks } from "./trustee/feed/finality-checks.ts";
 export { type IdSource, ledgerIds } from "./trustee/feed/id-sources.ts";
 export { OutcomeFeed } from "./trustee/feed/outcome-feed.ts";
 export { logMetrics } from "./trustee/monitoring/log-metrics.ts";
-export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
 export { questionMetrics } from "./trustee/monitoring/question-metrics.ts";
 export { summarizeQuestions } from "./trustee/monitoring/question-summary.ts";
-export { VoteTurn } from "./trustee/monitoring/vote-turn.ts";
+export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
 export type { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
+export { VoteTurn } from "./trustee/monitoring/vote-turn.ts";
 export type { FoundId } from "./trustee/node-events.ts";
 export type {
   ConnectedMode,
@@ -80,8 +79,8 @@ export type {
   ModeOptions,
   OrderingMode,
 } from "./trustee/ordering-mode.ts";
-export type { Standing } from "./trustee/outcomes/known-results.ts";
 export type { FinalEvents } from "./trustee/outcomes/final-events.ts";
+export type { Standing } from "./trustee/outcomes/known-results.ts";
 export type {
   Asked,
   NameUse,
@@ -101,6 +100,7 @@ export {
 export { RecordReview } from "./trustee/records/record-review.ts";
 export type { RecordedSpan, RecordSink } from "./trustee/records/record-sink.ts";
 export type { NodeUses } from "./trustee/uses.ts";
-export { charterFor, type CharterForDependencies } from "./trustee/voting/charter-for.ts";
+export { type CharterForDependencies, charterFor } from "./trustee/voting/charter-for.ts";
 export type { ScreenRefusal } from "./trustee/voting/may-sign.ts";
-export { liveTrustees, rendezvousRank } from "./trustee/voting/rendezvous.ts";
+export { liveTrustees, ownerOf, rendezvousRank } from "./trustee/voting/rendezvous.ts";
+export { TrusteeNode } from "./trustee-node.ts";

@@ -20,7 +20,9 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   const size = keepingEtcdSize(settings);
   const store = createEtcdTallyStore({ ...etcd, ...size, security, clusterId }, shared);
   const access = ledgerAccessOf(parts.submitter);
-  const sources = settings.ledger.sources.map((url) => ledgerAt(url, access));
+  const sources = settings.ledger.sources.map((url) =>
+    ledgerAt(url, { ...access, wantsPacks: true }),
+  );
   const ledger =
     sources.length === 0
       ? undefined
@@ -36,7 +38,7 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   const own = { store, accusations: parts.accusations };
   const wrapped = parts.wrap?.(own) ?? own;
   const mode = wireEtcd(
-    { store: wrapped.store, ledger, spent: { index, mark: store } },
+    { store: wrapped.store, ledger, spent: { index, mark: store }, link: parts.gossip.link },
     { ...BATCHING, ...settings.pipeline },
   );
   return {

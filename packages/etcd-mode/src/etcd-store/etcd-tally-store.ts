@@ -50,6 +50,7 @@ import { listsIn } from "./tally/listing.ts";
 import { purgesIn } from "./tally/purge.ts";
 import { receiptsIn } from "./tally/receipts.ts";
 import { retirementIn } from "./tally/retire.ts";
+import { signatureWriter } from "./tally/signature-writes.ts";
 import { batchesIn, ledgerIn, proposalsIn } from "./tally/signing.ts";
 import { violationsIn } from "./tally/violations.ts";
 import { type LineagePin, watchRevisions } from "./watch.ts";
@@ -126,6 +127,7 @@ export function createEtcdTallyStore(
   const dataKeys = dataKeysOf(keys);
   const hosts = new EtcdHosts({ ...settings, dataKeys }, { clock, logger, durations });
   const etcd: Etcd = { hosts, clusterId, keys, clock, logger };
+  const writeSignature = signatureWriter(etcd);
   const balancers = new LoadBalancers(hosts);
   const lineage: LineagePin = { id: null };
   const bookmarks = new Bookmarks(hosts, keys.beacon);
@@ -145,9 +147,9 @@ export function createEtcdTallyStore(
     ...commitsIn(etcd),
     ...listsIn(etcd),
     ...violationsIn(etcd),
-    ...batchesIn(etcd),
+    ...batchesIn(etcd, writeSignature),
     ...abortRequestsIn(etcd),
-    ...ledgerIn(etcd),
+    ...ledgerIn(etcd, writeSignature),
     ...purgesIn(etcd),
     ...retirementIn(etcd),
     ...maintenanceOf(etcd, settings.quotaBytes ?? null),

@@ -1,5 +1,6 @@
 import type {
   AbortRequests,
+  CheckpointExchange,
   SignatureAnswers,
   TallyRetirement,
   TallyStore,
@@ -16,6 +17,7 @@ import type { LedgerError } from "@quorate/ledger";
 import { AbortDeadlines } from "./abort-deadlines.ts";
 import { ClaimedIds } from "./claimed-ids.ts";
 import { EtcdOrdering } from "./etcd-ordering.ts";
+import { type JointDependencies, JointSignatures } from "./joint-signatures.ts";
 import type { PipelineOptions } from "./pipeline/vote-pipeline-options.ts";
 import { RetiredIds } from "./retirement/retired-ids.ts";
 import type { SpentPorts } from "./retirement/spent-keys.ts";
@@ -38,6 +40,7 @@ export const BATCHING: Batching = {
 /** etcd, as a node uses it. */
 export type NodeStore = TallyStore &
   SignatureAnswers &
+  Pick<CheckpointExchange, "reply"> &
   Pick<AbortRequests, "requestAborts"> &
   Pick<TallyRetirement, "listDecided" | "readRetiredThrough"> & {
     /** Lists the running submitters, leading or standing by. */
@@ -49,6 +52,8 @@ export interface EtcdPorts {
   /** If omitted, this trustee does not cosign the submitter's ledger. */
   readonly ledger?: WitnessPorts | undefined;
   readonly spent: SpentPorts;
+  /** Carries signatures to the node that writes them. */
+  readonly link: JointDependencies["link"];
 }
 
 export interface EtcdMode extends OrderingMode {
@@ -63,7 +68,7 @@ export interface EtcdMode extends OrderingMode {
  *     vote → pipeline → retired → etcd → the node's watch → claimed, abortDeadlines, witness
  */
 export function wireEtcd(ports: EtcdPorts, batching: Batching = BATCHING): EtcdMode {
-  const { store: etcd, spent, ledger } = ports;
+  const { store: etcd, spent, ledger, link } = ports;
   const hasSubmitter = async (): Promise<boolean> => (await etcd.readSubmitters()).length > 0;
   const listDecided: NodeStore["listDecided"] = (page, call) => etcd.listDecided(page, call);
   let witness: Witness | undefined;
@@ -96,12 +101,18 @@ export function wireEtcd(ports: EtcdPorts, batching: Batching = BATCHING): EtcdM
     const claimed = new ClaimedIds(node.view);
     const abortDeadlines = new AbortDeadlines({ ...node, store, journal: node.outcomes });
     const commits = overriding(etcd, { watch: ordering.watchStore });
-    witness = ledger && new Witness(nodeId, { ...node, ...ledger, store: commits });
+    const joint = new JointSignatures(nodeId, { ...node, link, store: etcd });
+    if (ledger !== undefined) {
+      const exchange = overriding(ledger.exchange, { reply: joint.reply });
+      witness = new Witness(nodeId, { ...node, ...ledger, exchange, store: commits });
+    }
 
     const { events } = node;
     events.opening.add((call) => retired.open(call));
     events.opening.add((call) => rollbacks.open(call));
     events.closing.add(() => retired.close());
+    events.closing.add(() => joint.stop());
+    events.applied.add((set) => joint.onChanges(set));
     events.applied.add((set) => claimed.onChanges(set));
     events.applied.add((set) => retired.onChanges(set));
     events.touched.add((txIds) => abortDeadlines.onView(txIds));
@@ -134,7 +145,7 @@ export function wireEtcd(ports: EtcdPorts, batching: Batching = BATCHING): EtcdM
         readLineage: async (call) => (await etcd.lineage(call)).id,
         rollbacks,
       },
-      inbox: store,
+      inbox: overriding(store, { answer: joint.answer }),
       requestAborts: (txIds, call) => etcd.requestAborts(nodeId, txIds, call),
       awaitedDeadlineMs: (txId) => abortDeadlines.awaitedMs(txId),
       hasSubmitter,

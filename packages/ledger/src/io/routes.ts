@@ -6,6 +6,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { LRUCache } from "lru-cache";
 import { MANIFEST } from "../documents.ts";
 import { tileIn } from "../memory-store.ts";
+import { PACK_TILES_MAX, PACK_TYPE, pack } from "./packs.ts";
 import { type LedgerReader, type LedgerRoutes, type LivePosition, ledgerReader } from "./reader.ts";
 import { type CheckWriter, isSignedRequest } from "./writer-signature.ts";
 
@@ -92,6 +93,12 @@ function addFiles(app: FastifyInstance, reader: LedgerReader, policy: LedgerPoli
   );
 }
 
+/** The tiles that the query's `also` asks for. None if it is malformed. */
+function furtherTilesOf({ query }: FastifyRequest): readonly string[] {
+  const paths = String(Object(query)["also"] ?? "").split(",");
+  return paths.length < PACK_TILES_MAX && paths.every(tileIn) ? paths : [];
+}
+
 function fileSender(reader: LedgerReader, isPublic: boolean) {
   const waiting = new Map<string, number>();
   const count = (caller: string, more: number): number => {
@@ -107,12 +114,20 @@ function fileSender(reader: LedgerReader, isPublic: boolean) {
     lookups.set(path, lookup);
     return lookup;
   };
-  // A short-lived cache, because all trustees request the same tiles at the same moment.
+  const load = async (path: string) => (await recent(path)) ?? (await reader.file(path));
+  const loadPack = async (paths: readonly string[]): Promise<Uint8Array | null> => {
+    const loaded = await Promise.all(paths.map(load));
+    const found = loaded.slice(0, [...loaded, null].indexOf(null)).filter((tile) => tile !== null);
+    return found.length === 0 ? null : await pack(found);
+  };
+  // A short-lived cache, because all trustees request the same tiles at the same moment. A pack's
+  // key lists its paths.
   const tiles = new LRUCache<string, Uint8Array>({
     maxSize: 16 * 1_048_576,
     sizeCalculation: (bytes) => bytes.length + 1,
     ttl: 5_000,
-    fetchMethod: async (path) => (await recent(path)) ?? (await reader.file(path)) ?? undefined,
+    fetchMethod: async (key) =>
+      (await (key.includes(",") ? loadPack(key.split(",")) : load(key))) ?? undefined,
     ignoreFetchAbort: true,
   });
   return async (path: string, request: FastifyRequest, reply: FastifyReply) => {
@@ -121,17 +136,18 @@ function fileSender(reader: LedgerReader, isPublic: boolean) {
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
     // Tiles in memory are served even beyond the limit, because the trustees may share a token, or
     // behind a proxy an address.
-    const isBusy = count(caller, 0) >= WAITING_MAX && !tiles.has(path) && !(await recent(path));
+    const isAtLimit = count(caller, 0) >= WAITING_MAX;
+    const isBusy = isAtLimit && !tiles.has(path) && !(await recent(path));
     if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
+    const further = type || isAtLimit ? [] : furtherTilesOf(request);
     count(caller, 1);
-    const bytes = await (type ? reader.file(path) : tiles.fetch(path)).finally(() =>
-      count(caller, -1),
-    );
+    const reading = type ? reader.file(path) : tiles.fetch([path, ...further].join());
+    const bytes = await reading.finally(() => count(caller, -1));
     if (!bytes) throw refuse("LEDGER_LACKS", { what: "such file" });
     const publicCaching = type ? "no-cache" : "max-age=60";
     return (
       reply
-        .type(type ?? "application/octet-stream")
+        .type(type ?? (further.length > 0 ? PACK_TYPE : "application/octet-stream"))
         // A proxy's cache would give a private file to callers without a token.
         .header("cache-control", isPublic ? publicCaching : "no-store")
         .header("x-content-type-options", "nosniff")

@@ -10,6 +10,7 @@ import { httpGet } from "@quorate/platform/http";
 import type { ServerTrust } from "@quorate/platform/http/trust";
 import { tileIn } from "../memory-store.ts";
 import { ENTRY_BYTES_MAX } from "../tlog/tiles.ts";
+import { gathering, PACK_TYPE, type ReadSome, unpack } from "./packs.ts";
 import type { SignRequest } from "./writer-signature.ts";
 
 const TIMEOUT_MS = 20_000;
@@ -39,6 +40,11 @@ export interface LedgerAccess {
   readonly remedy?: string | undefined;
   /** What to do if the server's CA is unknown. */
   readonly caRemedy?: string | undefined;
+  /**
+   * Asks for packs of tiles. A server that has none sends the first tile, so a static host would only
+   * be read more slowly.
+   */
+  readonly wantsPacks?: boolean | undefined;
 }
 
 /** A node or submitter answers at the URL, but serves no ledger there. */
@@ -66,21 +72,24 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
   const { origin, pathname } = new URL(url);
   const name = `${origin}${pathname.replace(/\/(checkpoint)?$/, "") || "/ledger"}`;
   let hasServedCheckpoint = false;
-  const read = async (path: string, signal: AbortSignal): Promise<Uint8Array | null> => {
+  const read = async (paths: readonly string[], signal: AbortSignal): Promise<Uint8Array[]> => {
+    const [path = ""] = paths;
     let isKnownUp = false;
     for (let failures = 0; ;) {
-      const answer = await request(name, path, access, signal);
+      const answer = await request(name, paths, access, signal);
       refuseIfClosed(name, path, access, answer);
       const kind = kindOf(path, answer, hasServedCheckpoint && !isKnownUp);
-      if (kind === "missing") return null;
+      if (kind === "missing") return [];
       if (kind === "file") {
+        if (access.wantsPacks && answer.headers["content-type"] === PACK_TYPE)
+          return await unpack(answer.body, bytesMaxOf(paths));
         const file = fileIn(answer);
         hasServedCheckpoint ||= path === "checkpoint";
-        return file;
+        return [file];
       }
       if (kind === "missing or down") {
         // A server that is down lacks its checkpoint too, so this read waits for it.
-        await read("checkpoint", signal);
+        await read(["checkpoint"], signal);
         isKnownUp = true;
         continue;
       }
@@ -89,24 +98,32 @@ export function ledgerAt(url: string, access: LedgerAccess = {}): LedgerFiles {
       await sleep(pauseAfter(answer), undefined, { signal });
     }
   };
-  return {
-    name,
-    read: async (path, { signal } = {}) => {
-      const limit = AbortSignal.timeout(TIMEOUT_MS);
-      try {
-        return await read(path, signal ? AbortSignal.any([signal, limit]) : limit);
-      } catch (cause) {
-        signal?.throwIfAborted();
-        if (cause instanceof LedgerOffError || cause instanceof LedgerPrivateError) throw cause;
-        // For an unknown CA, Node's own message advises trusting it for every host.
-        const tls = tlsProblemOf(messageOf(cause), "other", access.caRemedy);
-        const why = limit.aborted ? "no answer in time" : (tls?.sentence ?? messageOf(cause));
-        throw new Error(`${name}/${path} can't be read: ${why}${proxyAdvice(name, process)}`, {
-          cause,
-        });
-      }
-    },
+  const readSome: ReadSome = async (paths, { signal }) => {
+    const limit = AbortSignal.timeout(TIMEOUT_MS);
+    try {
+      return await read(paths, signal ? AbortSignal.any([signal, limit]) : limit);
+    } catch (cause) {
+      signal?.throwIfAborted();
+      if (cause instanceof LedgerOffError || cause instanceof LedgerPrivateError) throw cause;
+      // For an unknown CA, Node's own message advises trusting it for every host.
+      const tls = tlsProblemOf(messageOf(cause), "other", access.caRemedy);
+      const why = limit.aborted ? "no answer in time" : (tls?.sentence ?? messageOf(cause));
+      throw new Error(`${name}/${paths[0]} can't be read: ${why}${proxyAdvice(name, process)}`, {
+        cause,
+      });
+    }
   };
+  const readOne: LedgerFiles["read"] = async (path, options = {}) =>
+    (await readSome([path], options))[0] ?? null;
+  return { name, read: access.wantsPacks ? gathering(readSome, readOne) : readOne };
+}
+
+/** The limit on the size of these files together. */
+function bytesMaxOf(paths: readonly string[]): number {
+  return paths.reduce((sum, path) => {
+    const { tile } = tileIn(path) ?? {};
+    return sum + (tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX);
+  }, 0);
 }
 
 interface Answer {
@@ -117,22 +134,26 @@ interface Answer {
   readonly refusal: { readonly code: string; readonly message: string } | null;
 }
 
-/** Asks for a file once. @throws if no answer comes, or if it is too long for that file */
+/**
+ * Asks once for a file, and for the tiles that the server may add to it.
+ * @throws if no answer comes, or if it is too long for those files
+ */
 async function request(
   name: string,
-  path: string,
+  paths: readonly string[],
   access: LedgerAccess,
   signal: AbortSignal,
 ): Promise<Answer> {
+  const [path = "", ...further] = paths;
   const authorization = authorizationFor(name, path, access);
-  const response = await httpGet(`${name}/${path}`, {
+  const query = further.length > 0 ? `?also=${further.join()}` : "";
+  const response = await httpGet(`${name}/${path}${query}`, {
     ...access.tls,
     headers: { "accept-encoding": "identity", ...(authorization && { authorization }) },
     timeout: IDLE_MS,
     signal,
   });
-  const { tile } = tileIn(path) ?? {};
-  let room = tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX;
+  let room = bytesMaxOf(paths);
   const chunks: Buffer[] = [];
   for await (const chunk of response as AsyncIterable<Buffer>) {
     room -= chunk.length;

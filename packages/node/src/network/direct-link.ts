@@ -14,8 +14,8 @@ const OPENING_MAX = 16;
 type OnMessage = (from: PeerId, data: Uint8Array) => Promise<number> | number;
 
 /**
- * Point-to-point messages between trustees in BFT mode. Consensus has its own stream and rate
- * limit, so other messages cannot delay a block. @see PeerLink
+ * Point-to-point messages between trustees, in etcd mode only for signatures. Consensus has its own
+ * stream and rate limit, so other messages cannot delay a block. @see PeerLink
  */
 export class DirectLink implements PeerLink {
   peers: ReadonlySet<PeerId> = new Set();

@@ -11,8 +11,11 @@ interface SimEtcdPorts {
   readonly spent?: EtcdPorts["spent"] | undefined;
 }
 
+/** It reaches no peer, so each node writes its own signatures, as in any cluster below 20 trustees. */
+const NO_LINK: EtcdPorts["link"] = { listen() {}, send() {}, isConnected: () => false };
+
 /** etcd orders the votes. The cluster has no submitter unless the test runs one. */
 export const etcdMode: SimMode<SimEtcdPorts, NodeOrder> = (_base, ports) => {
   const { store, ledger, spent = { index: memorySpentIndex(), mark: store } } = ports;
-  return { mode: wireEtcd({ store, ledger, spent }), store, repairs: store };
+  return { mode: wireEtcd({ store, ledger, spent, link: NO_LINK }), store, repairs: store };
 };

@@ -31,14 +31,14 @@ export function rendezvousRank(txId: TxId, self: NodeId, live: readonly NodeId[]
     .length;
 }
 
-/** The index in `live` of the id's owner, the node that writes its votes first. */
-export function ownerOf(txId: TxId, live: readonly NodeId[]): number {
-  const start = startOf(txId);
+/** The index in `live` of the node that first writes an id's votes, or the signatures on a batch. */
+export function ownerOf(id: string, live: readonly NodeId[]): number {
+  const start = startOf(id);
   const weights = live.slice(0, OWNERS_MAX).map((node) => weight(start, node));
   return weights.indexOf(Math.max(...weights));
 }
 
-const startOf = (txId: TxId): number => fnv(fnv(0x811c9dc5, txId), "\0");
+const startOf = (id: string): number => fnv(fnv(0x811c9dc5, id), "\0");
 
 /**
  * 32-bit FNV-1a with a final mix. It need not be cryptographic: choosing ids that map to one owner

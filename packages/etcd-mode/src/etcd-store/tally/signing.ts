@@ -22,6 +22,7 @@ import { type Etcd, ignore, readKeys } from "../layout/changes.ts";
 import { signerOf } from "../layout/keys.ts";
 import { readVotes } from "../layout/read-votes.ts";
 import { readSignature, writeBatch } from "../layout/values.ts";
+import type { WriteSignature } from "./signature-writes.ts";
 
 // Maximum batches per read. At 30 kB each, a reply has at most 15 MB. A submitter has only a few
 // open at once.
@@ -32,7 +33,7 @@ const WITHDRAWN_PER_TXN = 60;
 // writer that adds more can hide signatures, but that only causes delay.
 const SIGNATURES_READ = 2 * LIMITS.trusteesMax;
 
-export function batchesIn(etcd: Etcd): SignatureExchange {
+export function batchesIn(etcd: Etcd, writeSignature: WriteSignature): SignatureExchange {
   const { hosts, keys, clusterId } = etcd;
   return {
     ask: async (batch, options) => {
@@ -44,8 +45,8 @@ export function batchesIn(etcd: Etcd): SignatureExchange {
     // batch that was withdrawn meanwhile.
     answer: async (batchId, signer, signature, options) => {
       const compare = [op.present(keys.batch(batchId))];
-      const success = [op.put(keys.signature(batchId, signer), signature)];
-      await hosts.write("signing", { compare, success }, options);
+      const key = keys.signature(batchId, signer);
+      await writeSignature(key, { compare, success: [op.put(key, signature)] }, options);
     },
 
     asked: async (options) => {
@@ -69,15 +70,21 @@ export function batchesIn(etcd: Etcd): SignatureExchange {
   };
 }
 
-export function ledgerIn(etcd: Etcd): CheckpointExchange & PastVotes {
+export function ledgerIn(
+  etcd: Etcd,
+  writeSignature: WriteSignature,
+): CheckpointExchange & PastVotes {
   const { hosts, keys } = etcd;
-  // Always writes, even if the text is unchanged, because the watch event wakes the other
-  // processes.
-  const put = async (key: string, text: string, options?: AbortOptions): Promise<void> =>
-    void (await hosts.write("signing", { success: [op.put(key, text)] }, options));
   return {
-    request: (text, options) => put(keys.ledgerRequest, text, options),
-    reply: (nodeId, text, options) => put(keys.ledgerReply(nodeId), text, options),
+    // These two always write, even if the text is unchanged, because the watch event wakes the other
+    // processes.
+    request: async (text, options) => {
+      await hosts.write("signing", { success: [op.put(keys.ledgerRequest, text)] }, options);
+    },
+    reply: (nodeId, text, options) => {
+      const key = keys.ledgerReply(nodeId);
+      return writeSignature(key, { success: [op.put(key, text)] }, options);
+    },
     isCompacted: (revision, options) =>
       readRange(hosts, "signing", op.get(keys.ledgerRequest, { revision }), options).then(
         () => false,

@@ -1,0 +1,87 @@
+import { createHttpServer } from "@quorate/platform/http";
+import { memoryLogger, nodeVoteSigner, testCluster } from "@quorate/testkit";
+import { expect, onTestFinished, test } from "vitest";
+import { LedgerCopy } from "../copy.ts";
+import { sampleLedger } from "../sample.ts";
+import { headIn, readText } from "../shard.ts";
+import { pack, unpack } from "./packs.ts";
+import { addLedgerRoutes } from "./routes.ts";
+import { ledgerAt } from "./url.ts";
+
+const crypto = testCluster({ trustees: 5, threshold: 4 });
+const sampleOf = (transactions: number) =>
+  sampleLedger({ transactions, frameVotes: 1, signerOf: nodeVoteSigner }, crypto);
+/** Eight entry bundles. */
+const files = await sampleOf(290);
+const head = headIn(await readText(files, "checkpoint"));
+const bundle = (index: number) => `${head.year}/tile/entries/00${index}`;
+
+/** @param hasPacks false for a server that ignores the query, as release 0.7.0 and static hosts do */
+async function serve(hasPacks = true) {
+  const options = { host: "127.0.0.1", port: 0, logger: memoryLogger(), tokens: () => [] };
+  const server = createHttpServer(options);
+  const served = { requests: 0, bytes: 0 };
+  server.addRoutes((app) => {
+    app.addHook("onRequest", async (request) => {
+      if (!hasPacks) request.query = {};
+    });
+    app.addHook("onSend", async (_request, _reply, payload: Buffer) => {
+      served.requests++;
+      served.bytes += payload.length;
+    });
+    addLedgerRoutes(app, { files, onDamage() {} }, { open: ["ledger"] });
+  });
+  onTestFinished(() => server.stop());
+  await server.start();
+  return { url: `http://127.0.0.1:${server.address()?.port}`, served };
+}
+
+/** A node's copy follows the ledger. @returns what that has cost the server */
+async function follow({ wantsPacks, hasPacks }) {
+  const { url, served } = await serve(hasPacks);
+  const copy = await LedgerCopy.load(await sampleOf(1), crypto);
+  await copy.follow(ledgerAt(url, { wantsPacks }), head, {});
+  expect(copy.head).toMatchObject({ size: head.size, root: head.root });
+  return served;
+}
+
+test("packs cost the server 3 requests in place of 10, and a third of the bytes", async () => {
+  const plain = await follow({ wantsPacks: false, hasPacks: true });
+  const packed = await follow({ wantsPacks: true, hasPacks: true });
+  expect([plain.requests, packed.requests]).toEqual([10, 3]);
+  expect(packed.bytes).toBeLessThan(plain.bytes / 3);
+});
+
+test("a server without packs is read tile by tile, in no more requests", async () => {
+  expect((await follow({ wantsPacks: true, hasPacks: false })).requests).toBe(10);
+});
+
+test("a missing tile is missing, and hides none that was asked for with it", async () => {
+  const ledger = ledgerAt((await serve()).url, { wantsPacks: true });
+  for (const indexes of [
+    [0, 9, 1],
+    [9, 0, 1],
+    [0, 1, 2, 3, 4, 9],
+  ]) {
+    const sizesIn = (source) =>
+      Promise.all(indexes.map(async (index) => (await source.read(bundle(index)))?.length));
+    expect(await sizesIn(ledger)).toEqual(await sizesIn(files));
+  }
+});
+
+test.each(["policy", `${bundle(1)},`, [1, 2, 3, 4].map(bundle).join()])(
+  "the server adds nothing for also=%s",
+  async (also) => {
+    const answer = await fetch(`${(await serve()).url}/ledger/${bundle(0)}?also=${also}`);
+    expect(answer.headers.get("content-type")).toBe("application/octet-stream");
+    expect((await answer.bytes()).length).toBe((await files.read(bundle(0))).length);
+  },
+);
+
+test("a pack that is too long, or has too many or empty tiles, is refused", async () => {
+  const tile = new Uint8Array(1_000);
+  expect(await unpack(await pack([tile, tile]), 2_000)).toHaveLength(2);
+  await expect(unpack(await pack([tile, tile]), 1_000)).rejects.toThrow(/larger/);
+  for (const tiles of [Array(5).fill(tile), [new Uint8Array()]])
+    await expect(unpack(await pack(tiles), 9_000)).rejects.toThrow(/damaged/);
+});
