@@ -127,8 +127,10 @@ class Load {
     // A crash breaks the connection.
     process.onEnd(() => answered(1_000));
     // As the node's route does it.
-    process.enter(() => {
-      const hasRoom = node.intake.hasRoom(1, parks);
+    process.enter(async () => {
+      let hasRoom = node.intake.hasRoom(1, parks);
+      const waits = !parks && !hasRoom && node.intake.isTurnNear([txId]);
+      if (waits) hasRoom = await node.intake.waitForTurn(txId);
       const seconds = node.parking.park(txId, 7n, parks && !hasRoom);
       if (seconds !== null) return answered(1_000 * seconds);
       node.cast(txId, 7n, hasRoom).then(

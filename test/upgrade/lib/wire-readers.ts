@@ -136,7 +136,7 @@ async function startOverloadedNode({ load }: Release) {
   });
   const node = {
     set: SIGNING.set,
-    intake: { hasRoom: () => false, retrySeconds: () => 1 },
+    intake: { hasRoom: () => false, isTurnNear: () => false, retrySeconds: () => 1 },
     parking: { canPark: true, park: (_txId, _value, isAsked) => (isAsked ? 3 : null) },
   };
   const feed = http.createEventFeed({ hello: () => ({}), logger });

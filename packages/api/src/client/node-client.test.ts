@@ -410,6 +410,12 @@ test("a parked vote waits for Retry-After, and each timeout says that it may sti
   });
 });
 
+test("a parked vote is retried within retryMs, although Retry-After is longer", async () => {
+  const { client } = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 24 });
+  const onRetry = () => expect.fail("will be retried");
+  await expect(client.vote("tx", "7", { retryMs: 15_000, onRetry })).rejects.toThrow("retried");
+});
+
 test("an abort ends the wait for Retry-After", async () => {
   const { client } = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 30 });
   const stop = new AbortController();

@@ -61,6 +61,8 @@ const WINDOW = 16_384;
  * ms. Such a node answers at once, so each vote would otherwise cost it a request.
  */
 const GATHER_MS = 100;
+/** A parked vote's pause is not shortened below this many ms, because each repeat loads the node. */
+const SHORTENED_PAUSE_MS_MIN = 10_000;
 /** Bytes reserved for the JSON that wraps a batch's votes. */
 const ENVELOPE_BYTES = 16;
 
@@ -208,7 +210,8 @@ export class VoteQueue {
     } else if (result.kind === "parked") {
       vote.wasParked = true;
       this.#enter(vote, "overloaded");
-      this.#retryOrFail(vote, pending(vote.ballot.txId, "parked"), nowMs + result.retryAfterMs);
+      const pauseMs = parkedPauseMs(result.retryAfterMs, vote.options);
+      this.#retryOrFail(vote, pending(vote.ballot.txId, "parked"), nowMs + pauseMs);
     } else {
       const error = result.kind === "refused" ? result.error : pending(vote.ballot.txId, "pending");
       this.#enter(vote, error.code === "OVERLOADED" ? "overloaded" : "failing");
@@ -264,6 +267,11 @@ function takeBatch(due: Vote[]): Vote[] {
     count++;
   }
   return due.splice(0, Math.max(1, count));
+}
+
+/** A long queue must not use up a short `retryMs` in one pause, since the node may be making progress. */
+function parkedPauseMs(retryAfterMs: number, { retryMs = Infinity }: RetryOptions): number {
+  return Math.min(retryAfterMs, Math.max(SHORTENED_PAUSE_MS_MIN, retryMs / 2));
 }
 
 function pending(txId: string, kind: "parked" | "pending"): ApiError {

@@ -41,8 +41,16 @@ export function withReceipt(
   txId: TxId | null,
 ): Refusal {
   assert(reason !== undefined, "each refusal of a vote has a reason for its receipt");
-  // A missing body is hashed as empty text.
-  const bytes = utf8(JSON.stringify(request) ?? "");
-  const receipt = node.receipts.refuse({ reason, bytes, txId, voter, author, forwarder: null });
+  const receipt = node.receipts.refuse({
+    reason,
+    txId,
+    voter,
+    author,
+    forwarder: null,
+    // Most refusals of an overload are only counted, and need no bytes. A missing body is empty text.
+    get bytes() {
+      return utf8(JSON.stringify(request) ?? "");
+    },
+  });
   return new Refusal(status, { error: { ...body.error, receipt } });
 }

@@ -122,6 +122,21 @@ test("a nearly full node takes all new ids of a batch, or none", async () => {
   expect(await three).toMatchObject([200, undefined, { results }]);
 });
 
+test("a full node that is making progress lets a request wait for its turn", async () => {
+  const { clock, node, ask, decide } = await startNode();
+  for (const id of ["x", "y", "z"]) await decide(id);
+  for (let i = 0; i < LIMITS.intakeVotesMin.calm; i++)
+    void node.cast(kit.txIdOf(`taken-${i}`), kit.valueOf(7));
+  const waiting = vi.spyOn(node.intake, "waitForTurn");
+  const answer = ask("/v1/votes/batch", batchOf("a", "b"));
+  await vi.waitUntil(() => waiting.mock.calls.length === 2);
+  const far = await ask("/v1/votes/batch", batchOf("c", "d", "e"));
+  expect(far).toMatchObject([503, "1", OVERLOADED]);
+  await clock.advance(3_000);
+  const results = Array(2).fill({ outcome: "RECORDED" });
+  expect(await answer).toMatchObject([200, undefined, { results }]);
+});
+
 test("on request a full node parks votes, refuses a second value, and casts them later", async () => {
   const { clock, ask } = await fullNode();
   const prefer = { prefer: "wait=5, Respond-Async" };

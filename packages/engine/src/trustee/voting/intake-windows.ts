@@ -3,6 +3,7 @@ import type { ChangeSet } from "@quorate/core/ports";
 import { RecentMinimum } from "../../shared/util/recent-minimum.ts";
 import type { NodeUses } from "../uses.ts";
 import type { DeadlineMonitor } from "./deadline-monitor.ts";
+import { OverloadRate } from "./overload-rate.ts";
 import { UndecidedWindow } from "./undecided-window.ts";
 import { UnsignedWindow } from "./unsigned-window.ts";
 
@@ -55,6 +56,7 @@ export class IntakeWindows {
   readonly #unrecorded = new Map<TxId, number>();
   readonly #undecided = new UndecidedWindow();
   readonly #unsigned = new UnsignedWindow();
+  readonly #overloadRate = new OverloadRate();
   readonly #fastestRecordingMs = new RecentMinimum(LIMITS.recordingAllowance.spanMs);
   #lastSlowVoteMs = Number.NEGATIVE_INFINITY;
   #lastSubmitterCheckMs = Number.NEGATIVE_INFINITY;
@@ -99,6 +101,16 @@ export class IntakeWindows {
     const nowMs = this.#deps.clock.monotonicMs();
     // A burst has no measurements yet. Its clients had better return early than late.
     return Math.max(this.#unrecordedMin(nowMs), this.#undecided.decisionsPerSecond(nowMs));
+  }
+
+  /** The rate of the last few seconds, in ids a second. Unlike `idsPerSecond`, it has no minimum. */
+  decisionsPerSecond(): number {
+    return this.#undecided.decisionsPerSecond(this.#deps.clock.monotonicMs());
+  }
+
+  /** The rate of a lasting overload, in ids a second, or null if there has been none lately. */
+  overloadIdsPerSecond(): number | null {
+    return this.#overloadRate.at(this.#deps.clock.monotonicMs());
   }
 
   /** Describes what fills the windows, for an operator. */
@@ -166,7 +178,9 @@ export class IntakeWindows {
       const settleMs = this.#rulesOf(txId)?.settleMs ?? 0;
       this.#unsigned.noteDecided(txId, nowMs + settleMs);
     }
-    if (decided.length > 0) this.checkSubmitter();
+    if (decided.length === 0) return;
+    this.#overloadRate.noteDecided(decided.length, this.#isOverloaded(), nowMs);
+    this.checkSubmitter();
   }
 
   /** Stops counting these results as unsigned. */

@@ -293,6 +293,88 @@ describe("refused votes", () => {
   });
 });
 
+describe("a request whose turn is near", () => {
+  /** It decides 100 ids a second, and its window is full. */
+  function moving() {
+    const world = stage();
+    world.decide(names(200, "done"));
+    world.open(names(FIRST, "stuck"));
+    const turns = new Map();
+    const wait = (txIds) => {
+      for (const txId of txIds)
+        void world.intake.waitForTurn(txId).then((hasCome) => turns.set(txId, hasCome));
+    };
+    return Object.assign(world, { turns, wait });
+  }
+
+  test("is one within two seconds of the front, by the measured rate", async () => {
+    const { clock, intake } = moving();
+    intake.refuses(names(999));
+    const areNear = () => ["tx-0", "tx-199", "tx-200"].map((txId) => intake.isTurnNear([txId]));
+    expect(areNear()).toEqual([true, true, false]);
+    await clock.advance(15_000);
+    expect(areNear()).toEqual([false, false, false]);
+  });
+
+  test("does not wait behind parked votes, or for a full backlog", () => {
+    const [parking, backlogged] = [moving(), moving()];
+    parking.park(["parked"]);
+    backlogged.undelivered = LIMITS.undeliveredResultsMax;
+    for (const { intake } of [parking, backlogged]) expect(intake.isTurnNear(["a"])).toBe(false);
+  });
+
+  test("gets room in the order of the first refusals, and is not overtaken", async () => {
+    const { clock, intake, abort, turns, wait } = moving();
+    intake.refuses(names(200));
+    wait(names(200).toReversed());
+    abort(names(FIRST - 2 * LIMITS.intakeVotesMin.overloaded + 150, "stuck"));
+    expect(intake.hasRoom(10, false, ["tx-0"])).toBe(false);
+    await clock.advance(100);
+    expect([...turns]).toEqual(names(150).map((txId) => [txId, true]));
+  });
+
+  test("passes at once if its id is open, or when another trustee opens it", async () => {
+    const { clock, intake, turns, wait } = moving();
+    wait(["stuck-0", "a", "b"]);
+    intake.onOpened("b");
+    await clock.advance(0);
+    expect(Object.fromEntries(turns)).toEqual({ "stuck-0": true, b: true });
+  });
+
+  test("waits 3 s at most, or until the node stops, and nothing is cast", async () => {
+    const { clock, intake, cast, turns, wait } = moving();
+    wait(["a"]);
+    await clock.advance(2_900);
+    wait(["b"]);
+    expect([turns.size, intake.problem]).toEqual([0, expect.stringContaining("delays votes")]);
+    await clock.advance(100);
+    expect(Object.fromEntries(turns)).toEqual({ a: false });
+    intake.stop();
+    await clock.advance(0);
+    expect([turns.get("b"), cast]).toEqual([false, []]);
+  });
+});
+
+test.each([
+  [30_000, [1, 12, 24]],
+  [15_000, [1, 12, 12]],
+  [5_000, [1, 10, 10]],
+])(
+  "under a deadline of %i ms, a lasting overload sets the retries",
+  async (deadlineMs, retries) => {
+    const world = stage({ deadlineMs });
+    world.undelivered = LIMITS.undeliveredResultsMax;
+    world.decide(["first"]);
+    const txIds = names(9_000, "parked");
+    world.park(txIds);
+    for (let second = 0; second < 5; second++) {
+      await world.clock.advance(1_000);
+      world.decide(names(200, `at-${second}`));
+    }
+    expect(world.park([txIds[99], txIds[1_899], txIds.at(-1)])).toEqual(retries);
+  },
+);
+
 describe("results that wait for signatures", () => {
   test("count once they have settled, and a later signature ends their wait", async () => {
     const { clock, intake, decide, hasRoom } = stage({ settleMs: 600_000 });
@@ -396,9 +478,9 @@ describe("parked votes", () => {
 
   test("never exceed their limit, and a full queue still takes a repeat", () => {
     const { intake, park } = full();
-    const { max, retrySecondsMax } = LIMITS.parkedVotes;
+    const { max, guessedSecondsMax } = LIMITS.parkedVotes;
     park(names(max));
-    expect(park(["surplus", `tx-${max - 1}`])).toEqual([null, retrySecondsMax]);
+    expect(park(["surplus", `tx-${max - 1}`])).toEqual([null, guessedSecondsMax]);
     expect(intake.parkedVotes).toBe(max);
   });
 

@@ -1,4 +1,4 @@
-import { LIMITS, type TxId, type Value } from "@quorate/core";
+import { LIMITS, type Rules, type TxId, type Value } from "@quorate/core";
 import type { Clock } from "@quorate/core/ports";
 
 interface Parked {
@@ -6,6 +6,33 @@ interface Parked {
   /** How many votes were parked before this one. */
   readonly ticket: number;
   readonly expiresAtMs: number;
+}
+
+/** A repeat that comes too early costs another request, so a client is told to come a little late. */
+const LATE_FACTOR = 1.2;
+/** A stalled cluster may recover at any time, so a lower rate than this is not assumed, in ids a second. */
+const IDS_PER_SECOND_MIN = 100;
+/** A restart drops the parked votes, so each is repeated within this share of a deadline. */
+const DEADLINE_SHARE = 0.8;
+
+/** The rates at which a node expects to open ids, in ids a second. */
+interface Rates {
+  /** Null until an overload has been measured. */
+  readonly measured: number | null;
+  readonly guessed: number;
+}
+
+/**
+ * After how many seconds a client should repeat a parked vote. That repeat should find the vote cast,
+ * and so be the last one. Otherwise small requests take a large part of an overloaded node's time.
+ * @param place the vote's place in the queue, from 1
+ */
+export function parkedRetrySeconds(place: number, rates: Rates, { deadlineMs }: Rules): number {
+  const { guessedSecondsMax, retrySecondsMax } = LIMITS.parkedVotes;
+  if (rates.measured === null) return Math.min(guessedSecondsMax, Math.ceil(place / rates.guessed));
+  const seconds = (LATE_FACTOR * place) / Math.max(rates.measured, IDS_PER_SECOND_MIN);
+  const byDeadline = Math.max(guessedSecondsMax, Math.floor((DEADLINE_SHARE * deadlineMs) / 1_000));
+  return Math.min(retrySecondsMax, byDeadline, Math.ceil(seconds));
 }
 
 /**

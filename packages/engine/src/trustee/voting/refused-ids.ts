@@ -15,15 +15,24 @@ export function retrySecondsMaxUnder({ deadlineMs, settleMs }: Rules): number {
   return Math.min(LIMITS.refusedIds.retrySecondsMax, seconds);
 }
 
+interface Wait {
+  readonly ticket: number;
+  readonly untilMs: number;
+  /** Resolves to whether the id's turn has come. */
+  readonly turn: PromiseWithResolvers<boolean>;
+}
+
 /**
  * The ids of votes that backpressure has refused, in the order of their first refusal. It holds no
  * value, so nothing is cast from it. The trustees' backends vote in about the same order, so all
- * nodes have the same ids at the front.
+ * nodes have the same ids at the front. A request may wait here for the turn of such an id.
  */
 export class RefusedIds {
   readonly #clock: Clock;
   /** A ticket says how many ids were added earlier. */
   readonly #ids = new Map<TxId, { readonly ticket: number; expiresAtMs: number }>();
+  /** The ids for which a request waits, in the order in which their waits end. */
+  readonly #waits = new Map<TxId, Wait>();
   #nextTicket = 0;
 
   constructor(clock: Clock) {
@@ -43,6 +52,43 @@ export class RefusedIds {
 
   remove(txId: TxId): void {
     this.#ids.delete(txId);
+  }
+
+  /** For how many ids a request waits. */
+  get waiting(): number {
+    return this.#waits.size;
+  }
+
+  /** Adds the id, and resolves to true at `giveTurn`, or to false once `endWaits` ends its wait. */
+  waitForTurn(txId: TxId): Promise<boolean> {
+    this.put([txId]);
+    const wait = this.#waits.getOrInsertComputed(txId, () => ({
+      ticket: this.#ids.get(txId)?.ticket ?? this.#nextTicket,
+      untilMs: this.#clock.monotonicMs() + LIMITS.refusedIds.waitMs,
+      turn: Promise.withResolvers<boolean>(),
+    }));
+    return wait.turn.promise;
+  }
+
+  /** The oldest ids for which a request waits. */
+  firstWaiting(count: number): readonly TxId[] {
+    if (count <= 0) return [];
+    const waits = [...this.#waits].sort(([, a], [, b]) => a.ticket - b.ticket);
+    return waits.slice(0, count).map(([txId]) => txId);
+  }
+
+  giveTurn(txId: TxId): void {
+    this.#waits.get(txId)?.turn.resolve(true);
+    this.#waits.delete(txId);
+  }
+
+  /** Ends the waits that are over at this time, by the monotonic clock. Their ids keep their places. */
+  endWaits(atMs: number): void {
+    for (const [txId, { untilMs, turn }] of this.#waits) {
+      if (untilMs > atMs) return;
+      turn.resolve(false);
+      this.#waits.delete(txId);
+    }
   }
 
   /** How many ids are ahead of the first of these, at most. An unknown id is behind all others. */

@@ -26,12 +26,18 @@ export class UndecidedWindow {
    */
   readonly #overtaken: { readonly dueMs: number; readonly beforeMs: number }[] = [];
   readonly #decided = new RecentCount(LIMITS.undecidedWindow.spanMs);
+  readonly #decidedLately = new RecentCount(LIMITS.undecidedWindow.longSpanMs);
   /** The length of the most recently started deadline. */
   #deadlineMs = 0;
 
-  /** How many ids the window may hold: as many as are decided in `holdsMs`, and at least `min`. */
+  /**
+   * How many ids the window may hold: as many as are decided in `holdsMs`, and at least `min`. It
+   * shrinks more slowly than it grows. Window 2 stops new ids for seconds at a time, and growing from
+   * the minimum after each such pause would leave the cluster idle.
+   */
   capacity(min: number, holdsMs: number, nowMs: number): number {
-    const decided = (this.decisionsPerSecond(nowMs) * holdsMs) / 1_000;
+    const lately = (1_000 * this.#decidedLately.at(nowMs)) / LIMITS.undecidedWindow.longSpanMs;
+    const decided = (Math.max(this.decisionsPerSecond(nowMs), lately) * holdsMs) / 1_000;
     return Math.min(LIMITS.undecidedWindow.max, Math.max(min, decided));
   }
 
@@ -78,6 +84,7 @@ export class UndecidedWindow {
     this.#overtaken.push({ dueMs: nowMs + LIMITS.undecidedWindow.graceMs, beforeMs: latestMs });
     this.#advance(nowMs);
     this.#decided.add(txIds.length, nowMs);
+    this.#decidedLately.add(txIds.length, nowMs);
   }
 
   forget(txId: TxId): void {
