@@ -24,7 +24,8 @@ async function cluster(size: number) {
   const nodes = set.trustees.map((trustee) => {
     const link = links.linkOf(trustee.peerId);
     const basics = { clock, logger: memoryLogger(), config: () => ({ set }), view };
-    const joint = new JointSignatures(trustee.nodeId, { ...basics, link, store: open() });
+    const store = open();
+    const joint = new JointSignatures(trustee.nodeId, { ...basics, link, store, replies: store });
     link.setPeers(peers);
     return { ...trustee, link, joint };
   });

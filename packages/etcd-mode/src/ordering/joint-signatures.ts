@@ -24,7 +24,9 @@ import { liveTrustees, type NodeUses, ownerOf } from "@quorate/engine";
 
 export interface JointDependencies extends NodeUses<"clock" | "config" | "logger" | "view"> {
   readonly link: Pick<PeerLink, "listen" | "send" | "isConnected">;
-  readonly store: Pick<SignatureAnswers, "answer"> & Pick<CheckpointExchange, "reply">;
+  readonly store: Pick<SignatureAnswers, "answer">;
+  /** Undefined if this node takes no part in the ledger. The other nodes then write their own replies. */
+  readonly replies: Pick<CheckpointExchange, "reply"> | undefined;
 }
 
 /** In a smaller cluster the revisions cost little, and are not worth the delay. */
@@ -104,7 +106,7 @@ export class JointSignatures {
   readonly reply: CheckpointExchange["reply"] = async (nodeId, text, options) => {
     const isShort = text.length <= REPLY_CHARS_MAX;
     if (isShort && (await this.#pass(LEDGER, text, { answer: null, reply: text }, options))) return;
-    await this.#deps.store.reply(nodeId, text, options);
+    await this.#deps.replies?.reply(nodeId, text, options);
   };
 
   /** Call with every change set of the node's watch. */
@@ -190,12 +192,12 @@ export class JointSignatures {
 
   /** The store writes the signatures of one tick in one revision. */
   #write(): void {
-    const { store, logger } = this.#deps;
+    const { store, replies, logger } = this.#deps;
     const writes: Promise<void>[] = [];
     for (const [{ nodeId, evmAddress }, messages] of this.#gathered)
       for (const { answer, reply } of messages) {
         if (answer) writes.push(store.answer(answer.batchId, evmAddress, answer.signature));
-        if (reply) writes.push(store.reply(nodeId, reply));
+        if (reply && replies) writes.push(replies.reply(nodeId, reply));
       }
     this.#gathered.clear();
     this.#cancelGathering = null;

@@ -1,6 +1,5 @@
 import type {
   AbortRequests,
-  CheckpointExchange,
   SignatureAnswers,
   TallyRetirement,
   TallyStore,
@@ -40,7 +39,6 @@ export const BATCHING: Batching = {
 /** etcd, as a node uses it. */
 export type NodeStore = TallyStore &
   SignatureAnswers &
-  Pick<CheckpointExchange, "reply"> &
   Pick<AbortRequests, "requestAborts"> &
   Pick<TallyRetirement, "listDecided" | "readRetiredThrough"> & {
     /** Lists the running submitters, leading or standing by. */
@@ -101,7 +99,8 @@ export function wireEtcd(ports: EtcdPorts, batching: Batching = BATCHING): EtcdM
     const claimed = new ClaimedIds(node.view);
     const abortDeadlines = new AbortDeadlines({ ...node, store, journal: node.outcomes });
     const commits = overriding(etcd, { watch: ordering.watchStore });
-    const joint = new JointSignatures(nodeId, { ...node, link, store: etcd });
+    const replies = ledger?.exchange;
+    const joint = new JointSignatures(nodeId, { ...node, link, store: etcd, replies });
     if (ledger !== undefined) {
       const exchange = overriding(ledger.exchange, { reply: joint.reply });
       witness = new Witness(nodeId, { ...node, ...ledger, exchange, store: commits });
