@@ -4,11 +4,13 @@ import { encodeMessage, type Fetch, type LookUp, PAGE_BYTES, sizeOf } from "./me
 import type { OwnChanges, Page } from "./own-changes.ts";
 
 /**
- * Pushes are limited by a token bucket of `burstMs`. Each takes `intervalMs` from it, or more if it is
- * large. So an idle question never waits, and under load changes are batched. Pushes are
- * not acknowledged, so their rate is below the 2.5 MB a second that a peer reads.
+ * Pushes are limited by a token bucket, so an idle question never waits, and under load changes are
+ * batched. A push costs every peer a message, so its interval grows with their number. It stays well
+ * below the default settle window, within which dissent must arrive.
  */
-const PUSHES = { intervalMs: 25, bytesPerMs: 1_000, burstMs: 200 };
+const PUSHES = { minMs: 25, msPerPeer: 10, maxMs: 200, burst: 4, burstMsMin: 200 };
+/** Pushes are not acknowledged, so their rate is below the 2.5 MB a second that a peer reads. */
+const BYTES_PER_MS = 1_000;
 
 export interface SenderDependencies {
   readonly clock: Clock;
@@ -37,7 +39,8 @@ export class Sender {
   pushSoon(): void {
     const { clock, own } = this.#deps;
     if (this.#cancelPush !== null || this.#pushed === own.head) return;
-    const waitMs = this.#paidAtMs - clock.monotonicMs() - PUSHES.burstMs;
+    const burstMs = Math.max(PUSHES.burstMsMin, PUSHES.burst * this.#intervalMs);
+    const waitMs = this.#paidAtMs - clock.monotonicMs() - burstMs;
     if (waitMs <= 0) this.push();
     else this.#cancelPush = clock.schedule(Math.ceil(waitMs), () => this.push());
   }
@@ -48,9 +51,14 @@ export class Sender {
     this.stop();
     const data = this.#encode(this.#pushed, own.pageAfter(this.#pushed, pageMax), 0);
     this.#pushed = own.head;
-    const costMs = Math.max(PUSHES.intervalMs, data.length / PUSHES.bytesPerMs);
+    const costMs = Math.max(this.#intervalMs, data.length / BYTES_PER_MS);
     this.#paidAtMs = Math.max(this.#paidAtMs, clock.monotonicMs()) + costMs;
     for (const peerId of peers()) link.send(peerId, data);
+  }
+
+  get #intervalMs(): number {
+    const forPeers = PUSHES.msPerPeer * [...this.#deps.peers()].length;
+    return Math.min(Math.max(forPeers, PUSHES.minMs), PUSHES.maxMs);
   }
 
   /** Cancels a push that waits. */
