@@ -33,14 +33,20 @@ async function cluster(size: number) {
   await submitter.initCluster(set);
   const batch = { kind: "results", charter: set.fingerprint, items: [{ txId: "a", value: 7n }] };
   const batchId = batchIdOf(batch, clusterId);
-  await submitter.ask(batch);
-  const start = await submitter.revision();
   const changes = [];
   const follow = (seen): void => {
     changes.push(...seen.changes);
     for (const { joint } of nodes) joint.onChanges(seen);
   };
-  void submitter.watch(start, follow, {});
+  void submitter.watch(await submitter.revision(), follow, {});
+  /** Resolves once the nodes have seen the submitter's request. */
+  const seen = async (asking) => {
+    await asking;
+    await expect.poll(() => changes.pop()).toBeDefined();
+  };
+  await seen(submitter.ask(batch));
+  await seen(submitter.request("a checkpoint"));
+  const start = await submitter.revision();
   return {
     clock,
     links,
@@ -49,6 +55,7 @@ async function cluster(size: number) {
     submitter,
     batchId,
     changes,
+    seen,
     sign: (some = nodes) =>
       Promise.all(
         some.map(({ joint, evmAddress }) => joint.answer(batchId, evmAddress, SIGNATURE)),
@@ -78,19 +85,19 @@ test.each([
 });
 
 test("a silent owner delays a signature by 2 s, and is then bypassed for a minute", async () => {
-  const { clock, links, nodes, sign, signers } = await cluster(20);
+  const { clock, links, nodes, seen, submitter, revisions } = await cluster(20);
   let sent = 0;
   links.isLost = () => ++sent > 0;
-  const last = nodes.slice(-1);
-  const signing = sign(last);
+  const { joint, nodeId } = nodes.at(-1);
+  const replying = joint.reply(nodeId, "first");
   await clock.advance(1_999);
-  expect(await signers()).toEqual([]);
-  await Promise.all([signing, clock.advance(1)]);
-  expect(await signers()).toEqual([last[0].evmAddress]);
-  await sign(last);
+  expect(await revisions()).toBe(0);
+  await seen(Promise.all([replying, clock.advance(1)]));
+  await seen(submitter.request("the next checkpoint"));
+  await joint.reply(nodeId, "second");
   expect(sent).toBe(1);
   await clock.advance(60_000);
-  await Promise.all([sign(last), clock.advance(2_000)]);
+  await Promise.all([joint.reply(nodeId, "third"), clock.advance(2_000)]);
   expect(sent).toBe(2);
 });
 
@@ -112,11 +119,51 @@ test("a withdrawn batch ends the wait, and gets no signature", async () => {
   expect(await revisions()).toBe(1);
 });
 
-test("an owner writes nothing that is malformed, too long, or from a banned trustee", async () => {
+test("a signature on a batch that is withdrawn already waits for no owner", async () => {
+  const { sign, submitter, batchId, seen, revisions } = await cluster(20);
+  await seen(submitter.withdraw([batchId]));
+  await sign();
+  expect(await revisions()).toBe(1);
+});
+
+test.each([
+  [19, 0],
+  [20, 1],
+])("a flood at one of %i nodes causes %i revisions", async (size, count) => {
+  const { clock, nodes, batchId, revisions } = await cluster(size);
+  const [owner, flooder] = nodes;
+  const answer = { batchId, signature: SIGNATURE };
+  const messages = [
+    { answer, reply: null },
+    { answer: null, reply: "again" },
+  ];
+  for (let round = 0; round < 10; round++) {
+    for (const message of messages) flooder.link.send(owner.peerId, utf8(JSON.stringify(message)));
+    await clock.advance(200);
+    await revisions();
+  }
+  await expect.poll(revisions).toBe(count);
+});
+
+test("an owner that sees a request late still writes the reply", async () => {
+  const { clock, nodes, seen, submitter, changes } = await cluster(20);
+  const [owner, sender] = nodes;
+  for (const reply of ["first", "second"])
+    sender.link.send(owner.peerId, utf8(JSON.stringify({ answer: null, reply })));
+  await clock.advance(500);
+  await expect.poll(() => changes.pop()?.text).toBe("first");
+  await seen(submitter.request("the next checkpoint"));
+  await clock.advance(200);
+  await expect.poll(() => changes.pop()?.text).toBe("second");
+});
+
+test("an owner writes nothing that is malformed, too long, or from a banned or absent trustee", async () => {
   const { clock, nodes, view, changes } = await cluster(20);
-  const [owner, banned, honest] = nodes;
+  const [owner, banned, honest, absent] = nodes;
   const send = ({ link }, message) => link.send(owner.peerId, utf8(JSON.stringify(message)));
   view.bans.add(banned.peerId);
+  view.presence.delete(absent.peerId);
+  send(absent, { answer: null, reply: "absent" });
   send(banned, { answer: null, reply: "banned" });
   send(honest, { answer: null, reply: "taken" });
   send(honest, { answer: { batchId: "../config", signature: SIGNATURE }, reply: "malformed" });

@@ -1,5 +1,4 @@
 import {
-  type Bytes32,
   fieldsOf,
   type NodeId,
   nullable,
@@ -21,6 +20,7 @@ import type {
   SignatureAnswers,
 } from "@quorate/core/ports";
 import { liveTrustees, type NodeUses, ownerOf } from "@quorate/engine";
+import { LEDGER, SignatureAllowances, type Subject } from "./signature-allowances.ts";
 
 export interface JointDependencies extends NodeUses<"clock" | "config" | "logger" | "view"> {
   readonly link: Pick<PeerLink, "listen" | "send" | "isConnected">;
@@ -45,8 +45,6 @@ const REPLY_CHARS_MAX = 2_000;
 const MESSAGE_BYTES_MAX = 2 * REPLY_CHARS_MAX;
 /** The processing time charged for a message, in ms. It allows a peer 250 messages a second. */
 const MESSAGE_MS = 1;
-/** What a reply to the ledger's writer is about. Any other signature is about its batch's id. */
-const LEDGER = "ledger";
 
 /** A message between nodes. It names no signer, because a trustee can pass on only its own. */
 const readMessage = fieldsOf({
@@ -57,9 +55,16 @@ const readMessage = fieldsOf({
 });
 type Message = ReadBy<typeof readMessage>;
 
+/** A signature that an owner has received, and until when its sender waits for it. */
+interface Gathered {
+  readonly message: Message;
+  /** By the monotonic clock. */
+  readonly untilMs: number;
+}
+
 /** One of this node's signatures, which it has passed to an owner. */
 interface Passed {
-  readonly subject: Bytes32 | typeof LEDGER;
+  readonly subject: Subject;
   /** The signature or reply, as etcd must show it. */
   readonly text: string;
   /** Resolves to whether the signature needs no further write. */
@@ -78,7 +83,11 @@ export class JointSignatures {
   readonly #nodeId: NodeId;
   readonly #deps: JointDependencies;
   readonly #passed = new Set<Passed>();
-  readonly #gathered = new Map<Trustee, Message[]>();
+  readonly #gathered = new Map<Trustee, Gathered[]>();
+  /** Limits what this node writes for others, who may have lost their own access to etcd. */
+  readonly #writable = new SignatureAllowances();
+  /** The same limit on what this node passes, so that it never waits for a write that the owner refuses. */
+  readonly #passable = new SignatureAllowances();
   /** Until when each owner is bypassed, by the monotonic clock. */
   readonly #bypassedUntilMs = new Map<NodeId, number>();
   #cancelGathering: (() => void) | null = null;
@@ -111,7 +120,8 @@ export class JointSignatures {
 
   /** Call with every change set of the node's watch. */
   onChanges({ changes }: ChangeSet): void {
-    if (this.#passed.size === 0) return;
+    if (!this.#isOn) return;
+    for (const allowances of [this.#writable, this.#passable]) allowances.onChanges(changes);
     const own = this.#deps.config().set.byNodeId.get(this.#nodeId);
     for (const change of changes)
       if (change.kind === "signature" && change.signer === own?.evmAddress)
@@ -127,8 +137,12 @@ export class JointSignatures {
     this.#cancelGathering?.();
   }
 
+  get #isOn(): boolean {
+    return this.#deps.config().set.trustees.length >= TRUSTEES_MIN && !this.#isStopped;
+  }
+
   /** @param text null if any signature on the subject is no longer needed */
-  #noteDone(subject: Passed["subject"], text: string | null): void {
+  #noteDone(subject: Subject, text: string | null): void {
     for (const passed of this.#passed)
       if (passed.subject === subject && (text ?? passed.text) === passed.text)
         passed.done.resolve(true);
@@ -136,7 +150,7 @@ export class JointSignatures {
 
   /** @returns false if the caller must write the signature itself */
   async #pass(
-    subject: Passed["subject"],
+    subject: Subject,
     text: string,
     message: Message,
     { signal }: AbortOptions = {},
@@ -144,6 +158,7 @@ export class JointSignatures {
     const { clock, link } = this.#deps;
     const owner = this.#ownerOf(subject);
     if (owner === null || signal?.aborted) return false;
+    if (!this.#passable.take(subject, this.#nodeId)) return false;
     const passed = { subject, text, done: Promise.withResolvers<boolean>() };
     const giveUp = (): void => passed.done.resolve(false);
     const cancelTimer = clock.schedule(OWNER_MS, giveUp);
@@ -160,10 +175,10 @@ export class JointSignatures {
   }
 
   /** The trustee that writes the signatures on this subject. Null if this node writes its own. */
-  #ownerOf(subject: Passed["subject"]): Trustee | null {
+  #ownerOf(subject: Subject): Trustee | null {
     const { config, view, link, clock } = this.#deps;
     const { set } = config();
-    if (set.trustees.length < TRUSTEES_MIN) return null;
+    if (!this.#isOn) return null;
     const live = liveTrustees(set, view);
     const nodeId = live[ownerOf(subject, live)];
     const owner = nodeId && set.byNodeId.get(nodeId);
@@ -184,25 +199,43 @@ export class JointSignatures {
   #gather(from: PeerId, message: Message): void {
     const { config, view, clock } = this.#deps;
     const trustee = config().set.byPeerId.get(from);
-    if (trustee === undefined || view.bans.has(from) || this.#isStopped) return;
-    const messages = this.#gathered.getOrInsert(trustee, []);
-    if (messages.length < GATHERED_MAX) messages.push(message);
-    this.#cancelGathering ??= clock.schedule(GATHER_MS, () => this.#write());
+    const isLive = view.presence.has(from) && !view.bans.has(from);
+    if (trustee === undefined || !isLive || !this.#isOn) return;
+    const gathered = this.#gathered.getOrInsert(trustee, []);
+    if (gathered.length < GATHERED_MAX)
+      gathered.push({ message, untilMs: clock.monotonicMs() + OWNER_MS });
+    this.#cancelGathering ??= clock.schedule(GATHER_MS, () => this.#writeAll());
   }
 
-  /** The store writes the signatures of one tick in one revision. */
-  #write(): void {
-    const { store, replies, logger } = this.#deps;
+  /**
+   * The store writes the signatures of one tick in one revision. One that has no request yet waits,
+   * because this node's watch may be behind its sender's.
+   */
+  #writeAll(): void {
+    const { clock, logger } = this.#deps;
     const writes: Promise<void>[] = [];
-    for (const [{ nodeId, evmAddress }, messages] of this.#gathered)
-      for (const { answer, reply } of messages) {
-        if (answer) writes.push(store.answer(answer.batchId, evmAddress, answer.signature));
-        if (reply && replies) writes.push(replies.reply(nodeId, reply));
+    for (const [trustee, gathered] of this.#gathered) {
+      const waiting: Gathered[] = [];
+      for (const one of gathered) {
+        const write = this.#write(trustee, one.message);
+        if (write !== null) writes.push(write);
+        else if (clock.monotonicMs() < one.untilMs) waiting.push(one);
       }
-    this.#gathered.clear();
-    this.#cancelGathering = null;
+      if (waiting.length > 0) this.#gathered.set(trustee, waiting);
+      else this.#gathered.delete(trustee);
+    }
+    this.#cancelGathering =
+      this.#gathered.size > 0 ? clock.schedule(GATHER_MS, () => this.#writeAll()) : null;
     Promise.all(writes).catch((error: unknown) =>
       logger.debug("the trustees' signatures were not written, so each writes its own", { error }),
     );
+  }
+
+  /** Null if this node has seen no request that the signature could answer. */
+  #write({ nodeId, evmAddress }: Trustee, { answer, reply }: Message): Promise<void> | null {
+    const { store, replies } = this.#deps;
+    if (!this.#writable.take(answer?.batchId ?? LEDGER, nodeId)) return null;
+    if (answer !== null) return store.answer(answer.batchId, evmAddress, answer.signature);
+    return reply !== null && replies ? replies.reply(nodeId, reply) : null;
   }
 }
