@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { LedgerCopy } from "../copy.ts";
 import { sampleLedger } from "../sample.ts";
 import { headIn, readText } from "../shard.ts";
-import { pack, unpack } from "./packs.ts";
+import { PACK_TYPE, pack, unpack } from "./packs.ts";
 import { addLedgerRoutes } from "./routes.ts";
 import { ledgerAt } from "./url.ts";
 
@@ -17,19 +17,20 @@ const head = headIn(await readText(files, "checkpoint"));
 const bundle = (index: number) => `${head.year}/tile/entries/00${index}`;
 
 /** @param hasPacks false for a server that ignores the query, as release 0.7.0 and static hosts do */
-async function serve(hasPacks = true) {
+async function serve(hasPacks = true, source = files) {
   const options = { host: "127.0.0.1", port: 0, logger: memoryLogger(), tokens: () => [] };
   const server = createHttpServer(options);
-  const served = { requests: 0, bytes: 0 };
+  const served = { arrived: 0, requests: 0, bytes: 0 };
   server.addRoutes((app) => {
     app.addHook("onRequest", async (request) => {
+      served.arrived++;
       if (!hasPacks) request.query = {};
     });
     app.addHook("onSend", async (_request, _reply, payload: Buffer) => {
       served.requests++;
       served.bytes += payload.length;
     });
-    addLedgerRoutes(app, { files, onDamage() {} }, { open: ["ledger"] });
+    addLedgerRoutes(app, { files: source, onDamage() {} }, { open: ["ledger"] });
   });
   onTestFinished(() => server.stop());
   await server.start();
@@ -50,6 +51,22 @@ test("packs cost the server 3 requests in place of 10, and a third of the bytes"
   const packed = await follow({ wantsPacks: true, hasPacks: true });
   expect([plain.requests, packed.requests]).toEqual([10, 3]);
   expect(packed.bytes).toBeLessThan(plain.bytes / 3);
+});
+
+test("a hundred trustees behind one address all get the pack that is being built", async () => {
+  const disk = Promise.withResolvers<void>();
+  const read = async (path) => {
+    if (path.includes("entries")) await disk.promise;
+    return await files.read(path);
+  };
+  const { url, served } = await serve(true, { name: "a slow disk", read });
+  const asking = Array.from({ length: 100 }, () =>
+    fetch(`${url}/ledger/${bundle(0)}?also=${bundle(1)}`),
+  );
+  await expect.poll(() => served.arrived).toBe(100);
+  disk.resolve();
+  const types = (await Promise.all(asking)).map(({ headers }) => headers.get("content-type"));
+  expect(new Set(types)).toEqual(new Set([PACK_TYPE]));
 });
 
 test("a server without packs is read tile by tile, in no more requests", async () => {

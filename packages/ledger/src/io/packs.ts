@@ -13,6 +13,8 @@ export const PACK_TILES_MAX = 4;
 const LENGTH_BYTES = 4;
 /** Each chunk costs the main thread a callback. */
 const CHUNK_BYTES = 262_144;
+/** A window of 8 MiB. `pack` needs less, and a server could otherwise make a reader allocate 128. */
+const WINDOW_LOG_MAX = 23;
 
 /** Compresses the tiles in a worker of libuv, each after its length. */
 export function pack(tiles: readonly Uint8Array[]): Promise<Uint8Array> {
@@ -31,7 +33,8 @@ export function pack(tiles: readonly Uint8Array[]): Promise<Uint8Array> {
  */
 export async function unpack(packed: Uint8Array, bytesMax: number): Promise<Uint8Array[]> {
   const maxOutputLength = bytesMax + PACK_TILES_MAX * LENGTH_BYTES;
-  const limits = { maxOutputLength, chunkSize: CHUNK_BYTES };
+  const params = { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG_MAX };
+  const limits = { maxOutputLength, params, chunkSize: CHUNK_BYTES };
   const bytes = await promisify(zstdDecompress)(packed, limits);
   const tiles: Uint8Array[] = [];
   for (let at = 0; at < bytes.length;) {

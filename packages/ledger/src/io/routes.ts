@@ -115,31 +115,45 @@ function fileSender(reader: LedgerReader, isPublic: boolean) {
     return lookup;
   };
   const load = async (path: string) => (await recent(path)) ?? (await reader.file(path));
-  const loadPack = async (paths: readonly string[]): Promise<Uint8Array | null> => {
-    const loaded = await Promise.all(paths.map(load));
-    const found = loaded.slice(0, [...loaded, null].indexOf(null)).filter((tile) => tile !== null);
-    return found.length === 0 ? null : await pack(found);
+  /** The packs that are being built, by their key. */
+  const packing = new Set<string>();
+  /** Packs the tiles before the first missing one. */
+  const loadPack = async (key: string): Promise<Uint8Array | null> => {
+    packing.add(key);
+    try {
+      const loaded = await Promise.all(key.split(",").map((path) => tiles.fetch(path)));
+      const found: Uint8Array[] = [];
+      for (const tile of loaded) {
+        if (tile === undefined) break;
+        found.push(tile);
+      }
+      return found.length === 0 ? null : await pack(found);
+    } finally {
+      packing.delete(key);
+    }
   };
   // A short-lived cache, because all trustees request the same tiles at the same moment. A pack's
   // key lists its paths.
-  const tiles = new LRUCache<string, Uint8Array>({
+  const tiles: LRUCache<string, Uint8Array> = new LRUCache({
     maxSize: 16 * 1_048_576,
     sizeCalculation: (bytes) => bytes.length + 1,
     ttl: 5_000,
     fetchMethod: async (key) =>
-      (await (key.includes(",") ? loadPack(key.split(",")) : load(key))) ?? undefined,
+      (await (key.includes(",") ? loadPack(key) : load(key))) ?? undefined,
     ignoreFetchAbort: true,
   });
   return async (path: string, request: FastifyRequest, reply: FastifyReply) => {
     const caller = request.caller || request.ip;
     const type = DOCUMENTS.get(path);
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
-    // Tiles in memory are served even beyond the limit, because the trustees may share a token, or
-    // behind a proxy an address.
-    const isAtLimit = count(caller, 0) >= WAITING_MAX;
+    // Tiles and packs in memory are served even beyond the limit, because the trustees may share a
+    // token, or behind a proxy an address.
+    const asked = type ? [] : furtherTilesOf(request);
+    const key = [path, ...asked].join();
+    const isAtLimit = count(caller, 0) >= WAITING_MAX && !packing.has(key) && !tiles.has(key);
     const isBusy = isAtLimit && !tiles.has(path) && !(await recent(path));
     if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
-    const further = type || isAtLimit ? [] : furtherTilesOf(request);
+    const further = isAtLimit ? [] : asked;
     count(caller, 1);
     const reading = type ? reader.file(path) : tiles.fetch([path, ...further].join());
     const bytes = await reading.finally(() => count(caller, -1));
