@@ -315,7 +315,8 @@ describe("a node that may be a copy", () => {
 
 test("leaders whose own blocks are invalid say so, and still order votes", async () => {
   const { cast, seats, logged } = await begin();
-  for (const { recorder } of seats) recorder.reports.next = () => ({ confirmed: ["unclaimed"] });
+  for (const { recorder } of seats)
+    recorder.nextConfirmations = () => ({ confirmed: ["unclaimed"] });
   expect(await cast("a", 7)).toEqual(seats.map(() => "RECORDED"));
   expect(seats.flatMap((_, index) => logged(index, "own block is invalid"))).not.toEqual([]);
 });

@@ -340,15 +340,20 @@ test("pending lists each question and id that lacks this trustee's value once, w
   });
 
   await pass(3 * RULES.deadlineMs);
-  await put("a", { value: "1" });
-  await put("both", { value: "1" });
+  await put("a", { value: "987654" });
+  await put("both", { value: "987654" });
   expect(await listed(1)).toEqual([
     "lone COLLECTING",
     "plain:1 ABORTED_BYZANTINE",
     "report:1 asked",
   ]);
-  await put("plain", { value: "1" });
+  await put("plain", { value: "987654" });
   expect(await listed(1)).toEqual(["lone COLLECTING", "report:1 asked"]);
+
+  // A differing value leaves the question on the list, because it needs this trustee's decision.
+  await put("report", { value: "1" });
+  expect(await listed(1)).toEqual(["lone COLLECTING", "report:1 asked"]);
+  expect((await get("pending")).pending.at(-1).dissenters).toEqual([SECOND, THIRD]);
 });
 
 test("pending pages through more names than the list of aborts holds, and says if it may lack some", async () => {

@@ -179,7 +179,9 @@ export const questionSummary = z.object({
 export type QuestionSummary = Json<typeof questionSummary>;
 
 export const pendingEntry = z.object({
-  txId: txId.describe("The id. For a question without any vote, or in a dispute, its first attempt."),
+  txId: txId.describe(
+    "The id. For a question without any vote, or in a dispute, its first attempt.",
+  ),
   isQuestion: mark("a backend has asked `question`, so this is no plain id"),
   question: questionName
     .nullable()

@@ -60,9 +60,9 @@ function slowTimers() {
 /** Node's sockets and HTTP servers use timers of their own. */
 function slowSocketTimeouts() {
   const socket = net.Socket.prototype;
-  socket.setTimeout = slowed(socket.setTimeout, 0);
+  socket.setTimeout = slowed(Reflect.get(socket, "setTimeout"), 0);
   const server = http.Server.prototype;
-  server.listen = new Proxy(server.listen, {
+  server.listen = new Proxy(Reflect.get(server, "listen"), {
     apply: (listen, self, args) => {
       self.requestTimeout = realMsOf(self.requestTimeout);
       self.headersTimeout = realMsOf(self.headersTimeout);
@@ -92,9 +92,9 @@ function slowEtcdTimes() {
     session.request = (headers = {}, options) => {
       const [, ms] = /^(\d+)m$/.exec(String(headers["grpc-timeout"])) ?? [];
       const timeout = ms && { "grpc-timeout": `${Math.ceil(realMsOf(Number(ms)) / 1_000)}S` };
-      const stream = request({ ...headers, ...timeout }, options);
+      const stream = request(Object.assign({}, headers, timeout), options);
       if (headers[":path"] === "/etcdserverpb.Lease/LeaseGrant")
-        stream.write = new Proxy(stream.write, {
+        stream.write = new Proxy(stream.write.bind(stream), {
           apply: (write, self, [message, ...rest]) =>
             Reflect.apply(write, self, [withSlowTtl(message), ...rest]),
         });

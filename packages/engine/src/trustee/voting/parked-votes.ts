@@ -12,7 +12,7 @@ interface Parked {
 const LATE_FACTOR = 1.2;
 /** A stalled cluster may recover at any time, so a lower rate than this is not assumed, in ids a second. */
 const IDS_PER_SECOND_MIN = 100;
-/** A restart drops the parked votes, so each is repeated within this share of a deadline. */
+/** A restart drops the parked votes, so a long pause is limited to this share of a deadline. */
 const DEADLINE_SHARE = 0.8;
 
 /** The rates at which a node expects to open ids, in ids a second. */
