@@ -56,7 +56,7 @@ describe.skipIf(lacks("python3"))("the Python recipe", () => {
     ["outlasts transient errors", [...transient, refusal(500, "INTERNAL")], "INTERNAL"],
     ["stops at a URL where no node has answered", [proxyPage(404)], "NOT_A_NODE"],
   ])("%s", { timeout: 60_000 }, async (_name, answers, code) => {
-    const recipe = recipeIn("clients.md", "sqlite3");
+    const recipe = recipeIn("recipes.md", "sqlite3");
     const python = spawn("python3", ["-c", recipe], await nodeAnswering(answers));
     onTestFinished(() => void python.kill());
     let printed = "";
@@ -75,7 +75,7 @@ describe.skipIf(lacks("python3"))("the Python recipe", () => {
       else response.end('{"state":"waiting","result":null}');
     });
     const { env, cwd } = await nodeAnswering([]);
-    const recipe = recipeIn("clients.md", "sqlite3");
+    const recipe = recipeIn("recipes.md", "sqlite3");
     const db = new DatabaseSync(join(cwd, "backend.db"), { timeout: 30_000 });
     db.exec(/executescript\("""([^]*?)"""/.exec(recipe)![1]!);
     db.exec(`
