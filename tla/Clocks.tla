@@ -112,12 +112,14 @@ HonestBlock(n, isFull) ==
   /\ Execute(n \in holders /\ ~isFull, ReportsAfter(n, Reports(n, isFull)))
 
 (* A liar reports at any time, and takes its report back. *)
-LyingBlock(n) == Execute(FALSE, ReportsAfter(n, n \notin reported))
+LyingBlock(n) ==
+  /\ n \in Liars
+  /\ Execute(FALSE, ReportsAfter(n, n \notin reported))
 
 ProposerSteps ==
   \/ \E n \in Honest, peers \in SUBSET Trustees : Poll(n, peers)
   \/ \E n \in Honest, isFull \in BOOLEAN : HonestBlock(n, isFull)
-  \/ \E n \in Liars : LyingBlock(n)
+  \/ \E n \in Trustees : LyingBlock(n)
 
 -----------------------------------------------------------------------------
 ClocksInit ==
