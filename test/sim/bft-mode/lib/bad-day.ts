@@ -429,6 +429,8 @@ function drawOptions(seed: number): WorldOptions {
     trustees: pick(random, [4, 4, 4, 5]),
     threshold: 3,
     batchMax: 100,
+    // With one endpoint, a node never signs the abort of a result that it has signed.
+    endpoints: 2,
     anchorMs: seed % 8 === 0 ? 10_000 : undefined,
     rules: {
       version: pick(random, [1, RULES_VERSION, RULES_VERSION, RULES_VERSION]),
