@@ -174,10 +174,11 @@ export function makeLiar(world, seat, lies) {
 
 /** The seat publishes a vote in another trustee's name. */
 export function publishForgery(world, { now, name }) {
+  if (!now?.isUp) return;
   const { vote } = world.voteOf(world.members[0], "id-1", 9);
   world.note(`${name} publishes a vote with a false signature`);
   world.count("false signatures");
-  void now?.gossip.publish(encodeFrame(signFrame([vote], () => world.random.bytes(64))));
+  void now.gossip.publish(encodeFrame(signFrame([vote], () => world.random.bytes(64))));
 }
 
 /** A second process with the seat's key. Each other trustee reaches one of the two. @returns ends it */
