@@ -312,7 +312,7 @@ export class LogOrdering implements Ordering {
       replica: this.#loaded.driver.replica,
       tally: this.store.tally,
       network: this.#network,
-      mayVote: this.mayVote,
+      voteWait: this.mayVote ? null : this.#loaded.gate.reason,
       unable: handover?.unableToSign ?? [],
       nowMs: this.#deps.clock.monotonicMs(),
     });

@@ -19,3 +19,15 @@ test("only a first answer, a further peer and readiness are progress, and it is 
     "of 50 processes 1 answer and 1 are ready; waiting nodes had up to 2 peers",
   ]);
 });
+
+test("a node that catches up makes progress while it lacks fewer blocks than ever", () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const progress = new StartProgress();
+  const stillAfter = (blocks: number) => {
+    vi.advanceTimersByTime(3_000);
+    progress.noteAnswer("a", { ready: false, reasons: `log: this node lacks ${blocks} blocks` });
+    return progress.stillMs;
+  };
+  expect([40, 30, 35, 30, 29].map(stillAfter)).toEqual([0, 0, 3_000, 6_000, 0]);
+});

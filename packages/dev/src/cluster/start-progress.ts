@@ -13,14 +13,16 @@ const POLL_MS = { min: 200, perApp: 20 };
 
 /**
  * Tracks the progress of processes that start together. Progress is a process's first answer, a new
- * maximum in its number of peers, or its readiness. Each counts only once, so a process in a
- * restart loop can't extend the timeout.
+ * maximum in its number of peers, a new minimum in the blocks that it lacks, or its readiness. Each
+ * counts only once, so a process in a restart loop can't extend the timeout.
  */
 export class StartProgress {
   readonly #apps: number;
   readonly #tell: (message: string) => void;
   /** The highest peer count that each app has reported, for the apps that have answered. */
   readonly #peers = new Map<string, number>();
+  /** The fewest blocks that each app has lacked. */
+  readonly #lacking = new Map<string, number>();
   readonly #ready = new Set<string>();
   #movedAtMs = performance.now();
   #toldAtMs = performance.now();
@@ -42,7 +44,10 @@ export class StartProgress {
   noteAnswer(name: string, { ready, reasons }: Readiness): void {
     const peers = Number(/(\d+) other trustees connected/.exec(reasons)?.[1] ?? 0);
     const most = this.#peers.get(name) ?? -1;
-    if (ready ? this.#ready.has(name) : peers <= most) return;
+    const lacking = Number(/lacks (\d+) blocks/.exec(reasons)?.[1] ?? Infinity);
+    const fewest = this.#lacking.get(name) ?? Infinity;
+    if (ready ? this.#ready.has(name) : peers <= most && lacking >= fewest) return;
+    this.#lacking.set(name, Math.min(fewest, lacking));
     this.#peers.set(name, Math.max(most, peers));
     if (ready) this.#ready.add(name);
     this.#movedAtMs = performance.now();

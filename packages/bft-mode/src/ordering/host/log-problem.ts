@@ -8,7 +8,8 @@ export interface LogState {
   readonly replica: Replica;
   readonly tally: ReplicatedTally;
   readonly network: PeerNetwork;
-  readonly mayVote: boolean;
+  /** Why the node may not vote yet. Null if it may. */
+  readonly voteWait: string | null;
   /** Connected trustees that are halted, or have lost their journal. */
   readonly unable: readonly PeerId[];
   /** The current time on the monotonic clock. */
@@ -25,7 +26,7 @@ export const catchingUp = (text: string): LogProblem => ({ text, diagnosis: "cat
 
 /** Why a node can't take part in the consensus log, for its operator. Null if it can. */
 export function logProblem(state: LogState): LogProblem | null {
-  const { replica, tally, network, mayVote, unable, nowMs } = state;
+  const { replica, tally, network, voteWait, unable, nowMs } = state;
   const { self, height, standing } = replica;
   const { committee } = tally;
   const { connected, needed, behind, round, waitMs } = logStatus(replica, tally, network, nowMs);
@@ -52,10 +53,7 @@ export function logProblem(state: LogState): LogProblem | null {
     return {
       text: `${needed} trustees are needed, and only ${connected - unable.length} can sign. Halted or rejoining: ${unable.map((peer) => tally.nameOf(peer)).join(", ")}`,
     };
-  if (!mayVote)
-    return catchingUp(
-      "this node is waiting briefly for missed blocks and votes, and to detect a second process with its key",
-    );
+  if (voteWait !== null) return catchingUp(voteWait);
   const waitS = Math.round(waitMs / 1_000);
   return waitS < 10
     ? null

@@ -59,18 +59,28 @@ export class VoteGate {
 
   get isOpen(): boolean {
     const hasWaited = this.#deps.clock.monotonicMs() >= this.#opensAtMs;
-    return hasWaited && !this.awaitsBlocks && !this.#lacksBlocks;
+    return hasWaited && !this.awaitsBlocks && this.#missedBlocks === 0;
+  }
+
+  /** What a closed gate waits for, for the operator. */
+  get reason(): string {
+    const missed = this.#missedBlocks;
+    if (missed > 0) return `this node lacks ${missed} blocks, which may hold its own votes`;
+    if (this.awaitsBlocks)
+      return `this node has rejoined, and waits for blocks from ${this.#deps.store.tally.witnesses} other trustees, which may hold its own votes`;
+    return `this node waits ${DOUBLE_MS / 1_000} s to detect a second process with its key`;
   }
 
   /**
-   * Whether this node has missed blocks, which may hold its own votes. It takes f + 1 peers that
-   * are ahead, because a Byzantine peer can claim any height.
+   * How many blocks from before its start this node lacks. It takes f + 1 peers that are ahead,
+   * because a Byzantine peer can claim any height.
    */
-  get #lacksBlocks(): boolean {
+  get #missedBlocks(): number {
     const { head, committee, witnesses } = this.#deps.store.tally;
-    const isAhead = (peer: PeerId): boolean =>
-      (this.#peersAtStart.get(peer)?.height ?? 0) > head.height + 1;
-    return committee.filter(isAhead).length >= witnesses;
+    const leads = committee
+      .map((peer) => (this.#peersAtStart.get(peer)?.height ?? 0) - head.height - 1)
+      .filter((lead) => lead > 0);
+    return leads.toSorted((a, b) => b - a)[witnesses - 1] ?? 0;
   }
 
   onStanding(before: Replica, { height, peers }: Replica): void {
