@@ -75,8 +75,9 @@ const FAR_DEADLINE = { ...SETTLE, deadlineMs: 60_000 };
 const FAR_WINDOW = { settleMs: 20_000, deadlineMs: 60_000 };
 const NEAR_DEADLINE = { ...SETTLE, deadlineMs: 7_000 };
 
+/** Votes at the same time. In turns, the last vote could miss a deadline on a busy machine. */
 async function castAll(stage: Stage, nodeIds: readonly string[], value: string): Promise<void> {
-  for (const nodeId of nodeIds) await stage.cast(nodeId, value);
+  await Promise.all(nodeIds.map((nodeId) => stage.cast(nodeId, value)));
 }
 
 const HONEST = { absent: [], impostor: false, rules: FAR_DEADLINE };
