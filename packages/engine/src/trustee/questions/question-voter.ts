@@ -134,11 +134,13 @@ export class QuestionVoter implements Running {
     this.#caster.onChanges();
     for (const txId of txIds) {
       const id = attemptOf(txId);
-      if (id !== null && !this.#awaitsOthers(id.name, id.attempt, txId)) this.#reviewSoon(id.name);
+      if (id === null || this.#queue.has(id.name)) continue;
+      if (!this.#awaitsOthers(id.name, id.attempt, txId)) this.#reviewSoon(id.name);
     }
   }
 
   onPreVote({ name, value, attempt }: PreVote): void {
+    if (this.#queue.has(name)) return;
     const question = this.#deps.book.peek(name);
     const isAsExpected =
       question?.value === value && question.attempt === attempt && question.dissent.length === 0;

@@ -13,6 +13,11 @@ export interface ReviewQueueDependencies extends Uses<"clock" | "problems"> {
 const REVIEWED_MAX = { urgent: 512, backlog: 64 } as const;
 /** The backlog uses at most a quarter of the time, because every start fills it. */
 const REST = { factor: 3, maxMs: 1_000 } as const;
+/**
+ * A review of this many questions is followed by a pause, unless a full one is due. Otherwise a busy
+ * node would review each question once for each trustee's pre-vote, and again for each vote.
+ */
+const BUSY = { questions: 16, pauseMs: 100 } as const;
 /** The minimum interval of the timer, in ms. Each tick walks all questions that have a timer. */
 const TICK_MS = 25;
 
@@ -37,7 +42,7 @@ export class ReviewQueue implements Running {
       urgent: jobOf(
         "reviewing questions",
         () => (this.#urgent.size > 0 ? 0 : null),
-        (options) => this.#review(this.#urgent, REVIEWED_MAX.urgent, options),
+        (options) => this.#reviewUrgent(options),
       ),
       backlog: jobOf(
         "reviewing waiting questions",
@@ -59,6 +64,11 @@ export class ReviewQueue implements Running {
   add(name: QuestionName): void {
     this.#urgent.add(name);
     this.#jobs.urgent.wake();
+  }
+
+  /** Whether a review of the question is due, and has not begun. */
+  has(name: QuestionName): boolean {
+    return this.#urgent.has(name);
   }
 
   addToBacklog(name: QuestionName): void {
@@ -95,6 +105,13 @@ export class ReviewQueue implements Running {
       if (atMs > nowMs) this.#firstDueAtMs = Math.min(this.#firstDueAtMs, atMs);
       else if (this.#dueAtMs.delete(name)) this.add(name);
     }
+  }
+
+  async #reviewUrgent(options: Options): Promise<void> {
+    const isBusy = this.#urgent.size >= BUSY.questions;
+    await this.#review(this.#urgent, REVIEWED_MAX.urgent, options);
+    if (isBusy && this.#urgent.size < REVIEWED_MAX.urgent)
+      await this.#deps.clock.sleep(BUSY.pauseMs, options);
   }
 
   async #reviewBacklog(options: Options): Promise<void> {
