@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import type { Cluster } from "../cluster/cluster.ts";
+import { metricOf } from "../cluster/metrics.ts";
 import { Surge } from "../load/surge.ts";
 import { Records } from "../whole/records.ts";
 import { within } from "../within.ts";
@@ -120,13 +121,16 @@ async function saturate(
   ]);
   if (!isComplete || surge.faults.size > 0)
     throw new Error(`${missing()} ${kind} have no result. ${[...surge.faults].join(", ")}`);
-  if (!(await within(DRAIN_MS, () => areIdle(cluster), { pollMs: 5 * POLL_MS, signal })))
+  const isIdle = (): Promise<boolean> => areIdle(cluster, records.count);
+  if (!(await within(DRAIN_MS, isIdle, { pollMs: 5 * POLL_MS, signal })))
     throw new Error(`a node does not finish its ${kind}`);
   const most = progress.find(({ counted }) => counted >= COUNTED * surge.offered);
   return { kind, results: surge.offered, ...most, cpuMs: cpuMs() - before.cpuMs };
 }
 
-async function areIdle({ nodes }: Cluster): Promise<boolean> {
+/** The nodes must have confirmed all results too, or the next load would pay for that. */
+async function areIdle({ nodes }: Cluster, results: number): Promise<boolean> {
+  if ((await metricOf(nodes, "outcome_feed_entries")) < results * nodes.length) return false;
   const all = await Promise.all(nodes.map((node) => createNodeClient(node).status()));
   return all.every((status) => status.openTransactions === 0 && status.questions?.waiting === 0);
 }
