@@ -263,7 +263,13 @@ export {
 } from "./list/row-proof.ts";
 export { LogPace } from "./log-pace.ts";
 export { messageOf } from "./message-of.ts";
-export { advanceQuestion, atTime, withLateValue, withRecord } from "./question/advance.ts";
+export {
+  advanceQuestion,
+  atTime,
+  compareQuestion,
+  withLateValue,
+  withRecord,
+} from "./question/advance.ts";
 export {
   type AskRefusal,
   askQuestion,

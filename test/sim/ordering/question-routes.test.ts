@@ -290,6 +290,18 @@ test("a dry run answers as the request would, stores nothing, and shows no other
   expect((await call("POST", "questions", { questions })).results).toMatchObject(expected);
 });
 
+test("a dry run and a request see the others' values after an attempt has timed out", async () => {
+  const { call, ask, cast, at, until } = await begin();
+  await cast("late:1", 7, [1, 2]);
+  await ask("late", 7, [1, 2]);
+  await until("the abort is final", () => at(1).get("late").attempt === 2);
+  const questions = [{ name: "late", value: "8" }];
+  for (const dryRun of [true, false]) {
+    const { results } = await call("POST", "questions", { questions, dryRun });
+    expect(results).toMatchObject([{ state: "disputed", dispute: "dissent" }]);
+  }
+});
+
 test("a read by names costs nothing for the other questions", async () => {
   const { get, ask, at } = await begin();
   await ask(["a", "m-1", "m-2", "z"], 7, [0]);

@@ -37,6 +37,12 @@ export function advanceQuestion(stored: Question, facts: QuestionFacts): Questio
   return earlyVote === compared.earlyVote ? compared : { ...compared, earlyVote };
 }
 
+/** Applies the others' values and the time, and stays on the attempt even if it has ended. */
+export function compareQuestion(stored: Question, facts: QuestionFacts): Question {
+  const question = atTime(stored, facts.nowMs);
+  return isOpenQuestion(question) ? withDissent(question, facts) : question;
+}
+
 /** Expiry follows from the present time, so an expiry by a wrong clock ends with that error. */
 export function atTime(question: Question, nowMs: number): Question {
   const isOverdue = nowMs >= question.expiresAtMs;

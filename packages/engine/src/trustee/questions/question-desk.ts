@@ -1,9 +1,9 @@
 import {
   advanceQuestion,
   askQuestion,
-  atTime,
   attemptId,
   attemptOf,
+  compareQuestion,
   confirmQuestion,
   isOpenQuestion,
   needsDecision,
@@ -239,8 +239,8 @@ export class QuestionDesk implements Questions {
   #compare(stored: Question, moment: Moment): Compared {
     const facts = this.#deps.facts.cached(stored, moment);
     // Only a review leaves an attempt, because it reads that attempt's votes first.
-    if (facts.attempt.isAbortFinal) return { question: atTime(stored, moment.nowMs), facts };
-    return { question: advanceQuestion(stored, facts), facts };
+    const apply = facts.attempt.isAbortFinal ? compareQuestion : advanceQuestion;
+    return { question: apply(stored, facts), facts };
   }
 
   #compareAll(names: readonly QuestionName[]): readonly (Compared | null)[] {
