@@ -236,6 +236,8 @@ export class NodeCourier implements Courier {
     const sender: SubmissionSender = new SubmissionSender(lease, this.#options, {
       ...shared,
       finality: new Finality(finality, lease.address, chain),
+      onSent: () => certifier.noteSent(),
+      onPaused: () => certifier.notePaused(),
       onUncertified: wakeCertifier,
       onFrozen: () => {
         account.wake();
