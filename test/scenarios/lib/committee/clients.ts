@@ -21,9 +21,17 @@ export interface Offered {
   consensusMs: number;
 }
 
+/** A node's answer to one request. */
+interface Taken {
+  /** For each value, whether its vote is recorded, or its question is stored. */
+  readonly isRecorded: readonly boolean[];
+  readonly retryMs: number;
+}
+
 /** A client gathers its votes for this long, and sends them together. */
 const GATHER_MS = 100;
 export const BATCH_MAX = 250;
+/** The pause before a repeat if the answer has no Retry-After. */
 const RETRY_MS = 1_000;
 const DECIDED = ["THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"];
 
@@ -65,11 +73,11 @@ export class Clients {
     return this.offered.slice(first);
   }
 
-  /** Sends one request. @returns for each vote, whether it is recorded */
-  async vote(node: LocalApp, ids: readonly Pick<Offered, "txId" | "value">[]): Promise<boolean[]> {
+  /** Sends one request. */
+  async vote(node: LocalApp, ids: readonly Pick<Offered, "txId" | "value">[]): Promise<Taken> {
     const votes = ids.map(({ txId, value }) => ({ txId, value }));
-    const { results = [] } = await this.#request(node, "/v1/votes/batch", { votes });
-    return results.map(({ outcome }: { outcome?: string }) => outcome === "RECORDED");
+    const { results = [], retryMs } = await this.#request(node, "/v1/votes/batch", { votes });
+    return { isRecorded: results.map(({ outcome }) => outcome === "RECORDED"), retryMs };
   }
 
   /** Whether the last node calls the id's result final. */
@@ -98,24 +106,26 @@ export class Clients {
     });
   }
 
-  /** Repeats values until the node has recorded them all. */
+  /** Repeats values after Retry-After, until the node has recorded them all. */
   async send(node: LocalApp, batch: readonly Offered[]): Promise<void> {
-    for (let open = batch; !this.#isStopped; await this.#dilated.sleep(RETRY_MS)) {
-      const isRecorded = await (this.#asks ? this.#ask(node, open) : this.vote(node, open));
+    for (let open = batch; !this.#isStopped;) {
+      const { isRecorded, retryMs } = await (this.#asks
+        ? this.#ask(node, open)
+        : this.vote(node, open));
       for (const id of open.filter((_, i) => isRecorded[i]))
         if (++id.recorded === this.#dilated.cluster.threshold && !this.#asks)
           id.consensusMs = this.#dilated.nowMs();
       open = open.filter((_, i) => !isRecorded[i]);
       if (open.length === 0) return;
       this.refusals += open.length;
+      await this.#dilated.sleep(retryMs);
     }
   }
 
-  /** Sends one request. @returns for each question, whether it is stored */
-  async #ask(node: LocalApp, ids: readonly Offered[]): Promise<boolean[]> {
+  async #ask(node: LocalApp, ids: readonly Offered[]): Promise<Taken> {
     const questions = ids.map(({ name, value }) => ({ name, value }));
-    const { results = [] } = await this.#request(node, "/v1/questions", { questions });
-    return results.map(({ state }: { state?: string }) => state !== undefined);
+    const { results = [], retryMs } = await this.#request(node, "/v1/questions", { questions });
+    return { isRecorded: results.map(({ state }) => state !== undefined), retryMs };
   }
 
   /** A request's last question stands for all of them, because waiting for each would load the node. */
@@ -128,10 +138,14 @@ export class Clients {
     for (const id of batch) id.consensusMs = this.#dilated.nowMs();
   }
 
-  /** Posts the body, or reads if there is none. @returns the answer, or an empty object after a failure */
+  /** Posts the body, or reads if there is none. @returns the answer if it is a success, and `retryMs` */
   async #request(node: LocalApp, path: string, sent?: object) {
     const options = { ...requestTo(node, path, this.#agent), method: sent ? "POST" : "GET" };
-    const { status, body } = await post(options, sent ? JSON.stringify(sent) : "");
-    return status >= 200 && status < 300 ? JSON.parse(body) : {};
+    const { status, body, retryAfterSeconds } = await post(
+      options,
+      sent ? JSON.stringify(sent) : "",
+    );
+    const retryMs = 1_000 * retryAfterSeconds || RETRY_MS;
+    return { ...(status >= 200 && status < 300 && JSON.parse(body)), retryMs };
   }
 }
