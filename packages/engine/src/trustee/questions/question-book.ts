@@ -47,6 +47,9 @@ export class QuestionBook implements AskedQuestions {
   readonly #deps: BookDependencies;
   readonly #open = new Map<QuestionName, Question>();
   readonly #awaited = new Map<QuestionName, News>();
+  /** The questions whose last write may not be durable yet, each with that write's number. */
+  readonly #unsynced = new Map<QuestionName, number>();
+  #writes = 0;
   readonly #pace = new LogPace();
   #state: "starting" | "running" | "stopping" = "starting";
   /** The last name that `loadPage` has read. */
@@ -178,8 +181,10 @@ export class QuestionBook implements AskedQuestions {
       before: this.find(question.name),
     }));
     this.#deps.store.write(writes);
+    this.#writes++;
     for (const change of changes) {
       const { question } = change;
+      this.#unsynced.set(question.name, this.#writes);
       this.#warn(change);
       if (isOpenQuestion(question)) this.#open.set(question.name, question);
       else this.#open.delete(question.name);
@@ -188,8 +193,15 @@ export class QuestionBook implements AskedQuestions {
     if (changes.length > 0) this.#deps.onChanged(changes);
   }
 
-  sync(): Promise<void> {
-    return this.store.sync();
+  async sync(): Promise<void> {
+    const writes = this.#writes;
+    await this.store.sync();
+    for (const [name, write] of this.#unsynced) if (write <= writes) this.#unsynced.delete(name);
+  }
+
+  /** Whether the question's last write would survive a crash. */
+  isDurable(name: QuestionName): boolean {
+    return !this.#unsynced.has(name);
   }
 
   /** The time as a question stores it. */

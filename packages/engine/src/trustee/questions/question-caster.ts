@@ -106,8 +106,9 @@ export class QuestionCaster implements Running {
     if (this.#size === 0 || !mayVote()) return;
     const chosen = this.#choose();
     if (chosen.length === 0) return;
-    // A vote follows from the stored question, so that must survive a crash.
-    await book.sync();
+    // A vote follows from the stored question, so that must survive a crash. Waiting for other
+    // questions' writes too would make a busy node vote a frame later than its peers.
+    if (!chosen.every(({ question }) => book.isDurable(question.name))) await book.sync();
 
     // No attempt of the question may have a record. A repeated vote is binding already.
     const knowsRecords = records.update();
