@@ -43,7 +43,9 @@ export const questions: Part = {
       const size = { trustees: nodes, threshold: thresholdOf(nodes) };
       const placeOf = (name: string) =>
         name === "trustee-1" ? profiled(options.profile, order) : {};
-      const cluster = await context.cluster({ servers, ...size, stepsDirectory: null, placeOf });
+      // A saturated machine can cost the submitter a short lease, and nothing would restart it.
+      const settings = { stepsDirectory: null, submitterSettings: { leaseTtlSeconds: 60 } };
+      const cluster = await context.cluster({ servers, ...size, ...settings, placeOf });
       const records = new Records(servers.anvil.rpcUrl, cluster.recorder.address);
       const run = async (kind: Kind, time: number): Promise<Load> => {
         const load = await saturate(cluster, records, kind, time, context.signal);

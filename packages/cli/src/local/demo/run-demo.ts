@@ -35,6 +35,9 @@ export interface DemoOptions {
   readonly programOf?: StartClusterParameters["programOf"];
 }
 
+/** A submitter exits if a busy machine costs it its lease, and the demo has no second one. */
+const LONG_LEASE = { leaseTtlSeconds: 120 };
+
 /** The scenarios that `--only` names, in the order of `SCENARIOS`. Without the flag, all. */
 export function chooseScenarios(only: string | undefined): readonly Scenario[] {
   if (only === undefined) return SCENARIOS;
@@ -99,6 +102,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
             valueBits: 256,
             ledger: options.keep && { anchorMs: 3_600_000 },
             programOf: options.programOf,
+            placeOf: (app) => (app === "submitter" ? { settings: [LONG_LEASE] } : {}),
             onDeath: (app, end) =>
               say(`  ${name}: ${app.name} exited unexpectedly (${end.code ?? end.signal})`),
           });
