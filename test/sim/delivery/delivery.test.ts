@@ -50,6 +50,23 @@ test("more batches than a peer holds at once are all signed without a retry", as
   expect(await world.paid()).toEqual({ recorded: 8, again: 0, by: [8, 0, 0, 0] });
 });
 
+test("a slow sender slows the signing, and so the intake of new ids", async () => {
+  const world = await new DeliveryWorld().start({ batchMax: 1 });
+  const simulate = world.chain.simulateDelivery.bind(world.chain);
+  vi.spyOn(world.chain, "simulateDelivery").mockImplementation(async (...call) => {
+    await world.clock.sleep(1_000);
+    return await simulate(...call);
+  });
+  const asked = vi.spyOn(world.seats[0].exchange, "request");
+  world.decide(ids(5));
+  await world.pass(2);
+  world.decide(ids(20).slice(5));
+  await world.pass(4);
+  expect(asked.mock.calls.length).toBeLessThan(12);
+  await world.pass(20);
+  expect(await world.paid()).toEqual({ recorded: 20, again: 0, by: [20, 0, 0, 0] });
+});
+
 test.each(["rejected", "unknown", "dropped"])(
   "where a nonce ahead is %s, the first trustee still delivers in every block",
   async (nonceAhead) => {
