@@ -3,11 +3,13 @@
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { fixturesOf, readGzipped } from "./lib/fixtures.ts";
+import { recordBlocks } from "./lib/record-blocks.ts";
 import { openStateMachine } from "./lib/recorded-log.ts";
 import { CURRENT, has, RELEASED, releaseOf, type Tag } from "./lib/releases.ts";
 
-async function expectSameVerdicts(tag: Tag) {
-  const recorded = readGzipped(fixturesOf(tag).blocks);
+const recordingOf = (tag: Tag) => readGzipped(fixturesOf(tag).blocks);
+
+async function expectSameVerdicts(recorded) {
   const { state, tally, judge } = await openStateMachine(CURRENT, scratchFile("blocks"));
   onTestFinished(() => state.db.close());
   for (const { block, verdict } of recorded)
@@ -16,7 +18,7 @@ async function expectSameVerdicts(tag: Tag) {
 }
 
 test("under rules version 1 each block has the validity and the effect that it had in 0.1.0", async () => {
-  const { recorded, state, tally } = await expectSameVerdicts(releaseOf("0.1.0"));
+  const { recorded, state, tally } = await expectSameVerdicts(recordingOf(releaseOf("0.1.0")));
 
   // What the recording covers.
   const violations = state.violationsAfter("", 1_000).map(({ type }) => type);
@@ -29,10 +31,10 @@ test("under rules version 1 each block has the validity and the effect that it h
   expect(tally.charter.epoch).toBe(4);
 });
 
-test.each(RELEASED.filter((tag) => has(tag, "rules-2")))(
+test.each(RELEASED.filter((tag) => has(tag, "rules-2") && !has(tag, "rules-3")))(
   "under rules version 2 each block has the validity, state hash and snapshot that it had in $version",
   async (tag) => {
-    const { recorded, state, tally } = await expectSameVerdicts(tag);
+    const { recorded, state, tally } = await expectSameVerdicts(recordingOf(tag));
 
     // What the recording covers.
     expect(tally.head.charters.map(({ charter }) => charter.rules.version)).toEqual([
@@ -50,3 +52,20 @@ test.each(RELEASED.filter((tag) => has(tag, "rules-2")))(
     expect(new Set(state.violationsAfter("", 1_000).map(({ type }) => type)).size).toBe(3);
   },
 );
+
+test.each(RELEASED.filter((tag) => has(tag, "rules-3")))(
+  "under rules version 3 each block has the validity, state hash and snapshot that it had in $version",
+  async (tag) => void (await expectSameVerdicts(recordingOf(tag))),
+);
+
+test("the blocks that a release freezes cover rules version 3", async () => {
+  const { recorded, tally } = await expectSameVerdicts(await recordBlocks(CURRENT));
+  const versions = tally.head.charters.map(({ charter }) => charter.rules.version);
+  expect(versions).toEqual([1, 2, 3, 3, 3, 3, 3]);
+  const signed = recorded.filter(({ block }) => block.payload.includes('"timers":'));
+  const valid = signed.filter(({ verdict }) => verdict !== "invalid");
+  expect(signed.length - valid.length).toBeGreaterThan(10);
+  expect(valid.filter(({ verdict }) => verdict.includes(" top/")).length).toBeGreaterThan(5);
+  expect(tally.tx("whole-95").snapshot.status).toBe("CONFIRMED");
+  expect(tally.tx("stuck-100").snapshot.record.reason).toBe("QUORUM_UNREACHABLE");
+});
