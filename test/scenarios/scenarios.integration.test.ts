@@ -17,20 +17,17 @@ const RUN_MS_MAX = 2_400_000;
 const short = (await findScenarios()).filter(
   ({ scenario }) => scenario.short && !LEFT_OUT.includes(scenario.name),
 );
-/** The longest. It has a lane and a process of its own. */
-const UPGRADE = "upgrade-etcd";
 /** These measure the machine or depend on its speed, so they come last, with no other cluster. */
 const ALONE = ["baseline", "send-before-commit", "storm"];
 
 /** Plays them in a process of its own, for a process has one order. */
-async function playApart(
+async function playInBftMode(
   names: readonly string[],
-  order: "etcd" | "trustees",
   signal: AbortSignal,
 ): Promise<ScenarioResult[]> {
   const main = ["--conditions=@quorate/source", join(import.meta.dirname, "main.ts")];
   const { stdout } = spawn(process.execPath, [...main, ...names, "--short", "--json"], {
-    env: { ...process.env, SCENARIOS_ORDER: order },
+    env: { ...process.env, SCENARIOS_ORDER: "trustees" },
     stdio: ["ignore", "pipe", "inherit"],
     signal,
   });
@@ -53,12 +50,12 @@ beforeAll(async () => {
       say,
       signal,
     });
-  const placed = [...WITH_TRUSTEES, UPGRADE, ...ALONE];
-  const playOthers = async () => [
-    ...(await playHere("beside", (name) => !placed.includes(name))),
-    ...(await playApart(WITH_TRUSTEES, "trustees", signal)),
+  const placed = [...WITH_TRUSTEES, ...ALONE];
+  const lanes = [
+    playHere("beside", (name) => !placed.includes(name)),
+    playInBftMode(WITH_TRUSTEES, signal),
   ];
-  results.push(...(await Promise.all([playOthers(), playApart([UPGRADE], "etcd", signal)])).flat());
+  results.push(...(await Promise.all(lanes)).flat());
   results.push(...(await playHere("alone", (name) => ALONE.includes(name))));
 }, RUN_MS_MAX);
 

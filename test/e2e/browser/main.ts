@@ -21,7 +21,7 @@ const PARTS = {
   "anchors-etcd": (harness: Harness) => playAnchors(harness, "etcd"),
 };
 /** What CI runs. `test:release` runs all parts. */
-const USUAL_PARTS = ["votes", "bridge", "disputes-bft"];
+const USUAL_PARTS = ["votes", "disputes-bft"];
 const HELP = `Usage: npm run check -- browser [--full] [PART...]
 
 The parts are ${Object.keys(PARTS).join(", ")}.

@@ -27,11 +27,11 @@ async function inNewDirectory() {
   return { quorate, up };
 }
 
-// The next test resumes a cluster in the trustees' order too.
+// The next test resumes a cluster too.
 for (const order of ["etcd", "trustees"])
   test(`--keep resumes a cluster ordered by ${order}, with its chain`, {
     ...SLOW,
-    tags: order === "etcd" ? [] : ["slow"],
+    tags: "slow",
   }, async () => {
     const { quorate, up } = await inNewDirectory();
     const first = await up(`--keep --order=${order} --trustees=3 --threshold=3`);

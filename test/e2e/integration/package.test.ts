@@ -127,11 +127,12 @@ test.skipIf(whatIsMissing())(
 );
 
 test("the demo fetches the missing servers into the user's cache, and passes", SLOW, async () => {
-  const { stdout, stderr } = await type("npx quorate demo || true");
+  const { stdout, stderr } = await type("npx quorate demo; echo exit $?");
   const deviations = stdout.match(/✘ expected.*(\n {4}.*)*|.*exited unexpectedly.*/g);
   expect(stdout, `${deviations?.join("\n") ?? stderr}`).toContain(
     "8 of 8 scenarios ended as expected",
   );
+  expect(stdout).toMatch(/\nexit 0\n$/);
   expect(stdout).not.toContain(" unknown");
   for (const server of ["etcd", "anvil"])
     if ((await type(`command -v ${server} || true`)).stdout === "")

@@ -36,7 +36,7 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },
 
-  demo: { file: "test/e2e/integration/package.test.ts", text: '"npx quorate demo"' },
+  demo: { file: "test/e2e/integration/package.test.ts", text: '"npx quorate demo;' },
   build: inInstallation,
   prepare: inInstallation,
   "build client": { file: "test/e2e/integration/clients.test.ts", text: "scripts/pack-client.mjs" },

@@ -85,7 +85,7 @@ export const SHORTER_COMMANDS: Readonly<Record<string, string | null>> = {
   "sim-questions": "sim questions --seeds 30",
   "sim-log-trustees": "sim bft --seeds 100",
   "sim-blocks-trustees": "sim bft --blocks --seeds 400",
-  release: "scenarios --short migrate-etcd upgrade-trustees",
+  release: "scenarios --short migrate-etcd upgrade-etcd upgrade-trustees",
   "outcomes-etcd": "scenarios outcomes --set ids=600 --set questions=600",
   "outcomes-trustees": "scenarios outcomes --set ids=600",
   "bridge-etcd": "scenarios bridge --set deposits=200",

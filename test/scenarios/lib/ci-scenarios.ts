@@ -15,6 +15,7 @@ export const LEFT_OUT = [
   "load-balanced",
   "soak",
   "split-equivocation",
+  "upgrade-etcd",
 ];
 
 /**
