@@ -36,13 +36,15 @@ function quorate(node: LocalNode, ...words: string[]) {
   });
 }
 
-test.for([
-  ["etcd", 1],
-  ["bft", 0],
-] as const)(
-  "in %s mode, four nodes agree on a list, name the rows that differ, and serve it",
-  { timeout: 400_000 },
-  async ([mode, etcdMembers], { expect }) => {
+// Documents take the same way in both modes.
+for (const [mode, etcdMembers, tags] of [
+  ["etcd", 1, ["slow"]],
+  ["bft", 0, []],
+] as const)
+  test(`in ${mode} mode, four nodes agree on a list, name the rows that differ, and serve it`, {
+    timeout: 400_000,
+    tags: [...tags],
+  }, async ({ expect }) => {
     const directory = await newDirectory();
     const servers = await started(startServers(join(directory, "servers"), etcdMembers));
     const { nodes } = await started(
@@ -138,5 +140,4 @@ test.for([
       code: 1,
       stderr: expect.stringContaining("no final result"),
     });
-  },
-);
+  });
