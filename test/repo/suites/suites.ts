@@ -96,8 +96,9 @@ export const SHORTER_COMMANDS: Readonly<Record<string, string | null>> = {
   "compose-etcd": "check compose",
   "attacks-etcd": "scenarios --short attacks",
   "attacks-trustees": "scenarios --short attacks",
-  "chaos-etcd": "scenarios --short node-crash network-partition etcd-failure postgres-failure",
-  "chaos-trustees": "scenarios --short byzantine-nodes network-partition log-restart",
+  "chaos-etcd":
+    "scenarios --short node-crash network-partition etcd-failure postgres-failure rules-upgrade",
+  "chaos-trustees": "scenarios --short byzantine-nodes network-partition log-restart rules-upgrade",
   "submitter-etcd": "scenarios --short early-certificate",
   "load-etcd": null,
   "costs-etcd": "scenarios audit size --set ids=5000",
