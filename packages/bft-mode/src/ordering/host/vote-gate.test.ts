@@ -5,10 +5,10 @@ import { VoteGate } from "./vote-gate.ts";
 test("a closed gate names what it waits for, and one peer's height does not count", async () => {
   const clock = new SimClock();
   const head = { height: 10, said: new Map() };
-  const tally = { head, committee: ["self", "a", "b", "liar"], witnesses: 2 };
+  const tally = { head, committee: ["self", "a", "b", "faulty"], witnesses: 2 };
   const store = { tally, blocks: { notes: () => [], note: () => {} } };
   const gate = new VoteGate({ self: "self", clock, store });
-  const heights = Object.entries({ a: 18, b: 15, liar: 900 });
+  const heights = Object.entries({ a: 18, b: 15, faulty: 900 });
   const peers = new Map(heights.map(([peer, height]) => [peer, { height }]));
   gate.onStanding({ standing: "rejoining" }, { height: 11, peers });
   const reason = () => (gate.isOpen ? null : gate.reason);
