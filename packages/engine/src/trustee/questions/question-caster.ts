@@ -128,12 +128,17 @@ export class QuestionCaster implements Running {
     this.#job.wake();
   }
 
+  /**
+   * Votes on open ids go alone, because they use up room. Otherwise a node that joins one batch would
+   * open the next as well, and the nodes would vote on each id at different times.
+   */
   #choose(): readonly Ballot[] {
+    if (this.#joining.size > 0) return [...this.#joining.values()];
     const first = [...this.#first.values().take(LIMITS.votesPerFrameMax)];
     const retries = this.#retries.values().take(LIMITS.votesPerFrameMax - first.length);
     const opening = [...first, ...retries];
     const room = opening.length > 0 ? this.#deps.intake.roomFor(opening.length) : 0;
-    return [...this.#joining.values(), ...opening.slice(0, room)];
+    return opening.slice(0, room);
   }
 
   /** Whether the ballot is still due. A review of its unchanged question may have renewed it. */

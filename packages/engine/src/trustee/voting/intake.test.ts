@@ -212,8 +212,22 @@ test("a queue that has waited for room gets only an overloaded node's minimum", 
   const { clock, intake } = stage({ publisher: { cast: () => new Promise(() => {}) } });
   for (const txId of names(LIMITS.intakeVotesMin.calm)) void intake.cast(voteOn(txId), true);
   expect(intake.roomFor(100)).toBe(0);
-  await clock.advance(1_000);
-  expect([intake.roomFor(100), intake.problem]).toEqual([LIMITS.idsPerSecondMin, null]);
+  await clock.advance(4_900);
+  expect(intake.roomFor(100), "each small portion would cost a frame and a commit").toBe(0);
+  await clock.advance(100);
+  expect([intake.roomFor(100), intake.problem]).toEqual([5 * LIMITS.idsPerSecondMin, null]);
+});
+
+test("a question's vote on another trustee's id counts towards the questions' minimum rate", async () => {
+  const { clock, intake, open } = stage({ publisher: { cast: () => new Promise(() => {}) } });
+  for (const txId of names(LIMITS.intakeVotesMin.calm)) void intake.cast(voteOn(txId), true);
+  await clock.advance(5_000);
+  open(["joined:1"]);
+  void intake.cast({ ...voteOn("joined:1"), origin: "question" }, true);
+  expect(intake.roomFor(100)).toBe(0);
+  expect(intake.hasRoom(1), "a plain vote keeps its own minimum").toBe(true);
+  await clock.advance(5_000);
+  expect(intake.roomFor(100)).toBe(5 * LIMITS.idsPerSecondMin);
 });
 
 test("an ended cast frees its room each time, also after a repeated request", async () => {
