@@ -1,3 +1,5 @@
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { createHttpServer } from "@quorate/platform/http";
 import { memoryLogger, nodeVoteSigner, testCluster } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
@@ -67,6 +69,19 @@ test("a hundred trustees behind one address all get the pack that is being built
   disk.resolve();
   const types = (await Promise.all(asking)).map(({ headers }) => headers.get("content-type"));
   expect(new Set(types)).toEqual(new Set([PACK_TYPE]));
+});
+
+test("many small packs keep no more memory than the cache's limit", async () => {
+  setFlagsFromString("--expose-gc");
+  const heldMiB = () => (runInNewContext("gc")(), process.memoryUsage().arrayBuffers / 2 ** 20);
+  const { url } = await serve();
+  const before = heldMiB();
+  for (let missing = 100; missing < 500; missing++) {
+    const [tile, also] = [`${head.year}/tile/0/000.p/1`, `${head.year}/tile/0/${missing}`];
+    const answer = await fetch(`${url}/ledger/${tile}?also=${also}`);
+    expect([answer.status, (await answer.bytes()).length < 100]).toEqual([200, true]);
+  }
+  await expect.poll(() => heldMiB() - before).toBeLessThan(32);
 });
 
 test("a server without packs is read tile by tile, in no more requests", async () => {

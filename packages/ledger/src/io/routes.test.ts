@@ -78,6 +78,13 @@ test("a node admits the writer's signature, for that tile and that minute only",
   });
   const signAt = (nowMs, signer = writer) => signAsWriter(signer, { nowMs: () => nowMs });
   expect(await ledgerAt(url, { sign: signAt(NOW_MS) }).read(tile)).not.toBeNull();
+  const headers = { authorization: await signAt(NOW_MS)(tile) };
+  const replayed = await fetch(`${url}/ledger/${tile}?also=${tile.replace("entries", "0")}`, {
+    headers,
+  });
+  expect(replayed.headers.get("content-type"), "no pack with further tiles").toBe(
+    "application/octet-stream",
+  );
   for (const sign of [
     signAt(NOW_MS - 61_000),
     signAt(NOW_MS, nodeVoteSigner(new Uint8Array(32).fill(2))),

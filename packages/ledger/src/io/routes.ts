@@ -25,6 +25,8 @@ const POLL_MS = 250;
  * can't crowd out the trustees.
  */
 const WAITING_MAX = 40;
+/** What the cache of tiles charges for an entry's key and bookkeeping. */
+const ENTRY_BYTES = 1_024;
 /** The caller's name for a request that the submitter has signed. No token's name has a space. */
 const WRITER = "the ledger's writer";
 
@@ -136,7 +138,8 @@ function fileSender(reader: LedgerReader, isPublic: boolean) {
   // key lists its paths.
   const tiles: LRUCache<string, Uint8Array> = new LRUCache({
     maxSize: 16 * 1_048_576,
-    sizeCalculation: (bytes) => bytes.length + 1,
+    // A pack or a partial tile is a view, which keeps its whole buffer alive.
+    sizeCalculation: ({ buffer }) => buffer.byteLength + ENTRY_BYTES,
     ttl: 5_000,
     fetchMethod: async (key) =>
       (await (key.includes(",") ? loadPack(key) : load(key))) ?? undefined,
@@ -146,10 +149,11 @@ function fileSender(reader: LedgerReader, isPublic: boolean) {
     const caller = request.caller || request.ip;
     const type = DOCUMENTS.get(path);
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
+    // The writer's signature covers only the path.
+    const asked = type || caller === WRITER ? [] : furtherTilesOf(request);
+    const key = [path, ...asked].join();
     // Tiles and packs in memory are served even beyond the limit, because the trustees may share a
     // token, or behind a proxy an address.
-    const asked = type ? [] : furtherTilesOf(request);
-    const key = [path, ...asked].join();
     const isAtLimit = count(caller, 0) >= WAITING_MAX && !packing.has(key) && !tiles.has(key);
     const isBusy = isAtLimit && !tiles.has(path) && !(await recent(path));
     if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
