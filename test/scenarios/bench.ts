@@ -229,6 +229,7 @@ const program = new Command("bench")
     "overload, trickle, idle-bridge, committee: only this release, built from git history",
   )
   .option("--plain", "overload: clients do not ask for parking")
+  .option("--unpaced", "questions: clients send more questions without waiting for decisions")
   .option("--questions", "overload, committee: clients give values for questions in place of votes")
   .option(
     "--times <n,n>",

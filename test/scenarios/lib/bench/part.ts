@@ -17,6 +17,7 @@ export interface BenchOptions {
   readonly alone?: boolean;
   readonly release?: string;
   readonly delay?: boolean;
+  readonly unpaced?: true;
   readonly plain?: boolean;
   readonly questions?: boolean;
   readonly times?: readonly number[];

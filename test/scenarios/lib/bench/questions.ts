@@ -35,7 +35,7 @@ export const questions: Part = {
   question: "Do questions in batches get their results as fast as plain votes?",
   rowsMax: 12,
   measure: async (context, options) => {
-    const { nodes = 4, warm = 4, seconds = 6, rounds = 2 } = options;
+    const { nodes = 4, warm = 4, seconds = 6, rounds = 2, unpaced = false } = options;
     const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
     const rows = [];
     for (const order of orders) {
@@ -48,7 +48,12 @@ export const questions: Part = {
       const cluster = await context.cluster({ servers, ...size, ...settings, placeOf });
       const records = new Records(servers.anvil.rpcUrl, cluster.recorder.address);
       const run = async (kind: Kind, time: number): Promise<Load> => {
-        const load = await saturate(cluster, records, kind, time, context.signal);
+        const load = await saturate(
+          cluster,
+          records,
+          { kind, seconds: time, unpaced },
+          context.signal,
+        );
         context.say(`${order}: ${rounded(rateOf([load]))} ${kind} a second`);
         return load;
       };
@@ -101,14 +106,15 @@ const cpuMsPerResultOf = (loads: readonly Load[]): number =>
 async function saturate(
   cluster: Cluster,
   records: Records,
-  kind: Kind,
-  seconds: number,
+  { kind, seconds, unpaced }: { kind: Kind; seconds: number; unpaced: boolean },
   signal: AbortSignal,
 ): Promise<Load> {
   const cpuMs = (): number => sum(cluster.nodes.map(cpuMsOf));
   const before = { results: records.count, ms: performance.now(), cpuMs: cpuMs() };
-  const how = { parks: true, asks: kind === "questions", prefix: `after-${before.results}` };
-  const surge = new Surge(cluster.nodes, signal, how);
+  // A node answers a vote when it is recorded, but a question as soon as it is stored. So only a
+  // client that waits for the decisions has as few questions under way as it has votes.
+  const how = { parks: true, asks: kind === "questions", awaitsDecisions: !unpaced };
+  const surge = new Surge(cluster.nodes, signal, { ...how, prefix: `after-${before.results}` });
   const missing = (): number => surge.offered - (records.count - before.results);
   const endMs = before.ms + 1_000 * seconds;
   const progress: Pick<Load, "counted" | "ms">[] = [];

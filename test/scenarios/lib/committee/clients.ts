@@ -3,6 +3,7 @@ import type { LocalApp } from "@quorate/dev/cluster";
 import { recordKey } from "../check/judge.ts";
 import { chunksOf } from "../cluster/trustees.ts";
 import { keepAliveAgent, post, requestTo } from "../load/post.ts";
+import { DECIDED } from "../load/surge.ts";
 import type { DilatedCluster } from "./dilated-cluster.ts";
 
 export interface Offered {
@@ -33,7 +34,6 @@ const GATHER_MS = 100;
 export const BATCH_MAX = 250;
 /** The pause before a repeat if the answer has no Retry-After. */
 const RETRY_MS = 1_000;
-const DECIDED = ["THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"];
 
 /** One client for each node. All give the same values, on time, however far the cluster is behind. */
 export class Clients {

@@ -4,6 +4,8 @@ import { keepAliveAgent, post, requestTo } from "./post.ts";
 
 export const SURGE_VALUE = "7";
 export const BATCH = 250;
+/** The statuses of an id that has its t votes. */
+export const DECIDED = ["THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"];
 /** Batches under way that keep a cluster busy. */
 const CLOSED_LOOP_BATCHES = 4;
 /** A steady client sends what it has gathered this often. */
@@ -42,6 +44,7 @@ export class Surge {
   #hasEnded = false;
   readonly #parks: boolean;
   readonly #asks: boolean;
+  readonly #awaitsDecisions: boolean;
   readonly #prefix: string;
   readonly #ballots: readonly Ballot[];
   readonly #signal: AbortSignal;
@@ -51,14 +54,16 @@ export class Surge {
   /**
    * @param options.parks asks for parking. A parked vote counts as taken
    * @param options.asks sends questions in place of votes. A stored one counts as accepted
+   * @param options.awaitsDecisions a batch of questions ends only when every node shows its decision
    */
   constructor(
     ballots: readonly Ballot[],
     signal: AbortSignal,
-    { parks = false, asks = false, prefix = "surge" } = {},
+    { parks = false, asks = false, awaitsDecisions = false, prefix = "surge" } = {},
   ) {
     this.#parks = parks;
     this.#asks = asks;
+    this.#awaitsDecisions = asks && awaitsDecisions;
     this.#prefix = prefix;
     this.#ballots = ballots;
     this.#signal = signal;
@@ -144,8 +149,20 @@ export class Surge {
         while (isOver() && isUnsure()) await sleep(POLL_MS);
         left = again.filter((txId) => live.has(txId));
       }
+      if (this.#awaitsDecisions) await this.#untilDecided(ballot, `${[...live].at(-1)}:1`);
     };
     await Promise.all(this.#ballots.map(client));
+  }
+
+  /** A batch's last question stands for all of them, because waiting for each would load the node. */
+  async #untilDecided(ballot: Ballot, txId: string): Promise<void> {
+    const path = `/v1/transactions/${txId}?wait=${DECIDED.join()}`;
+    const options = { ...requestTo(ballot, path, this.#agent), method: "GET" };
+    while (!this.#signal.aborted) {
+      const { status, body } = await post(options, "");
+      if (status === 200 && DECIDED.includes(JSON.parse(body).status)) return;
+      await sleep(PACE_MS);
+    }
   }
 
   async #ask(ballot: Ballot, txIds: readonly string[]) {
