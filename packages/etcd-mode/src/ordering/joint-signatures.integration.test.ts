@@ -158,16 +158,16 @@ test("an owner that sees a request late still writes the reply", async () => {
 });
 
 test("an owner writes nothing that is malformed, too long, or from a banned or absent trustee", async () => {
-  const { clock, nodes, view, changes } = await cluster(20);
-  const [owner, banned, honest, absent] = nodes;
+  const { clock, nodes, view, changes, batchId } = await cluster(20);
+  const [owner, banned, honest, absent, malformed, wordy] = nodes;
   const send = ({ link }, message) => link.send(owner.peerId, utf8(JSON.stringify(message)));
   view.bans.add(banned.peerId);
   view.presence.delete(absent.peerId);
   send(absent, { answer: null, reply: "absent" });
   send(banned, { answer: null, reply: "banned" });
+  send(malformed, { answer: { batchId, signature: "0x11" }, reply: null });
+  send(wordy, { answer: null, reply: "x".repeat(2_001) });
   send(honest, { answer: null, reply: "taken" });
-  send(honest, { answer: { batchId: "../config", signature: SIGNATURE }, reply: "malformed" });
-  send(honest, { answer: null, reply: "x".repeat(2_001) });
   await clock.advance(200);
   await expect
     .poll(() => changes)

@@ -12,12 +12,12 @@ export interface BlockPaceDependencies {
 
 /** The longest interval, in ms. With it, a block still ends well before its round's timeout. */
 const INTERVAL_MS_MAX = 400;
-/** The blocks that an idle log may make at the shortest interval, so that single ids do not wait. */
+/** An idle log saves up this many intervals, so that single ids do not wait. */
 const BURST_BLOCKS = 8;
 
 /**
  * Limits a busy log to one block for each frame interval, because each block costs every trustee two
- * packets from every other. It is a token bucket, so distance does not lengthen the interval.
+ * packets from every other. A block that is late, as over a slow link, lets the next come sooner.
  */
 export class BlockPace {
   readonly #deps: BlockPaceDependencies;

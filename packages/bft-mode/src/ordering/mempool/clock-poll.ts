@@ -67,6 +67,8 @@ const IDS_MAX = 2_500;
  * A reply can take 100 ms to process, and only a new block makes room for more votes in the next
  * reply. So each peer has at most one outstanding poll, and polls without progress back off.
  *
+ * Under version 3 it only receives the votes that `ReportExchange` forwards, as replies without marks.
+ *
  * A reply echoes the poll's marks (block heights). It needs no nonce, because any poll for those
  * marks was sent after their timers ended. @see tla/Clocks.tla
  */

@@ -11,7 +11,7 @@ interface Parked {
 /** A repeat that comes too early costs another request, so a client is told to come a little late. */
 const LATE_FACTOR = 1.2;
 /** A stalled cluster may recover at any time, so a lower rate than this is not assumed, in ids a second. */
-const IDS_PER_SECOND_MIN = 100;
+const ASSUMED_RATE_MIN = 100;
 /** A restart drops the parked votes, so a long pause is limited to this share of a deadline. */
 const DEADLINE_SHARE = 0.8;
 
@@ -30,7 +30,7 @@ interface Rates {
 export function parkedRetrySeconds(place: number, rates: Rates, { deadlineMs }: Rules): number {
   const { guessedSecondsMax, retrySecondsMax } = LIMITS.parkedVotes;
   if (rates.measured === null) return Math.min(guessedSecondsMax, Math.ceil(place / rates.guessed));
-  const seconds = (LATE_FACTOR * place) / Math.max(rates.measured, IDS_PER_SECOND_MIN);
+  const seconds = (LATE_FACTOR * place) / Math.max(rates.measured, ASSUMED_RATE_MIN);
   const byDeadline = Math.max(guessedSecondsMax, Math.floor((DEADLINE_SHARE * deadlineMs) / 1_000));
   return Math.min(retrySecondsMax, byDeadline, Math.ceil(seconds));
 }
