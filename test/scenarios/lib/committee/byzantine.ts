@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
+import { votersForClock } from "@quorate/core";
 import type { LocalApp } from "@quorate/dev/cluster";
 import { envelop } from "../../../kit/envelope.ts";
 import { frameBytes, stolenIdentity } from "../attack/identity.ts";
@@ -37,9 +38,11 @@ export async function voteTwice(
   };
   try {
     await peer.join(cluster.nodes.slice(0, nodes.length).map(({ address }) => address));
-    await clients.vote(nodes[0], [{ txId, value: "1" }]);
+    // A double vote on a lone id only excludes its trustee, so the id's deadline must have started.
+    const voters = nodes.slice(0, votersForClock(cluster.set));
+    await Promise.all(voters.map((node) => clients.vote(node, [{ txId, value: "1" }])));
     await publish("1");
-    await shows(({ votes }) => votes.length === 2);
+    await shows(({ votes }) => votes.length > voters.length);
     const sinceMs = dilated.nowMs();
     await publish("2");
     const isAborted = await shows(({ status }) => status === "ABORTED_BYZANTINE");
