@@ -78,7 +78,7 @@ test("a node admits the writer's signature, for that tile and that minute only",
   });
   const signAt = (nowMs, signer = writer) => signAsWriter(signer, { nowMs: () => nowMs });
   expect(await ledgerAt(url, { sign: signAt(NOW_MS) }).read(tile)).not.toBeNull();
-  const headers = { authorization: await signAt(NOW_MS)(tile) };
+  const headers = { authorization: signAt(NOW_MS)(tile) };
   const replayed = await fetch(`${url}/ledger/${tile}?also=${tile.replace("entries", "0")}`, {
     headers,
   });
