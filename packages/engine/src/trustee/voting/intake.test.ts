@@ -230,6 +230,16 @@ test("a question's vote on another trustee's id counts towards the questions' mi
   expect(intake.roomFor(100)).toBe(5 * LIMITS.idsPerSecondMin);
 });
 
+test("plain votes at their minimum rate leave the questions theirs", async () => {
+  const { clock, intake } = stage({ publisher: { cast: () => new Promise(() => {}) } });
+  for (const txId of names(LIMITS.intakeVotesMin.calm)) void intake.cast(voteOn(txId), true);
+  for (const txId of names(5, "plain")) {
+    await clock.advance(1_000);
+    void intake.cast(voteOn(txId));
+  }
+  expect(intake.roomFor(100)).toBe(5 * LIMITS.idsPerSecondMin);
+});
+
 test("an ended cast frees its room each time, also after a repeated request", async () => {
   const { intake, hasRoom } = stage();
   for (const round of ["first", "second"]) {
